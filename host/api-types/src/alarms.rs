@@ -100,7 +100,7 @@ pub struct Signature {
 
 impl From<alarm::Signature> for Signature {
     fn from(alarm::Signature { key, name, reason, at }: alarm::Signature) -> Self {
-        Self { key, name, reason, at: Rfc3339::from_nanos(at) }
+        Self { key, name, reason, at: Rfc3339(at) }
     }
 }
 
@@ -113,7 +113,7 @@ impl From<StoredAlarm> for Alarm {
             id: alarm.id,
             tenant,
             manifest_id,
-            inquiry: alarm.inquiry,
+            inquiry: alarm.inquiry.to_string(),
             summary,
             latest: if alarm.closing.is_none() { readings.map(|own| own.latest) } else { None },
             peak: readings.map(|own| own.peak),
@@ -124,10 +124,10 @@ impl From<StoredAlarm> for Alarm {
             unit: incident.unit,
             limit: incident.limit,
             value: incident.value,
-            since: Rfc3339::from_nanos(incident.since),
-            raised: Rfc3339::from_nanos(incident.raised),
-            opened: Rfc3339::from_nanos(alarm.opened),
-            until: alarm.closing.map(|closing| Rfc3339::from_nanos(closing.until)),
+            since: Rfc3339(incident.since),
+            raised: Rfc3339(incident.raised),
+            opened: Rfc3339(alarm.opened),
+            until: alarm.closing.map(|closing| Rfc3339(closing.until)),
             closing_value: alarm.closing.and_then(|closing| closing.value),
             acknowledgement: alarm.acknowledgement.map(Into::into),
             told: Vec::new(),

@@ -103,7 +103,7 @@ pub struct Predecessor {
 
 impl From<Takeover> for Predecessor {
     fn from(Takeover { predecessor, changes }: Takeover) -> Self {
-        Self { id: predecessor, changes }
+        Self { id: predecessor.to_string(), changes }
     }
 }
 
@@ -441,14 +441,7 @@ pub struct RequirementState {
 
 impl From<SubjectState> for RequirementState {
     fn from(SubjectState { requirement, subject, present, value, unit }: SubjectState) -> Self {
-        Self {
-            requirement,
-            subject,
-            state: present.state,
-            since: Rfc3339::from_nanos(present.since),
-            value,
-            unit,
-        }
+        Self { requirement, subject, state: present.state, since: Rfc3339(present.since), value, unit }
     }
 }
 

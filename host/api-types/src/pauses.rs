@@ -26,13 +26,7 @@ pub struct Pause {
 
 impl From<alarm::Pause> for Pause {
     fn from(alarm::Pause { id, from, until, subjects, signature }: alarm::Pause) -> Self {
-        Self {
-            id,
-            from: Rfc3339::from_nanos(from),
-            until: Rfc3339::from_nanos(until),
-            subjects,
-            planned: signature.into(),
-        }
+        Self { id, from: Rfc3339(from), until: Rfc3339(until), subjects, planned: signature.into() }
     }
 }
 

@@ -38,9 +38,9 @@ impl From<lineage::Period> for Period {
     fn from(period: lineage::Period) -> Self {
         Self {
             name: period.name,
-            inquiry: period.inquiry,
-            from: Rfc3339::from_nanos(period.from),
-            until: Rfc3339::from_nanos(period.until),
+            inquiry: period.inquiry.to_string(),
+            from: Rfc3339(period.from),
+            until: Rfc3339(period.until),
             verdict: period.verdict,
             readings: period.readings,
             alarms: period.alarms,

@@ -10,13 +10,6 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Rfc3339(pub Timestamp);
 
-impl Rfc3339 {
-    /// The time that lies this many nanoseconds after the Unix epoch.
-    pub fn from_nanos(nanoseconds: i64) -> Self {
-        Self(Timestamp::from_nanos(nanoseconds))
-    }
-}
-
 impl fmt::Display for Rfc3339 {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{:.9}", self.0.to_jiff())

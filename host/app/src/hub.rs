@@ -23,6 +23,7 @@ use bytes::Bytes;
 use inquisitor_conductor::{Conductor, Gathered};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_values::InquiryId;
 use parking_lot::{Mutex, MutexGuard};
 use serde::Deserialize;
 use tokio::sync::{broadcast, watch};
@@ -72,7 +73,7 @@ pub enum LiveEvent {
 
 /// Gives entries and events to those who watch.
 pub struct Hub {
-    channels: Mutex<HashMap<String, Channel>>,
+    channels: Mutex<HashMap<InquiryId, Channel>>,
     streams: Shares,
     /// Memory for live events that watchers have not taken yet, in KiB.
     memory: Shares,
@@ -92,7 +93,7 @@ struct Channel {
 /// One who watches an inquiry. Stops watching when dropped.
 pub struct Watcher {
     hub: Arc<Hub>,
-    inquiry: String,
+    inquiry: InquiryId,
     /// The inquiry's new entries in the ledger.
     pub entries: broadcast::Receiver<Entry>,
     /// The inquiry's live events.
@@ -116,13 +117,13 @@ impl Hub {
     ///
     /// # Errors
     /// If there are too many watchers.
-    pub fn watch(self: &Arc<Self>, inquiry: &str, tenant: Option<&str>) -> Result<Watcher, AppError> {
+    pub fn watch(self: &Arc<Self>, inquiry: &InquiryId, tenant: Option<&str>) -> Result<Watcher, AppError> {
         let place = self
             .streams
             .take(tenant, 1, "event streams open")
             .map_err(|full| AppError::limit_reached(full.to_string(), RETRY_AFTER_SECONDS))?;
         let mut channels = self.channels();
-        let channel = channels.entry(inquiry.to_owned()).or_insert_with(|| Channel {
+        let channel = channels.entry(inquiry.clone()).or_insert_with(|| Channel {
             entries: broadcast::Sender::new(KEPT_ENTRIES),
             live: broadcast::Sender::new(KEPT_LIVE),
             watchers: 0,
@@ -228,7 +229,7 @@ impl Hub {
     }
 
     /// Send a live event to the watchers of an inquiry. It is dropped if there are none, or no memory for `bytes` more.
-    fn live(&self, inquiry: &str, bytes: usize, event: impl FnOnce() -> LiveEvent) {
+    fn live(&self, inquiry: &InquiryId, bytes: usize, event: impl FnOnce() -> LiveEvent) {
         if let Some(channel) = self.channels().get(inquiry)
             && let Ok(share) = self.memory.take(channel.tenant.as_deref(), 1 + bytes / 1024, "KiB of events")
         {
@@ -237,7 +238,7 @@ impl Hub {
         }
     }
 
-    fn channels(&self) -> MutexGuard<'_, HashMap<String, Channel>> {
+    fn channels(&self) -> MutexGuard<'_, HashMap<InquiryId, Channel>> {
         self.channels.lock()
     }
 }
@@ -259,7 +260,7 @@ impl Drop for Watcher {
 }
 
 impl Observer for Hub {
-    fn event(&self, inquiry: &str, mut event: Event) {
+    fn event(&self, inquiry: &InquiryId, mut event: Event) {
         let bytes = match &mut event {
             Event::StepLog { line, .. } => {
                 cut(&mut line.message);
@@ -302,8 +303,8 @@ mod tests {
     #[tokio::test]
     async fn entries_go_to_those_who_watch_their_inquiry() {
         let hub = Hub::new(10, Shares::new(1024));
-        let mut one = hub.watch("a", None).unwrap();
-        let mut other = hub.watch("b", None).unwrap();
+        let mut one = hub.watch(&InquiryId::new("a"), None).unwrap();
+        let mut other = hub.watch(&InquiryId::new("b"), None).unwrap();
         hub.give(3, entry("a", 3));
         hub.give(4, entry("c", 4));
         hub.give(5, entry("b", 5));
@@ -317,8 +318,8 @@ mod tests {
     fn nothing_stays_of_those_who_went() {
         let hub = Hub::new(5000, Shares::new(1024));
         let watchers: Vec<Watcher> =
-            (0..5000).map(|n| hub.watch(&format!("i{}", n / 2), None).unwrap()).collect();
-        assert!(hub.watch("one more", None).is_err());
+            (0..5000).map(|n| hub.watch(&InquiryId::new(format!("i{}", n / 2)), None).unwrap()).collect();
+        assert!(hub.watch(&InquiryId::new("one more"), None).is_err());
         assert_eq!((hub.open_streams(), hub.channels().len()), (5000, 2500));
         drop(watchers);
         assert_eq!((hub.open_streams(), hub.channels().len()), (0, 0));
@@ -328,10 +329,10 @@ mod tests {
     #[tokio::test]
     async fn a_slow_watcher_is_told_that_it_missed_entries_and_holds_a_bounded_number() {
         let hub = Hub::new(1, Shares::new(1024));
-        let mut slow = hub.watch("a", None).unwrap();
+        let mut slow = hub.watch(&InquiryId::new("a"), None).unwrap();
         for index in 0..100_000 {
             hub.give(index, entry("a", index));
-            hub.event("a", progress("working".into()));
+            hub.event(&InquiryId::new("a"), progress("working".into()));
         }
         assert!(matches!(slow.entries.recv().await, Err(broadcast::error::RecvError::Lagged(_))));
         assert!(slow.entries.recv().await.unwrap().index >= 100_000 - 2 * KEPT_ENTRIES as u64);
@@ -342,13 +343,13 @@ mod tests {
         let memory = Shares::new(1024);
         let hub = Hub::new(100, memory.clone());
         let watchers: Vec<Watcher> =
-            (0..50).map(|n| hub.watch(&format!("i{n}"), Some("a")).unwrap()).collect();
+            (0..50).map(|n| hub.watch(&InquiryId::new(format!("i{n}")), Some("a")).unwrap()).collect();
         for n in 0..5000 {
-            hub.event(&format!("i{}", n % 50), progress("x".repeat(MAX_LIVE_TEXT)));
+            hub.event(&InquiryId::new(format!("i{}", n % 50)), progress("x".repeat(MAX_LIVE_TEXT)));
         }
         assert!((700..=768).contains(&memory.taken()), "{}", memory.taken());
-        let mut other = hub.watch("other", Some("b")).unwrap();
-        hub.event("other", progress("working".into()));
+        let mut other = hub.watch(&InquiryId::new("other"), Some("b")).unwrap();
+        hub.event(&InquiryId::new("other"), progress("working".into()));
         assert!(other.live.recv().await.is_ok());
         drop((watchers, other));
         assert_eq!(memory.taken(), 0);
@@ -357,8 +358,8 @@ mod tests {
     #[tokio::test]
     async fn live_text_is_cut() {
         let hub = Hub::new(1, Shares::new(1024));
-        let mut watcher = hub.watch("a", None).unwrap();
-        hub.event("a", progress("ä".repeat(MAX_LIVE_TEXT)));
+        let mut watcher = hub.watch(&InquiryId::new("a"), None).unwrap();
+        hub.event(&InquiryId::new("a"), progress("ä".repeat(MAX_LIVE_TEXT)));
         let LiveEvent::Said(event) = watcher.live.recv().await.unwrap().what else { panic!("no round") };
         let Event::StepProgress { message, .. } = event.as_ref() else { panic!("progress") };
         assert!(

@@ -13,7 +13,6 @@
 //!   `workers` (those that connect to this member): other parts of that state.
 
 pub mod admission;
-pub mod clock;
 pub mod config;
 pub mod duties;
 pub mod error;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_policy::{Access, KeyRecord};
+use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// Its name is the hash of the code in its link.
@@ -14,7 +15,7 @@ pub struct Invitation {
     /// The decision that allowed the invitation.
     pub(crate) access: Access,
     /// When the link stops working.
-    pub expires: i64,
+    pub expires: Timestamp,
 }
 
 /// A sensor between the pages that add it.
@@ -29,7 +30,7 @@ pub struct SensorDraft {
     /// The address at which the browser reached the host.
     pub origin: String,
     /// Until when messages become samples.
-    pub listens_until: i64,
+    pub listens_until: Timestamp,
     /// What the names of its samples begin with. Drafts that listen to the same messages share it.
     pub channel: String,
 }

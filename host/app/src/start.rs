@@ -12,6 +12,7 @@ use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::Worker;
 use inquisitor_peer::Tunnel;
 use inquisitor_runtime::Runtime;
+use inquisitor_values::InquiryId;
 use tokio::sync::mpsc;
 
 use crate::config::ServerConfig;
@@ -135,7 +136,7 @@ struct Observers {
 }
 
 impl Observer for Observers {
-    fn event(&self, inquiry: &str, event: Event) {
+    fn event(&self, inquiry: &InquiryId, event: Event) {
         self.metrics.event(inquiry, event.clone());
         self.hub.event(inquiry, event);
     }

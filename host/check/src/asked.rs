@@ -6,6 +6,7 @@ use inquisitor_findings::{format, units};
 use inquisitor_manifest::show_duration;
 use inquisitor_report::Audience;
 use inquisitor_units::CELSIUS;
+use inquisitor_values::TimeSpan;
 
 use crate::allowance::Allowance;
 use crate::options::Options;
@@ -169,8 +170,8 @@ impl<'o> Asked<'o> {
             (Some(_), None) => bail!("{} needs {}", options.name("allow-down-to"), options.name("min")),
             _ => {}
         }
-        let length = |option: &str, period: Option<u64>| match period {
-            Some(0) => bail!(
+        let length = |option: &str, period: Option<TimeSpan>| match period {
+            Some(TimeSpan::ZERO) => bail!(
                 "{} 0s permits nothing; leave it out, or write a time such as 30min",
                 options.name(option)
             ),

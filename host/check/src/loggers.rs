@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_findings::INTERVALS_SEEN;
 use inquisitor_findings::format::elapsed;
+use inquisitor_values::TimeSpan;
 
 use crate::asked::Asked;
 use crate::export::{Export, Record};
@@ -73,8 +74,8 @@ pub(crate) fn check(exports: &[Export], asked: &[Asked<'_>], options: &Options) 
     for next in &spans[1..] {
         let ((_, until, interval, before), (from, _, _, after)) = (*latest, *next);
         let is_known = [before, after].iter().all(|export| export.description.logger.serial.is_some());
-        let between = from.abs_diff(until);
-        let is_gap = between > options.max_gap.unwrap_or(INTERVALS_SEEN.saturating_mul(interval));
+        let between = TimeSpan::from_nanos(from.abs_diff(until));
+        let is_gap = between > options.max_gap.unwrap_or(INTERVALS_SEEN * TimeSpan::from_nanos(interval));
         if from >= until && !is_known && (is_gap || joins_files) {
             let text = format!(
                 "{} begins {} after {} ends, and no serial numbers tell whether the files are of one logger. If they are, the time \

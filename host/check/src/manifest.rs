@@ -6,6 +6,7 @@ use anyhow::bail;
 use inquisitor_findings::format;
 use inquisitor_manifest::{MAX_INSTRUMENTS, pattern, show_duration};
 use inquisitor_substrate::description::Zone;
+use inquisitor_values::TimeSpan;
 use jiff::fmt::temporal::DateTimeParser;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -105,7 +106,7 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
         bail!("{} {until} is not after {} {from}", options.name("until"), options.name("from"));
     }
     for (option, length) in [("max-loss", options.max_loss), ("stuck", options.stuck)] {
-        if length == Some(0) {
+        if length == Some(TimeSpan::ZERO) {
             bail!("{} 0s accepts nothing; leave it out, or write a time such as 1h", options.name(option));
         }
     }
@@ -146,7 +147,7 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
         .cloned()
         .chain(left_out.iter().map(|id| format!("{id} (not chosen)")))
         .collect();
-    let frozen = |longest: u64| {
+    let frozen = |longest: TimeSpan| {
         let axioms = requirements
             .iter()
             .map(|asked| json!({ "quantity": asked.quantity, "frozen": show_duration(longest) }));

@@ -2,6 +2,7 @@
 
 use clap::{Args, ValueEnum};
 use inquisitor_report::Audience;
+use inquisitor_values::TimeSpan;
 use serde_json::Value;
 use wildmatch::WildMatch;
 
@@ -54,11 +55,11 @@ pub struct Options {
 
     /// Permit excursions that each last at most this long, as `30min`: an alarm delay or a defrost.
     #[arg(long, value_parser = duration, value_name = "DURATION", help_heading = ALLOWANCE)]
-    pub allow_per_excursion: Option<u64>,
+    pub allow_per_excursion: Option<TimeSpan>,
 
     /// Permit excursions that together last at most this long, as `2h`: a stability budget.
     #[arg(long, value_parser = duration, value_name = "DURATION", help_heading = ALLOWANCE)]
-    pub allow_in_total: Option<u64>,
+    pub allow_in_total: Option<TimeSpan>,
 
     /// Permit excursions above --max up to this value. [default: with a duration and neither bound, any value on both sides]
     #[arg(long, allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER", help_heading = ALLOWANCE)]
@@ -79,12 +80,12 @@ pub struct Options {
 
     /// The longest time between two readings that counts as seen, as `30min`. [default: three times the logger's interval]
     #[arg(long, value_parser = duration, value_name = "DURATION", help_heading = PERIOD)]
-    pub max_gap: Option<u64>,
+    pub max_gap: Option<TimeSpan>,
 
     /// Accept rows that cannot be read, if each stands for at most this long, as `20min`. A row with a readable time stands for
     /// no length. [default: an unreadable row prevents VERIFIED]
     #[arg(long, value_parser = duration, value_name = "DURATION", help_heading = PERIOD)]
-    pub max_loss: Option<u64>,
+    pub max_loss: Option<TimeSpan>,
 
     /// Whether the files are exports of one logger, or of separate ones. [default: files with the same serial number are of one]
     #[arg(long, value_name = "WHICH", help_heading = LOGGERS)]
@@ -104,7 +105,7 @@ pub struct Options {
 
     /// Treat a value that does not change for this long as missing, as `2h`.
     #[arg(long, value_parser = duration, value_name = "DURATION", conflicts_with = "on_change", help_heading = LOGGERS)]
-    pub stuck: Option<u64>,
+    pub stuck: Option<TimeSpan>,
 
     /// The sensors write a row only when their value changes, so each value holds until the next row.
     #[arg(long, help_heading = LOGGERS)]
@@ -294,7 +295,7 @@ fn accuracy(text: &str) -> Result<f64, String> {
 }
 
 /// A length of time in nanoseconds.
-fn duration(text: &str) -> Result<u64, String> {
+fn duration(text: &str) -> Result<TimeSpan, String> {
     inquisitor_manifest::duration(text).ok_or_else(|| {
         format!("`{text}` is no length of time; write it with a unit, as `30min` or `1h30min`")
     })

@@ -11,6 +11,7 @@ use inquisitor_findings::format::counted;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::{LogLevel, LogLine};
 use inquisitor_report::printable;
+use inquisitor_values::InquiryId;
 
 use crate::print;
 
@@ -72,7 +73,7 @@ impl Display {
 }
 
 impl Observer for Display {
-    fn event(&self, _: &str, event: Event) {
+    fn event(&self, _: &InquiryId, event: Event) {
         if let Some(progress) = of_engine(event) {
             self.show(&progress);
         }

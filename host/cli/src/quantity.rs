@@ -51,7 +51,7 @@ impl FromStr for Period {
 
     fn from_str(text: &str) -> Result<Self, String> {
         inquisitor_manifest::duration(text)
-            .map(|nanoseconds| Self(Duration::from_nanos(nanoseconds)))
+            .map(|span| Self(span.into()))
             .ok_or_else(|| format!("`{text}` is no length of time; write it as `10s`, `500ms` or `1h30min`"))
     }
 }
@@ -68,8 +68,7 @@ impl FromStr for Size {
 
 impl fmt::Display for Period {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let nanoseconds = u64::try_from(self.0.as_nanos()).unwrap_or(u64::MAX);
-        formatter.write_str(&inquisitor_manifest::show_duration(nanoseconds))
+        formatter.write_str(&inquisitor_manifest::show_duration(self.0.into()))
     }
 }
 

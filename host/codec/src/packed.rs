@@ -3,6 +3,8 @@
 //! Times are the changes of their distance, as zigzag LEB128. Values begin with their number of decimal places, and follow as integers
 //! in the same form. Values that have no short decimal form begin with 255, and follow as little-endian `f64`.
 
+use inquisitor_values::Timestamp;
+
 const BINARY: u8 = u8::MAX;
 /// The most decimal places with which a number is stored as an integer.
 const MAX_PLACES: u8 = 9;
@@ -31,7 +33,7 @@ pub(crate) fn from_decimals(places: u8, integers: Vec<i64>) -> Vec<f64> {
 /// Packs any list of values.
 pub fn pack_values(values: &[f64]) -> Vec<u8> {
     match decimals(values) {
-        Some((places, integers)) => [vec![places], pack_times(&integers)].concat(),
+        Some((places, integers)) => [vec![places], pack_integers(integers.into_iter())].concat(),
         None => [BINARY].into_iter().chain(values.iter().flat_map(|value| value.to_le_bytes())).collect(),
     }
 }
@@ -39,17 +41,22 @@ pub fn pack_values(values: &[f64]) -> Vec<u8> {
 /// The reverse of [`pack_values`].
 pub fn unpack_values(packed: &[u8]) -> Vec<f64> {
     match packed.split_first() {
-        Some((places @ ..=MAX_PLACES, integers)) => from_decimals(*places, unpack_times(integers)),
+        Some((places @ ..=MAX_PLACES, integers)) => from_decimals(*places, unpack_integers(integers)),
         Some((_, bytes)) => bytes.as_chunks().0.iter().copied().map(f64::from_le_bytes).collect(),
         None => Vec::new(),
     }
 }
 
 /// Packs any list of times.
-pub fn pack_times(times: &[i64]) -> Vec<u8> {
-    let (mut packed, mut last, mut distance) = (Vec::with_capacity(times.len() + 20), 0, 0);
-    for &time in times {
-        let next = time.wrapping_sub(std::mem::replace(&mut last, time));
+pub fn pack_times(times: &[Timestamp]) -> Vec<u8> {
+    pack_integers(times.iter().map(|time| time.as_nanos()))
+}
+
+/// Packs the changes of the distances between neighbours, as zigzag varints.
+fn pack_integers(integers: impl ExactSizeIterator<Item = i64>) -> Vec<u8> {
+    let (mut packed, mut last, mut distance) = (Vec::with_capacity(integers.len() + 20), 0, 0);
+    for integer in integers {
+        let next = integer.wrapping_sub(std::mem::replace(&mut last, integer));
         let change = next.wrapping_sub(std::mem::replace(&mut distance, next));
         let mut zigzag = ((change << 1) ^ (change >> 63)).cast_unsigned();
         while zigzag >= 0x80 {
@@ -75,7 +82,11 @@ pub(crate) fn count_times(packed: &[u8]) -> usize {
 }
 
 /// The reverse of [`pack_times`]. Other bytes give other times.
-pub fn unpack_times(packed: &[u8]) -> Vec<i64> {
+pub fn unpack_times(packed: &[u8]) -> Vec<Timestamp> {
+    unpack_integers(packed).into_iter().map(Timestamp::from_nanos).collect()
+}
+
+fn unpack_integers(packed: &[u8]) -> Vec<i64> {
     let (mut bytes, mut last, mut distance) = (packed.iter(), 0_i64, 0_i64);
     let next = |_| {
         let (mut zigzag, mut shift) = (0_u64, 0_u32);
@@ -99,9 +110,9 @@ mod tests {
 
     #[test]
     fn any_times_come_back_and_regular_ones_take_a_byte() {
-        let times = [i64::MAX, i64::MIN, 0, -1, 1_735_689_600_000_000_000, 7, 7];
+        let times = [i64::MAX, i64::MIN, 0, -1, 1_735_689_600_000_000_000, 7, 7].map(Timestamp::from_nanos);
         assert_eq!(unpack_times(&pack_times(&times)), times);
-        assert_eq!(pack_times(&[100, 160, 220, 280, 339]), [200, 1, 79, 0, 0, 1]);
+        assert_eq!(pack_times(&[100, 160, 220, 280, 339].map(Timestamp::from_nanos)), [200, 1, 79, 0, 0, 1]);
     }
 
     #[test]

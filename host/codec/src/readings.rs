@@ -15,7 +15,7 @@
 use std::io::{self, Write};
 
 use inquisitor_findings::reading::{Observation, Series};
-use inquisitor_values::{DataFormat, MAX_BLOB_BYTES};
+use inquisitor_values::{DataFormat, MAX_BLOB_BYTES, Timestamp};
 
 use crate::packed;
 
@@ -91,7 +91,8 @@ pub fn decode_readings(blob: &[u8]) -> Result<Observation, DecodeError> {
     let mut room = MAX_BLOB_BYTES / 8;
     for series in &mut observation.series {
         if blob.starts_with(MAGIC) {
-            series.times = take(&mut rest)?.iter().copied().map(i64::from_le_bytes).collect();
+            series.times =
+                take(&mut rest)?.iter().copied().map(i64::from_le_bytes).map(Timestamp::from_nanos).collect();
             series.values = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
         } else {
             let (times, values) =
@@ -137,7 +138,7 @@ fn columns(observation: &Observation, is_packed: bool) -> Option<Vec<u8>> {
             put(&mut blob, &packed::pack_times(&series.times), u8::to_le_bytes);
             put(&mut blob, &packed::pack_values(&series.values), u8::to_le_bytes);
         } else {
-            put(&mut blob, &series.times, i64::to_le_bytes);
+            put(&mut blob, &series.times, |time| time.as_nanos().to_le_bytes());
             put(&mut blob, &series.values, f64::to_le_bytes);
         }
         put(&mut blob, &series.uncertainties, f64::to_le_bytes);

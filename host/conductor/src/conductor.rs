@@ -16,9 +16,9 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use inquisitor_journal::{
-    Applied, AttemptStore, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Journal, JournalError,
-    LineageStore, Outline,
+    Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, LineageStore, Outline,
 };
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use parking_lot::Mutex;
 
 pub use members::{MemberStatus, Staleness};
@@ -30,7 +30,6 @@ use inquisitor_journal::execution::{Executors, Worker};
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_ledger::Signer;
 use inquisitor_peer::WorkerHandler;
-use inquisitor_values::DataFormat;
 use openraft::ServerState;
 use tokio::time::timeout;
 
@@ -238,7 +237,7 @@ impl Conductor {
     ///
     /// # Errors
     /// If no leader and majority answered, nothing was ever committed, or a blob cannot be fetched.
-    pub fn backup(&self, at: i64) -> BoxFuture<'_, Result<Backup>> {
+    pub fn backup(&self, at: Timestamp) -> BoxFuture<'_, Result<Backup>> {
         Box::pin(async move {
             self.node.linearize().await?;
             Backup::of_member(&self.node, &self.files.snapshots, at).await
@@ -412,23 +411,23 @@ impl AttemptStore for Conductor {
         self.node.format()
     }
 
-    async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
+    async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
         Ok(self.inquiry_into(id, |inquiry| inquiry).await?)
     }
 
-    async fn outline(&self, id: &str) -> Result<Option<Outline>, JournalError> {
+    async fn outline(&self, id: &InquiryId) -> Result<Option<Outline>, JournalError> {
         Ok(self.read_few(|store| read::outline(store, id))?)
     }
 
-    async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError> {
-        Ok(self.node.put_blob(bytes).await?.to_string())
+    async fn put_blob(&self, bytes: Vec<u8>) -> Result<Digest, JournalError> {
+        Ok(Digest::from_hex(self.node.put_blob(bytes).await?.to_string()))
     }
 
-    async fn blob(&self, digest: &str) -> Result<Vec<u8>, JournalError> {
+    async fn blob(&self, digest: &Digest) -> Result<Vec<u8>, JournalError> {
         self.node.blob(digest).await
     }
 
-    async fn pushed(&self, inquiry: &str, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+    async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
         // The lease says which rows are read, and may not be applied here yet.
         if !self.is_alone() {
             self.linearize().await?;
@@ -486,7 +485,7 @@ impl Journal for Conductor {
         self.signer.verifier_keys().next().map(ToString::to_string)
     }
 
-    async fn behind(&self, inquiry: &str) -> Result<Vec<usize>, JournalError> {
+    async fn behind(&self, inquiry: &InquiryId) -> Result<Vec<usize>, JournalError> {
         let inquiry = inquiry.to_owned();
         Ok(self.read(move |store| read::behind(store, &inquiry)).await?)
     }

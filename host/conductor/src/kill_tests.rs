@@ -4,6 +4,8 @@ use std::os::unix::process::ExitStatusExt as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use inquisitor_values::Timestamp;
+
 use crate::state::rows::{ReadRows as _, View};
 use crate::state::store::StateStore;
 use crate::state::table::Table;
@@ -78,7 +80,7 @@ async fn a_restore_that_is_killed_at_any_sync_is_whole_or_refused() {
     }
     let folder = tempfile::tempdir().unwrap();
     let conductor = Conductor::open(ConductorConfig::new(folder.path().join("data"), "a")).await.unwrap();
-    let (mut backup, mut bytes) = (conductor.backup(1).await.unwrap(), Vec::new());
+    let (mut backup, mut bytes) = (conductor.backup(Timestamp::from_nanos(1)).await.unwrap(), Vec::new());
     while let Some(piece) = backup.next().await.unwrap() {
         bytes.extend(piece);
     }

@@ -7,7 +7,7 @@ use inquisitor_findings::alarm::Pause;
 use inquisitor_findings::finding::{Remark, detail};
 use inquisitor_findings::loss::Losses;
 use inquisitor_findings::{Carryover, Clock, StepFailure, legacy};
-use inquisitor_journal::BlobDigest;
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// The basis of the last finding of a continuous inquiry.
@@ -28,16 +28,16 @@ pub(crate) struct JudgedRound {
     pub(crate) step: usize,
     pub(crate) round: u32,
     /// The time of its readings that have none.
-    pub(crate) time: i64,
+    pub(crate) time: Timestamp,
 }
 
 /// The basis of the finding of a period.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PeriodBasis {
     /// The start of the period, in nanoseconds since the Unix epoch.
-    pub from: i64,
+    pub from: Timestamp,
     /// Its end, exclusive.
-    pub until: i64,
+    pub until: Timestamp,
     /// The earlier periods that gave the lead-in, newest first.
     pub earlier: Vec<EarlierPeriod>,
     pub(crate) unread: Summary,
@@ -68,18 +68,18 @@ impl PeriodBasis {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Edit {
     /// The inquiry whose plan was replaced.
-    pub predecessor: String,
+    pub predecessor: InquiryId,
     /// When, in nanoseconds since the Unix epoch.
-    pub at: i64,
+    pub at: Timestamp,
 }
 
 /// A period that ended before the one that is judged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EarlierPeriod {
     /// Its end, in nanoseconds since the Unix epoch.
-    pub until: i64,
+    pub until: Timestamp,
     /// SHA-256 of its stored readings.
-    pub readings: BlobDigest,
+    pub readings: Digest,
 }
 
 /// A [`Carryover`] with the fields that its own stored form leaves out.

@@ -9,6 +9,7 @@ use inquisitor_journal::events::Observer;
 use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Bounds, Origin};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::clock::Clock;
 use crate::conclude::{Concluder, Present, Presents, UnsavedNotices};
@@ -39,7 +40,7 @@ impl Engine {
     }
 
     /// An engine for simulations. Its schedule follows Tokio's clock, which a test can pause, and it is `now` at this moment.
-    pub fn simulated(journal: Arc<dyn Journal>, executor: Arc<LocalExecutor>, now: i64) -> Self {
+    pub fn simulated(journal: Arc<dyn Journal>, executor: Arc<LocalExecutor>, now: Timestamp) -> Self {
         let clock = Clock::Timer { epoch: now, start: tokio::time::Instant::now() };
         Self::around(Concluder::new(journal, executor, None, clock))
     }
@@ -101,7 +102,7 @@ impl Engine {
     /// If the journal cannot be read, or the finding takes too long.
     pub fn running_period<'a>(
         &'a self,
-        id: &'a str,
+        id: &'a InquiryId,
         purpose: Purpose,
     ) -> BoxFuture<'a, Result<Option<Answer>, EngineError>> {
         Box::pin(asked::running_period(&self.driver.concluder, id, purpose))
@@ -127,8 +128,8 @@ impl Engine {
     /// If the journal cannot be read.
     pub fn present<'a>(
         &'a self,
-        id: &'a str,
-        stored: i64,
+        id: &'a InquiryId,
+        stored: Timestamp,
     ) -> BoxFuture<'a, Result<Option<Present>, EngineError>> {
         Box::pin(self.presents.get(&self.driver.concluder, id, stored))
     }
@@ -141,7 +142,7 @@ impl Engine {
     /// [`EngineError::Destination`] is different: the inquiry has concluded, but a destination did not get its reports.
     pub fn drive<'a>(
         &'a self,
-        id: &'a str,
+        id: &'a InquiryId,
         observer: Arc<dyn Observer>,
         drive: Drive,
     ) -> BoxFuture<'a, Result<Inquiry, EngineError>> {

@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_journal::lineage::Takeover;
-use inquisitor_journal::{Applied, Command, InquiryId, Journal, JournalError, now};
+use inquisitor_journal::{Applied, Command, Journal, JournalError};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Access, Bounds, Origin};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::recent::RecentDigests;
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 
 use crate::commit::commit;
 use crate::error::EngineError;
@@ -68,7 +68,7 @@ pub struct Submitted {
     /// Whether an earlier submission with the same idempotency key made it.
     pub earlier: bool,
     /// When this submission was made, in nanoseconds since the Unix epoch.
-    pub at: i64,
+    pub at: Timestamp,
 }
 
 /// Stores new inquiries.
@@ -76,7 +76,7 @@ pub(crate) struct Intake {
     journal: Arc<dyn Journal>,
     catalogue: Arc<Catalogue>,
     /// The components that the journal is known to have.
-    stored: RecentDigests<String>,
+    stored: RecentDigests<Digest>,
     /// Locked while a component is put into the journal.
     keeping: tokio::sync::Mutex<()>,
 }
@@ -87,15 +87,13 @@ impl Intake {
     }
 
     pub(crate) async fn submit(&self, submission: Submission) -> Result<Submitted, EngineError> {
-        let digests: BTreeSet<&str> =
-            submission.plan.instruments.values().map(|instrument| instrument.digest.as_str()).collect();
+        let digests: BTreeSet<&Digest> =
+            submission.plan.instruments.values().map(|instrument| &instrument.digest).collect();
         for digest in digests {
             self.keep_component(digest).await?;
         }
         let (manifest, text) = match submission.manifest {
-            text if text.len() <= SMALL_MANIFEST => {
-                (inquisitor_manifest::digest(text.as_bytes()), Some(text))
-            }
+            text if text.len() <= SMALL_MANIFEST => (Digest::of(&text), Some(text)),
             text => (self.journal.put_blob(text.into_bytes()).await?, None),
         };
         // Series need this format. While a member cannot read it, the inquiry runs without them.
@@ -105,8 +103,8 @@ impl Intake {
         {
             tracing::warn!(%error, "readings outside periods are not kept yet");
         }
-        let inquiry = uuid::Uuid::now_v7().to_string();
-        let at = now();
+        let inquiry = InquiryId::new(uuid::Uuid::now_v7().to_string());
+        let at = Timestamp::now();
         let submit = Command::Submit {
             inquiry: inquiry.clone(),
             plan: Box::new(submission.plan),
@@ -136,7 +134,7 @@ impl Intake {
     }
 
     /// Store the component of an installed file as a blob, because the file may be replaced while the inquiry runs.
-    async fn keep_component(&self, digest: &str) -> Result<(), EngineError> {
+    async fn keep_component(&self, digest: &Digest) -> Result<(), EngineError> {
         if self.stored.has(digest) {
             return Ok(());
         }
@@ -161,6 +159,7 @@ impl Intake {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::Digest;
     use std::sync::Arc;
 
     use inquisitor_executor::catalogue::Catalogue;
@@ -179,7 +178,7 @@ mod tests {
         let catalogue = Catalogue::of(runtime.load(&bytes).await.unwrap(), file.clone());
         let journal = Arc::new(MemoryJournal::default());
         let intake = Intake::new(journal.clone(), Arc::new(catalogue));
-        let digest = inquisitor_manifest::digest(&bytes);
+        let digest = Digest::of(&bytes);
 
         intake.keep_component(&digest).await.unwrap();
         assert_eq!(journal.blob(&digest).await.unwrap(), bytes);

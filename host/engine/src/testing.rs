@@ -4,12 +4,13 @@
 mod sandbox;
 
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 use inquisitor_testing::{EPOCH, MemoryJournal};
+use inquisitor_values::InquiryId;
 
 pub(crate) use self::sandbox::runtime;
 use crate::engine::Engine;
@@ -28,3 +29,6 @@ pub(crate) fn engine_of(
         LocalExecutor::new(journal.clone(), runtime, Arc::new(catalogue), ExecutorConfig::new("test"));
     (journal.clone(), Engine::simulated(journal, Arc::new(executor), EPOCH))
 }
+
+/// The id of the inquiry in tests that have only one.
+pub(crate) static IT: LazyLock<InquiryId> = LazyLock::new(|| InquiryId::new("it"));

@@ -38,7 +38,7 @@ pub(crate) struct PluginUse {
 impl PluginUse {
     /// A script that fails says nothing of another one that the same plugin runs.
     pub(crate) fn new(tenant: &str, instrument: &PlannedInstrument) -> Self {
-        let mut digest = instrument.digest.clone();
+        let mut digest = instrument.digest.to_string();
         if instrument.script_line.is_some() {
             let parameters = Value::Object(instrument.parameters.clone()).to_string();
             digest.push_str(&inquisitor_manifest::digest(parameters.as_bytes()));

@@ -12,12 +12,10 @@ use std::time::Duration;
 
 use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Capabilities;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, InquiryId};
 use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, timeout_at};
-
-use crate::limits::nanoseconds;
 
 /// The longest wait for a turn, whatever timeout a manifest gives its attempts.
 const LONGEST_WAIT: Duration = Duration::from_secs(1800);
@@ -107,7 +105,7 @@ impl Turns {
         &self,
         devices: &Devices,
         tenant: &str,
-        inquiry: &str,
+        inquiry: &InquiryId,
         patience: Duration,
     ) -> Result<Turn, Failure> {
         let exclusive: Vec<&Device> = devices.exclusive().collect();
@@ -116,11 +114,11 @@ impl Turns {
         let mut queues = Vec::new();
         for device in exclusive {
             for among in
-                [Among::CallsOf(inquiry.to_owned()), Among::InquiriesOf(tenant.to_owned()), Among::Tenants]
+                [Among::CallsOf(inquiry.to_string()), Among::InquiriesOf(tenant.to_owned()), Among::Tenants]
             {
                 let queue = self.queue(device, among);
                 let Ok(first) = timeout_at(deadline, queue.lock_owned()).await else {
-                    let waited = show_duration(nanoseconds(patience));
+                    let waited = show_duration(patience.into());
                     let message = format!("other steps kept {device} busy for {waited}");
                     return Err(Failure::Unavailable { message, retry_after: None });
                 };
@@ -160,7 +158,7 @@ mod tests {
     async fn order(calls: &[(&str, &str, &[&str])]) -> String {
         let (turns, order) = (&Turns::default(), &Mutex::new(String::new()));
         join_all(calls.iter().map(|&(tenant, inquiry, names)| async move {
-            let _turn = turns.wait(&ports(names), tenant, inquiry, PATIENCE).await.unwrap();
+            let _turn = turns.wait(&ports(names), tenant, &InquiryId::new(inquiry), PATIENCE).await.unwrap();
             order.lock().push_str(inquiry);
             tokio::time::sleep(Duration::from_secs(1)).await;
         }))
@@ -190,8 +188,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_wait_is_bounded() {
         let (turns, bus) = (Turns::default(), ports(&["bus"]));
-        let _held = turns.wait(&bus, "t", "a", PATIENCE).await.unwrap();
-        let failure = turns.wait(&bus, "u", "b", PATIENCE).await.err().unwrap();
+        let _held = turns.wait(&bus, "t", &InquiryId::new("a"), PATIENCE).await.unwrap();
+        let failure = turns.wait(&bus, "u", &InquiryId::new("b"), PATIENCE).await.err().unwrap();
         assert!(failure.to_string().contains("other steps kept the serial port `bus` busy for"), "{failure}");
     }
 

@@ -10,7 +10,7 @@ use inquisitor_findings::reading::Observation;
 use inquisitor_folder::confine::{FolderGrant, Refusal};
 use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::Propagation;
-use inquisitor_journal::{AttemptStore, Inquiry, KeptState, StepRecord, StepResult, now};
+use inquisitor_journal::{AttemptStore, Inquiry, KeptState, StepRecord, StepResult};
 use inquisitor_manifest::line_and_rest;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{FileGrant, Substrate};
@@ -24,7 +24,7 @@ use inquisitor_resources::threads::Threads;
 use inquisitor_runtime::Runtime;
 use inquisitor_runtime::request::Report;
 use inquisitor_sources::{Data, Host, Opening, ReadError, Request, Sources, Wanted};
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 
 use crate::attempt::{Attempt, AttemptError};
 use crate::breaker::{Breakers, PluginUse, open_message};
@@ -32,7 +32,7 @@ use crate::catalogue::Catalogue;
 use crate::config::ExecutorConfig;
 use crate::crash_guard::CrashGuard;
 use crate::disk::Disk;
-use crate::limits::{self, HostLimits, attempt_timeout, nanoseconds, timed_out};
+use crate::limits::{self, HostLimits, attempt_timeout, timed_out};
 use crate::losses;
 use crate::named_secrets::NamedSecrets;
 use crate::record::record;
@@ -66,7 +66,7 @@ pub struct LocalExecutor {
 struct Progress {
     running: Running,
     /// As in [`StepRecord::data_written`], whether the instrument reads the data or not.
-    data_written: Option<i64>,
+    data_written: Option<Timestamp>,
     files: Vec<FileRead>,
     losses: Vec<Loss>,
     recording: Option<Captured>,
@@ -216,18 +216,18 @@ impl LocalExecutor {
     }
 
     /// Drops what is kept for the next rounds of an inquiry: open sessions, subscriptions and cached answers.
-    pub fn forget(&self, inquiry: &str) {
+    pub fn forget(&self, inquiry: &InquiryId) {
         self.sandbox.forget(inquiry);
         self.sources.forget(inquiry);
     }
 
     /// Gives the open session of a step, if this host has one, to the same step of a successor.
-    pub fn pass_session(&self, predecessor: &str, successor: &str, step: &str) {
+    pub fn pass_session(&self, predecessor: &InquiryId, successor: &InquiryId, step: &str) {
         self.sandbox.pass_on(predecessor, successor, step);
     }
 
     /// Closes the open session of a step, if this host has one.
-    pub fn close_session(&self, inquiry: &str, step: &str) {
+    pub fn close_session(&self, inquiry: &InquiryId, step: &str) {
         self.sandbox.close(inquiry, step);
     }
 
@@ -275,7 +275,7 @@ impl LocalExecutor {
                 Some(KeptState::Inline(state)) => Some(state.clone()),
                 Some(KeptState::Blob(digest)) => Some(store.blob(digest).await?),
             };
-            let started = now();
+            let started = Timestamp::now();
             let (id, parameters) = match &attempt.step.action {
                 Action::SelfTest { instrument } => (instrument, None),
                 Action::Observe { instrument, parameters, .. } => (instrument, Some(parameters)),
@@ -284,7 +284,7 @@ impl LocalExecutor {
                     return Ok(StepRecord::without_call(
                         StepResult::Inline(Observation::default()),
                         started,
-                        now(),
+                        Timestamp::now(),
                     ));
                 }
             };
@@ -409,7 +409,7 @@ impl LocalExecutor {
             tracing::warn!(
                 plugin = instrument.plugin,
                 tenant = of.tenant,
-                inquiry = inquiry.id,
+                inquiry = inquiry.id.as_str(),
                 seconds = cool_down.as_secs(),
                 "a plugin failed too often in a row, and is left alone for a while"
             );
@@ -441,7 +441,7 @@ impl LocalExecutor {
             if began.elapsed() + wait > timeout {
                 return Err(Failure::Unavailable {
                     message: open_message(instrument, wait),
-                    retry_after: Some(nanoseconds(wait)),
+                    retry_after: Some(wait.into()),
                 });
             }
             tokio::time::sleep(wait).await;
@@ -458,7 +458,7 @@ fn called(call: &Call<'_>, report: &Report, since: Option<Instant>) -> Event {
         plugin: call.instrument.plugin.clone(),
         version: call.instrument.version.clone(),
         outcome: report.result.as_ref().map_or_else(Failure::name, |_| "completed"),
-        took_ns: since.map_or(0, |since| nanoseconds(since.elapsed())),
+        took_ns: since.map_or(TimeSpan::ZERO, |since| since.elapsed().into()),
         usage: report.usage,
         round: call.attempt.round,
         attempt: call.attempt.number,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use inquisitor_journal::execution::Lost;
 use inquisitor_journal::{AttemptStore, Inquiry};
 use inquisitor_manifest::plan::memory_of;
+use inquisitor_values::InquiryId;
 use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
@@ -18,7 +19,7 @@ const MAX_MEMORY: usize = 64 << 20;
 type Entry = OnceCell<(Arc<Inquiry>, usize)>;
 
 /// Inquiries by id, without the states of their steps, because those change.
-pub(crate) struct InquiryCache(Mutex<LruCache<String, Arc<Entry>>>);
+pub(crate) struct InquiryCache(Mutex<LruCache<InquiryId, Arc<Entry>>>);
 
 impl Default for InquiryCache {
     fn default() -> Self {
@@ -28,8 +29,8 @@ impl Default for InquiryCache {
 
 impl InquiryCache {
     /// The inquiry. Callers that ask for the same one at the same time share one read.
-    pub(crate) async fn get(&self, store: &dyn AttemptStore, id: &str) -> Result<Arc<Inquiry>, Lost> {
-        let entry = self.0.lock().get_or_insert(id.to_owned(), Arc::default).clone();
+    pub(crate) async fn get(&self, store: &dyn AttemptStore, id: &InquiryId) -> Result<Arc<Inquiry>, Lost> {
+        let entry = self.0.lock().get_or_insert(id.clone(), Arc::default).clone();
         if let Some((inquiry, _)) = entry.get() {
             return Ok(inquiry.clone());
         }
@@ -47,7 +48,7 @@ impl InquiryCache {
     }
 }
 
-async fn read(store: &dyn AttemptStore, id: &str) -> Result<(Arc<Inquiry>, usize), Lost> {
+async fn read(store: &dyn AttemptStore, id: &InquiryId) -> Result<(Arc<Inquiry>, usize), Lost> {
     match store.inquiry(id).await {
         Ok(Some(mut inquiry)) => {
             (inquiry.steps, inquiry.interim) = Default::default();
@@ -78,23 +79,26 @@ mod tests {
         for number in 0..=MAX_INQUIRIES {
             journal.submit(&number.to_string(), "default", small.clone());
         }
-        let first = cache.get(&journal, "0").await.unwrap();
-        assert!(Arc::ptr_eq(&first, &cache.get(&journal, "0").await.unwrap()));
+        let first = cache.get(&journal, &InquiryId::new("0")).await.unwrap();
+        assert!(Arc::ptr_eq(&first, &cache.get(&journal, &InquiryId::new("0")).await.unwrap()));
         for number in 1..=MAX_INQUIRIES {
-            cache.get(&journal, &number.to_string()).await.unwrap();
+            cache.get(&journal, &InquiryId::new(&number.to_string())).await.unwrap();
         }
         assert_eq!(kept(&cache), MAX_INQUIRIES);
-        assert!(!Arc::ptr_eq(&first, &cache.get(&journal, "0").await.unwrap()), "it went and came back");
+        assert!(
+            !Arc::ptr_eq(&first, &cache.get(&journal, &InquiryId::new("0")).await.unwrap()),
+            "it went and came back"
+        );
     }
 
     #[tokio::test]
     async fn one_that_is_not_there_is_asked_for_again() {
         let (journal, cache) = (MemoryJournal::default(), InquiryCache::default());
-        let lost = cache.get(&journal, "q").await.unwrap_err();
+        let lost = cache.get(&journal, &InquiryId::new("q")).await.unwrap_err();
         assert!(lost.reason.contains("the inquiry q is not known there"), "{lost}");
         assert_eq!(kept(&cache), 0);
         journal.submit("q", "default", plan("", ""));
-        assert_eq!(cache.get(&journal, "q").await.unwrap().id, "q");
+        assert_eq!(cache.get(&journal, &InquiryId::new("q")).await.unwrap().id, "q");
     }
 
     #[tokio::test]
@@ -104,7 +108,7 @@ mod tests {
             let mut plan = plan("", "");
             plan.name = "[".repeat(MAX_MEMORY / 2 / memory_of(b"[["));
             journal.submit(id, "default", plan);
-            cache.get(&journal, id).await.unwrap();
+            cache.get(&journal, &InquiryId::new(id)).await.unwrap();
             assert_eq!(kept(&cache), 1, "{id}");
         }
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use inquisitor_journal::Inquiry;
 use inquisitor_manifest::spec;
 use inquisitor_runtime::request::Limits;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TimeSpan};
 
 /// By default, an attempt may take this many times the limit of one call. It also opens and calibrates the instrument.
 const ATTEMPT_CALLS: u32 = 3;
@@ -35,7 +35,7 @@ pub(crate) fn attempt_timeout(inquiry: &Inquiry, limits: &Limits) -> Duration {
 /// The limits that the manifest sets itself.
 pub(crate) fn declared(inquiry: &Inquiry) -> spec::Limits {
     let asked = &inquiry.plan.limits;
-    spec::Limits { wall: declared_timeout(inquiry).map(nanoseconds).or(asked.wall), ..asked.clone() }
+    spec::Limits { wall: declared_timeout(inquiry).map(TimeSpan::from).or(asked.wall), ..asked.clone() }
 }
 
 fn declared_timeout(inquiry: &Inquiry) -> Option<Duration> {
@@ -44,10 +44,6 @@ fn declared_timeout(inquiry: &Inquiry) -> Option<Duration> {
 
 pub(crate) fn timed_out(timeout: Duration) -> Failure {
     Failure::WallLimit { limit_ms: u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX) }
-}
-
-pub(crate) fn nanoseconds(duration: Duration) -> u64 {
-    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
 /// The longest that a call may take whatever the manifest says. Some devices measure for minutes.
@@ -62,8 +58,8 @@ fn capped(
     attempt: Option<Duration>,
 ) -> Limits {
     let least = |of: fn(&spec::Limits) -> Option<u64>| [of(tenant), of(manifest)].into_iter().flatten().min();
-    let asked = manifest.wall.map(Duration::from_nanos).or(attempt);
-    let most = [tenant.wall.map(Duration::from_nanos), attempt, Some(LONGEST_CALL)];
+    let asked = manifest.wall.map(Duration::from).or(attempt);
+    let most = [tenant.wall.map(Duration::from), attempt, Some(LONGEST_CALL)];
     Limits {
         fuel: least(|limits| limits.fuel).into_iter().chain(host.fuel).min(),
         wall: most.into_iter().flatten().fold(asked.unwrap_or(host.wall), Duration::min),
@@ -73,6 +69,8 @@ fn capped(
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::TimeSpan;
+
     use super::*;
 
     #[test]
@@ -89,7 +87,7 @@ mod tests {
         assert_eq!(of(400 * MIB, &any, u64::MAX), (15_000_000, 256, 256, 130));
         assert_eq!(of(u64::MAX, &any, u64::MAX), (15_000_000, 256, 256, 600));
         assert_eq!(of(400 * MIB, &any, 0), (15_000_000, 64, 256, 130), "a small host has nothing to spare");
-        let tenant = spec::Limits { memory: Some(16 * MIB), fuel: None, wall: Some(5_000_000_000) };
+        let tenant = spec::Limits { memory: Some(16 * MIB), fuel: None, wall: Some(TimeSpan::from_secs(5)) };
         assert_eq!(of(400 * MIB, &tenant, u64::MAX), (15_000_000, 16, 16, 5));
     }
 
@@ -97,7 +95,7 @@ mod tests {
     fn no_limit_is_above_the_hosts_or_the_tenants() {
         let host = Limits { memory: 100, fuel: None, wall: Duration::from_secs(10), ..Limits::default() };
         let asked = |memory, fuel, seconds: Option<u64>| {
-            let wall = seconds.map(|seconds| seconds * 1_000_000_000);
+            let wall = seconds.map(TimeSpan::from_secs);
             spec::Limits { memory, fuel, wall }
         };
         let (nothing, tenant) = (asked(None, None, None), asked(Some(50), Some(9), Some(20)));

@@ -2,6 +2,7 @@
 
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observation, Reading, Value};
+use inquisitor_values::Timestamp;
 
 /// The attributes that make a reading of text the report of a loss. `docs/reference/contract.md` describes them.
 const FROM: &str = "inquisitor:lost-from";
@@ -20,7 +21,7 @@ pub(crate) fn take_reported(observation: &mut Observation) -> Vec<Loss> {
 fn reported(reading: &Reading) -> Option<Loss> {
     let Value::Text(message) = &reading.value else { return None };
     let time = |name: &str| match reading.attributes.get(name)? {
-        Value::Integer(time) => Some(*time),
+        Value::Integer(time) => Some(Timestamp::from_nanos(*time)),
         _ => None,
     };
     let (from, until) = (time(FROM)?, time(UNTIL)?);
@@ -41,6 +42,8 @@ pub(crate) fn bounded(losses: Vec<Loss>) -> Vec<Loss> {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::Timestamp;
+
     use super::*;
 
     #[test]
@@ -60,7 +63,10 @@ mod tests {
         let reported = |message: &str| Cause::Reported { message: message.to_owned() };
         assert_eq!(
             take_reported(&mut observation),
-            [Loss::new(Part::Window, 5, 9, reported("cut")), Loss::new(Part::Message, 5, 9, reported("row"))]
+            [
+                Loss::new(Part::Window, Timestamp::from_nanos(5), Timestamp::from_nanos(9), reported("cut")),
+                Loss::new(Part::Message, Timestamp::from_nanos(5), Timestamp::from_nanos(9), reported("row"))
+            ]
         );
         assert_eq!(observation.readings[0].value, Value::Text("half".to_owned()));
     }

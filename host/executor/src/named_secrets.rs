@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::num::NonZero;
 use std::sync::Arc;
 
-use inquisitor_journal::{Inquiry, InquiryId};
+use inquisitor_journal::Inquiry;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::Resolver;
+use inquisitor_values::InquiryId;
 use lru::LruCache;
 use parking_lot::Mutex;
 

@@ -3,11 +3,11 @@
 use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, encode_readings};
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::{
-    Attached, AttemptStore, Inquiry, JournalError, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult, now,
+    Attached, AttemptStore, Inquiry, JournalError, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult,
 };
 use inquisitor_runtime::request::Report;
 use inquisitor_values::text::bounded;
-use inquisitor_values::{DataFormat, Failure, MAX_BLOB_BYTES};
+use inquisitor_values::{DataFormat, Failure, MAX_BLOB_BYTES, Timestamp};
 
 use crate::attempt::AttemptError;
 use crate::disk::Disk;
@@ -22,12 +22,12 @@ pub(crate) async fn record(
     report: Report,
     captured: Option<Captured>,
     is_state_public: bool,
-    started: i64,
+    started: Timestamp,
 ) -> Result<StepRecord, AttemptError> {
     let Report { result, usage, logs, transcript, state, denials, .. } = report;
     // Nothing is stored then: log lines and transcript are of no use without the readings.
     let not_kept = |failure| {
-        let record = StepRecord::without_call(StepResult::Failed(failure), started, now());
+        let record = StepRecord::without_call(StepResult::Failed(failure), started, Timestamp::now());
         Ok(StepRecord { usage, denials: denials.clone(), ..record })
     };
     let count = result.as_ref().map_or(0, Observation::len);
@@ -104,7 +104,7 @@ pub(crate) async fn record(
         losses: Vec::new(),
         denials,
         started,
-        ended: now(),
+        ended: Timestamp::now(),
     })
 }
 
@@ -123,6 +123,7 @@ fn encode<T: serde::Serialize>(what: &'static str, value: &T) -> Result<Vec<u8>,
 mod tests {
     use inquisitor_codec::decode_readings;
     use inquisitor_testing::{MemoryJournal, plan};
+    use inquisitor_values::InquiryId;
 
     use super::*;
 
@@ -130,7 +131,7 @@ mod tests {
     async fn readings_in_columns_are_stored_only_when_all_members_read_them() {
         let journal = MemoryJournal::default();
         journal.submit("it", "default", plan("", ""));
-        let inquiry = journal.inquiry("it").await.unwrap().unwrap();
+        let inquiry = journal.inquiry(&InquiryId::new("it")).await.unwrap().unwrap();
         let mut observation =
             decode_readings(br#"{"series":[{"quantity":"t","unit":"K","values":[],"confidence":1}]}"#)
                 .unwrap();
@@ -138,15 +139,20 @@ mod tests {
         let report = Report { result: Ok(observation.clone()), ..Report::failed(Failure::Cancelled) };
 
         *journal.old_member.lock().unwrap() = Some("east".to_owned());
-        let refused =
-            record(&journal, &Disk(None), &inquiry, report.clone(), None, false, 0).await.unwrap().result;
+        let refused = record(&journal, &Disk(None), &inquiry, report.clone(), None, false, Timestamp::EPOCH)
+            .await
+            .unwrap()
+            .result;
         assert!(
             matches!(&refused, StepResult::Failed(why) if why.to_string().contains("`east`")),
             "{refused:?}"
         );
 
         *journal.old_member.lock().unwrap() = None;
-        let kept = record(&journal, &Disk(None), &inquiry, report, None, false, 0).await.unwrap().result;
+        let kept = record(&journal, &Disk(None), &inquiry, report, None, false, Timestamp::EPOCH)
+            .await
+            .unwrap()
+            .result;
         let StepResult::Blob { digest, .. } = kept else { panic!("{kept:?}") };
         assert!(decode_readings(&journal.blob(&digest).await.unwrap()).unwrap() == observation);
     }

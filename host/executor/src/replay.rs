@@ -14,7 +14,7 @@ use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
 use inquisitor_runtime::{Plugin, Session, Tape};
 use inquisitor_sources::seed;
 use inquisitor_substrate::batch::Source;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, InquiryId, Timestamp};
 use tokio_util::sync::CancellationToken;
 
 use crate::limits::LONGEST_CALL;
@@ -23,7 +23,7 @@ use crate::losses;
 /// A recorded attempt.
 pub struct Replay<'a> {
     /// Id of the inquiry.
-    pub inquiry: &'a str,
+    pub inquiry: &'a InquiryId,
     /// Its plan.
     pub plan: &'a Plan,
     /// The step.
@@ -33,7 +33,7 @@ pub struct Replay<'a> {
     /// The number of the attempt, from 1.
     pub attempt: u32,
     /// When the attempt began, in nanoseconds since the Unix epoch.
-    pub started: i64,
+    pub started: Timestamp,
     /// The tape, decompressed.
     pub tape: Vec<u8>,
     /// How the attempt used its session.

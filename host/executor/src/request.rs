@@ -17,8 +17,8 @@ use inquisitor_policy::Origin;
 use inquisitor_runtime::Tape;
 use inquisitor_runtime::request::{Facts, Listener, SessionRequest};
 use inquisitor_sources::{Data, Host, Opening, ReadError, file_failure, seed};
-use inquisitor_values::Failure;
 use inquisitor_values::text::bounded;
+use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 
 use crate::attempt::Attempt;
 use crate::limits::HostLimits;
@@ -35,7 +35,7 @@ pub(crate) struct Call<'a> {
     /// The step's parameters, or `None` for a self-test.
     pub(crate) parameters: Option<&'a Parameters>,
     /// Nanoseconds since the Unix epoch.
-    pub(crate) started: i64,
+    pub(crate) started: Timestamp,
 }
 
 /// A call that is ready to be made.
@@ -108,11 +108,10 @@ impl RequestBuilder {
             })
         });
         let serial = serial.collect::<Result<Vec<_>, _>>()?;
-        let keeps_alive = plan
-            .probe_interval(attempt.step)
-            .is_some_and(|interval| u128::from(interval) <= KEEP_ALIVE.as_nanos())
-            && !attempt.step.at_most_once
-            && capabilities.exclusive.is_empty();
+        let keeps_alive =
+            plan.probe_interval(attempt.step).is_some_and(|interval| interval <= TimeSpan::from(KEEP_ALIVE))
+                && !attempt.step.at_most_once
+                && capabilities.exclusive.is_empty();
         let seed = seed(&plan.manifest_digest, call.id, &attempt.step.name, attempt.round);
         Ok(Prepared {
             request: SessionRequest {
@@ -179,7 +178,7 @@ impl RequestBuilder {
 /// Passes log lines and progress of a guest on to the observer of its inquiry.
 struct Forward {
     observer: Arc<dyn Observer>,
-    inquiry: String,
+    inquiry: InquiryId,
     step: String,
     redactor: Redactor,
 }

@@ -10,6 +10,7 @@ use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::{
     Assignment, Declined, Executor, InstrumentMessage, Lost, Offer, OnMessage, Worker,
 };
+use inquisitor_values::InquiryId;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
@@ -100,7 +101,7 @@ impl LeaseWorker {
         let plugin = inquiry.plan.instruments.get(instrument).ok_or_else(missing)?;
         let span = tracing::info_span!(
             "attempt",
-            inquiry = inquiry.id,
+            inquiry = inquiry.id.as_str(),
             tenant = inquiry.bounds.tenant,
             step = step.name,
             instrument,
@@ -197,7 +198,7 @@ struct Split {
 }
 
 impl Observer for Split {
-    fn event(&self, inquiry: &str, event: Event) {
+    fn event(&self, inquiry: &InquiryId, event: Event) {
         match InstrumentMessage::of(&event) {
             Some(said) => (self.on_message)(said),
             None => self.own.event(inquiry, event),

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_values::default_at_end;
+use inquisitor_values::{InquiryId, Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};
 
 use crate::finding::{Finding, Gap, MAX_STRETCHES};
@@ -58,9 +58,9 @@ pub struct Incident {
     /// The reading that raised the alarm, or the last one before a silence.
     pub value: Option<f64>,
     /// When the excursion or the silence began.
-    pub since: i64,
+    pub since: Timestamp,
     /// When its delay was over.
-    pub raised: i64,
+    pub raised: Timestamp,
 }
 
 /// How the excursion of an alarm has gone on, in the unit of its incident.
@@ -91,7 +91,7 @@ impl Progress {
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Closing {
     /// When the alarm ended.
-    pub until: i64,
+    pub until: Timestamp,
     /// The reading that closed it. `None` means that the topic is no longer watched, so the incident may still last.
     pub value: Option<f64>,
 }
@@ -125,7 +125,7 @@ pub struct Signature {
     /// The reason in the person's own words.
     pub reason: String,
     /// When.
-    pub at: i64,
+    pub at: Timestamp,
 }
 
 /// An alarm with all that has happened to it.
@@ -134,9 +134,9 @@ pub struct Alarm {
     /// The index of the ledger entry that opened it.
     pub id: u64,
     /// Id of the inquiry that opened it.
-    pub inquiry: String,
+    pub inquiry: InquiryId,
     /// When the host opened it. That is later than [`Incident::raised`] if the readings arrived late.
-    pub opened: i64,
+    pub opened: Timestamp,
     /// What happened.
     pub incident: Incident,
     /// `None` while it is open.
@@ -161,7 +161,7 @@ impl Alarm {
     }
 
     /// Whether it lasted, opened or was acknowledged between `from` and `until`, which is exclusive.
-    pub fn concerns(&self, from: i64, until: i64) -> bool {
+    pub fn concerns(&self, from: Timestamp, until: Timestamp) -> bool {
         let lasted = self.incident.since < until && self.closing.is_none_or(|closing| closing.until >= from);
         let acknowledged = self.acknowledgement.as_ref().map(|signature| signature.at);
         lasted || acknowledged.into_iter().chain([self.opened]).any(|at| (from..until).contains(&at))
@@ -174,9 +174,9 @@ pub struct Pause {
     /// The index of the ledger entry that planned it.
     pub id: u64,
     /// Its start.
-    pub from: i64,
+    pub from: Timestamp,
     /// Its end, exclusive.
-    pub until: i64,
+    pub until: Timestamp,
     /// The subjects that it covers. If this is empty, it covers all.
     pub subjects: Vec<String>,
     /// Who planned it, and why.
@@ -190,7 +190,7 @@ impl Pause {
     }
 
     /// Whether the pause lasts at this time.
-    pub fn lasts_at(&self, time: i64) -> bool {
+    pub fn lasts_at(&self, time: Timestamp) -> bool {
         (self.from..self.until).contains(&time)
     }
 }
@@ -215,7 +215,7 @@ pub struct Standing {
     /// Whether the topic has an open alarm.
     pub is_open: bool,
     /// When that alarm was raised, or when the last one ended.
-    pub at: i64,
+    pub at: Timestamp,
 }
 
 /// What a finding must know to tell which alarms open and close.

@@ -4,22 +4,22 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::reading::Observed;
 
 /// A clock may be ahead by this many nanoseconds and still count as right.
-pub const CLOCK_TOLERANCE: i64 = 5_000_000_000;
+pub const CLOCK_TOLERANCE: TimeSpan = TimeSpan::from_secs(5);
 
 /// The rounds of a running inquiry, with the readings from the future dated at their arrival. `None` if there are no such readings.
 /// `clocks` gets the instruments whose latest reading is one of them, and loses those whose clock is right again.
 pub(crate) fn redated(
     plan: &Plan,
     observed: &[Observed],
-    now: i64,
-    clocks: &mut BTreeMap<String, u64>,
+    now: Timestamp,
+    clocks: &mut BTreeMap<String, TimeSpan>,
 ) -> Option<Vec<Observed>> {
-    let is_ahead =
-        |one: &Observed, ended: i64| one.times().any(|time| time > ended.saturating_add(CLOCK_TOLERANCE));
+    let is_ahead = |one: &Observed, ended: Timestamp| one.times().any(|time| time > ended + CLOCK_TOLERANCE);
     if clocks.is_empty() && !observed.iter().any(|one| is_ahead(one, one.time)) {
         return None;
     }
@@ -44,14 +44,14 @@ pub(crate) fn redated(
 }
 
 /// The readings keep their order, a nanosecond apart. Of a source that gives its old rows again, only the last one has just arrived.
-fn redate(one: &mut Observed, ended: i64, is_read_again: bool) {
-    let mut ahead: Vec<i64> = one.times().filter(|time| *time > ended).collect();
+fn redate(one: &mut Observed, ended: Timestamp, is_read_again: bool) {
+    let mut ahead: Vec<Timestamp> = one.times().filter(|time| *time > ended).collect();
     ahead.sort_unstable();
     let arrival = one.time;
-    let moved = |time: &mut i64| {
+    let moved = |time: &mut Timestamp| {
         let later = ahead.len() - ahead.partition_point(|other| other <= time);
         if *time > ended && !(is_read_again && later > 0) {
-            *time = arrival.saturating_sub_unsigned(later as u64);
+            *time = arrival - TimeSpan::from_nanos(later as u64);
         }
     };
     one.observation.readings.iter_mut().flat_map(|reading| &mut reading.time).for_each(moved);

@@ -22,6 +22,7 @@ mod departures;
 use std::rc::Rc;
 
 use inquisitor_manifest::spec::{Belief, StateRange};
+use inquisitor_values::TimeSpan;
 
 pub(crate) use self::departures::{Covered, Departures};
 use crate::arithmetic::{self, Sum, count, sum};
@@ -71,7 +72,7 @@ pub fn believe(
     belief: &Belief,
     unit: &str,
     course: &[Moment],
-    unassessed: u64,
+    unassessed: TimeSpan,
 ) -> Result<Believed, InvalidBelief> {
     let model = Model::new(belief, unit)?;
     let k = belief.states.len();
@@ -113,7 +114,7 @@ pub fn believe(
     }
     let (departures, best, unlisted_departures) = tracker.finish();
     let held_throughout = held.value().clamp(0.0, 1.0);
-    let decision = if held_throughout >= belief.decide_at && unassessed == 0 {
+    let decision = if held_throughout >= belief.decide_at && unassessed == TimeSpan::ZERO {
         Some(belief.states[0].clone())
     } else {
         (0..k)
@@ -148,7 +149,7 @@ pub fn nothing_known(belief: &Belief) -> BeliefFinding {
         final_probabilities: belief.states.iter().map(|state| (state.clone(), prior)).collect(),
         departures: Vec::new(),
         moments: 0,
-        unassessed: 0,
+        unassessed: TimeSpan::ZERO,
     }
 }
 
@@ -172,7 +173,7 @@ impl Model {
             .map(|state| belief.ranges.get(state).map(|range| in_unit(state, range, unit)).transpose())
             .collect::<Result<_, InvalidBelief>>()?;
         #[allow(clippy::cast_precision_loss)]
-        let per = belief.per.max(1) as f64;
+        let per = belief.per.max(TimeSpan::NANOSECOND).as_nanos_f64();
         let mut rates = Vec::with_capacity(k);
         for (from, state) in belief.states.iter().enumerate() {
             let row = belief.transition.get(state);
@@ -219,7 +220,7 @@ impl Model {
 
     /// The transition matrix from each moment to the next. Equal steps in a row share one.
     fn transitions(&self, course: &[Moment]) -> Vec<Rc<Vec<Vec<f64>>>> {
-        let mut known: Option<(u64, Rc<Vec<Vec<f64>>>)> = None;
+        let mut known: Option<(TimeSpan, Rc<Vec<Vec<f64>>>)> = None;
         course
             .windows(2)
             .map(|pair| {
@@ -237,10 +238,10 @@ impl Model {
     }
 
     /// exp(Q t), by halving the time until it is short and squaring as often.
-    fn over(&self, elapsed: u64) -> Vec<Vec<f64>> {
+    fn over(&self, elapsed: TimeSpan) -> Vec<Vec<f64>> {
         let k = self.rates.len();
         #[allow(clippy::cast_precision_loss)]
-        let elapsed = elapsed as f64;
+        let elapsed = elapsed.as_nanos_f64();
         let fastest = self.rates.iter().map(|row| sum(row.iter().copied())).fold(0.0, f64::max) * elapsed;
         // After so many halvings, the expected number of transitions in a step is below a millionth.
         let halvings =

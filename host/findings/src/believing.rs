@@ -41,7 +41,7 @@ pub(crate) fn believe(
         if let Some(interval) = planned.and_then(|planned| planned.probe_interval)
             && !(estimator.table.reads_record[rank] && trace.sampling_interval.is_some())
         {
-            trace.max_gap = interval.saturating_mul(INTERVALS_SEEN);
+            trace.max_gap = interval * INTERVALS_SEEN;
         }
     }
     let mut ids = listed(plan, estimator.table, &belief.quantity);
@@ -99,7 +99,7 @@ pub(crate) fn believe(
         next.outvoted = dissenters;
     }
     finding.unassessed += unseen_end;
-    if believed.withheld.is_some() || (is_asserted && unseen_end > 0) {
+    if believed.withheld.is_some() || (is_asserted && unseen_end > TimeSpan::ZERO) {
         finding.decision = None;
     }
     (Some(believed), None)
@@ -125,14 +125,19 @@ fn believed_course(one: &Estimated, rounding: f64) -> Vec<Moment> {
 }
 
 /// A loss that `max_loss` does not tolerate, if more than `max_faulty` instruments have one.
-fn lost(losses: &Losses, ids: &BTreeSet<&str>, max_loss: Option<u64>, max_faulty: usize) -> Option<Withheld> {
+fn lost(
+    losses: &Losses,
+    ids: &BTreeSet<&str>,
+    max_loss: Option<TimeSpan>,
+    max_faulty: usize,
+) -> Option<Withheld> {
     let mut first_of_each = ids.iter().filter_map(|id| Some((*id, losses.beyond(id, max_loss).next()?)));
     let (instrument, first) = first_of_each.nth(max_faulty)?;
     let longest = ids.iter().flat_map(|id| losses.beyond(id, max_loss)).max_by_key(|span| span.longest())?;
     Some(Withheld::Lost {
         instrument: instrument.to_owned(),
         lost: first.lost_data(),
-        max_loss: max_loss_for(longest).map(TimeSpan::from_nanos),
+        max_loss: max_loss_for(longest),
     })
 }
 
@@ -161,7 +166,7 @@ fn possibly_true(
     let is_alone = |row: u32| {
         let time = table.time[row as usize];
         !seen.iter().any(|trace| {
-            let reach = trace.sampling_interval.map_or(u64::MAX, |between| between / 2);
+            let reach = trace.sampling_interval.map_or(TimeSpan::MAX, |between| between / 2);
             trace.instrument != table.instrument(row)
                 && dissent::is_near(trace.points().around(time), time, reach)
         })
@@ -175,7 +180,7 @@ fn possibly_true(
             && is_alone(*row)
     };
     let row = judged.excluded().find(may_be_true)?.0 as usize;
-    let time = Timestamp::from_nanos(table.time[row]);
+    let time = table.time[row];
     Some(Withheld::ExcludedMayBeTrue { time, value: table.value[row], unit: unit.to_owned() })
 }
 
@@ -203,14 +208,16 @@ fn dissent(
 /// asserted state was decided of it. Returns those before the last known moment, and those after it.
 fn unassessed(
     table: &Table<'_>,
-    moments: &[(i64, Option<Moment>)],
+    moments: &[(Timestamp, Option<Moment>)],
     seen: &[Trace<'_>],
     clock: Option<Clock>,
     carryover: &Carryover,
-) -> (u64, u64) {
+) -> (TimeSpan, TimeSpan) {
     let max_gap = seen.iter().map(|trace| trace.max_gap).min().unwrap_or(LONGEST_GAP);
     let began = clock.map(|clock| clock.since);
-    let Some(first) = seen.iter().map(|trace| trace.span.0).chain(began).min() else { return (0, 0) };
+    let Some(first) = seen.iter().map(|trace| trace.span.0).chain(began).min() else {
+        return (TimeSpan::ZERO, TimeSpan::ZERO);
+    };
     let ended = clock.map(|clock| clock.now);
     let last = seen.iter().map(|trace| trace.span.1).chain(ended).max().unwrap_or(first);
     // The kept readings must reach back into the decided time. Otherwise some were forgotten while they were in doubt.
@@ -218,7 +225,7 @@ fn unassessed(
     let overlap = moments.iter().rposition(|(time, moment)| moment.is_some() && Some(*time) <= held_until);
     let (first, moments) = overlap.map_or((first, moments), |at| (moments[at].0, &moments[at..]));
     let (mut known, mut was_lost, mut unseen) =
-        (first, overlap.is_none() && carryover.has_forgotten(table), 0);
+        (first, overlap.is_none() && carryover.has_forgotten(table), TimeSpan::ZERO);
     for (time, moment) in moments {
         if moment.is_none() {
             was_lost = true;
@@ -231,5 +238,5 @@ fn unassessed(
         (known, was_lost) = (*time, false);
     }
     let gap = known.abs_diff(last);
-    (unseen, if was_lost || gap > max_gap { gap } else { 0 })
+    (unseen, if was_lost || gap > max_gap { gap } else { TimeSpan::ZERO })
 }

@@ -103,7 +103,7 @@ impl<'p> Calibrations<'p> {
         (instrument, quantity): (u32, u32),
         value: f64,
         (own, shared): (f64, f64),
-        time: i64,
+        time: Timestamp,
     ) -> Vec<BudgetLine> {
         let prepared = self.prepared.get(&(instrument, quantity));
         let in_unit = |prepared: &Prepared<'_>, u: f64| {
@@ -141,7 +141,7 @@ impl<'p> Calibrations<'p> {
         quantity: u32,
         value: f64,
         stated: f64,
-        time: i64,
+        time: Timestamp,
     ) -> Option<Corrected> {
         Some(self.prepared.get(&(instrument, quantity))?.correct(value, stated, time))
     }
@@ -181,7 +181,7 @@ impl<'p> Correction<'p> {
         let corrected = self
             .0
             .as_ref()
-            .map(|own| own.correct(value, f64::NAN, 0).value)
+            .map(|own| own.correct(value, f64::NAN, Timestamp::EPOCH).value)
             .filter(|corrected| *corrected != value);
         corrected.and_then(|corrected| format!("{corrected:.13e}").parse().ok()).unwrap_or(value)
     }
@@ -210,7 +210,7 @@ impl<'p> Prepared<'p> {
         })
     }
 
-    fn correct(&self, value: f64, stated: f64, time: i64) -> Corrected {
+    fn correct(&self, value: f64, stated: f64, time: Timestamp) -> Corrected {
         let shown = self.there.value(value);
         let (correction, of_correction) = self.at(shown);
         let corrected = shown + correction + self.calibration.offset.unwrap_or(0.0);
@@ -264,12 +264,12 @@ impl<'p> Prepared<'p> {
         self.calibration.resolution.unwrap_or(0.0) / 12.0_f64.sqrt()
     }
 
-    fn drift(&self, time: i64) -> f64 {
+    fn drift(&self, time: Timestamp) -> f64 {
         let (Some(yearly), Some(date)) = (self.calibration.drift_per_year, self.calibration.date) else {
             return 0.0;
         };
         #[allow(clippy::cast_precision_loss)]
-        let years = time.abs_diff(date) as f64 / YEAR;
+        let years = time.abs_diff(date).as_nanos_f64() / YEAR;
         yearly * years / 3.0_f64.sqrt()
     }
 }
@@ -286,8 +286,7 @@ pub(crate) fn overdue(plan: &Plan, table: &Table<'_>) -> Vec<OverdueCalibration>
         let Some(last) = latest else { continue };
         let calibrations = plan.instruments.get(*id).into_iter().flat_map(|planned| &planned.calibrations);
         for due in calibrations.filter_map(|calibration| calibration.due).filter(|due| *due < last) {
-            overdue
-                .push(OverdueCalibration { instrument: (*id).to_owned(), due: Timestamp::from_nanos(due) });
+            overdue.push(OverdueCalibration { instrument: (*id).to_owned(), due });
         }
     }
     overdue
@@ -303,7 +302,7 @@ mod tests {
         CalibrationPoint { at, correction, expanded_uncertainty, coverage_factor: 2.0 }
     }
 
-    fn correct(calibration: &Calibration, value: f64, stated: f64, time: i64) -> Corrected {
+    fn correct(calibration: &Calibration, value: f64, stated: f64, time: Timestamp) -> Corrected {
         Prepared::new(calibration, "Cel", "Cel", &mut Vec::new()).unwrap().correct(value, stated, time)
     }
 
@@ -313,12 +312,12 @@ mod tests {
             points: vec![point(0.0, 0.1, 0.2), point(10.0, 0.3, 0.4)],
             ..Calibration::default()
         };
-        let corrected = correct(&calibration, 5.0, 0.2, 0);
+        let corrected = correct(&calibration, 5.0, 0.2, Timestamp::EPOCH);
         assert!(
             (corrected.value - 5.2).abs() < 1e-12 && (corrected.own - 0.25).abs() < 1e-12,
             "{corrected:?}"
         );
-        let near = correct(&calibration, 10.5, f64::NAN, 0);
+        let near = correct(&calibration, 10.5, f64::NAN, Timestamp::EPOCH);
         assert!((near.value - 10.8).abs() < 1e-12 && (near.own - 0.2).abs() < 3e-3, "{near:?}");
     }
 
@@ -326,25 +325,32 @@ mod tests {
     fn a_certificate_says_less_the_farther_a_value_is_from_its_points() {
         let points = vec![point(0.0, 0.1, 0.2), point(10.0, 0.3, 0.4)];
         let calibration = Calibration { points, ..Calibration::default() };
-        let u = |value| correct(&calibration, value, f64::NAN, 0).own;
+        let u = |value| correct(&calibration, value, f64::NAN, Timestamp::EPOCH).own;
         assert!((u(10.0) - 0.2).abs() < 1e-12 && u(11.0) < 0.22, "{}", u(11.0));
         assert!((u(40.0) - 0.2_f64.hypot(3.0 / 3.0_f64.sqrt())).abs() < 1e-12 && u(-30.0) > 1.7);
     }
 
     #[test]
     fn the_error_drifts_away_from_the_certificate() {
-        let calibration = Calibration { date: Some(0), drift_per_year: Some(0.3), ..Calibration::default() };
+        let calibration =
+            Calibration { date: Some(Timestamp::EPOCH), drift_per_year: Some(0.3), ..Calibration::default() };
         #[allow(clippy::cast_possible_truncation)]
-        let corrected = correct(&calibration, 5.0, 0.4, (2.0 * YEAR) as i64);
+        let corrected = correct(&calibration, 5.0, 0.4, Timestamp::from_nanos((2.0 * YEAR) as i64));
         assert!((corrected.own - 0.4_f64.hypot(0.6 / 3.0_f64.sqrt())).abs() < 1e-12, "{corrected:?}");
-        assert!(correct(&calibration, 5.0, f64::NAN, 1).own.is_nan(), "drift alone is no accuracy");
+        assert!(
+            correct(&calibration, 5.0, f64::NAN, Timestamp::from_nanos(1)).own.is_nan(),
+            "drift alone is no accuracy"
+        );
     }
 
     #[test]
     fn a_stated_resolution_adds_to_an_accuracy_and_does_not_replace_it() {
         let calibration = Calibration { resolution: Some(1.0), ..Calibration::default() };
-        assert!((correct(&calibration, 5.0, 0.4, 0).own - (0.16_f64 + 1.0 / 12.0).sqrt()).abs() < 1e-12);
-        assert!(correct(&calibration, 5.0, f64::NAN, 0).own.is_nan());
+        assert!(
+            (correct(&calibration, 5.0, 0.4, Timestamp::EPOCH).own - (0.16_f64 + 1.0 / 12.0).sqrt()).abs()
+                < 1e-12
+        );
+        assert!(correct(&calibration, 5.0, f64::NAN, Timestamp::EPOCH).own.is_nan());
     }
 
     #[test]
@@ -355,7 +361,7 @@ mod tests {
             ..Calibration::default()
         };
         let prepared = Prepared::new(&calibration, "[degF]", "[degF]", &mut Vec::new()).unwrap();
-        let corrected = prepared.correct(32.0, f64::NAN, 0);
+        let corrected = prepared.correct(32.0, f64::NAN, Timestamp::EPOCH);
         assert!(
             (corrected.value - 33.8).abs() < 1e-9 && (corrected.own - 0.18).abs() < 1e-9,
             "{corrected:?}"
@@ -365,10 +371,10 @@ mod tests {
     #[test]
     fn a_shared_reference_takes_the_accuracy_that_rests_on_it() {
         let shared = Calibration { shared: Some("bath".to_owned()), ..Calibration::default() };
-        let corrected = correct(&shared, 5.0, 0.17, 0);
+        let corrected = correct(&shared, 5.0, 0.17, Timestamp::EPOCH);
         assert_eq!((corrected.own, corrected.shared), (0.0, 0.17));
         let with_points = Calibration { points: vec![point(5.0, 0.0, 0.34)], ..shared };
-        let corrected = correct(&with_points, 5.0, 0.02, 0);
+        let corrected = correct(&with_points, 5.0, 0.02, Timestamp::EPOCH);
         assert_eq!((corrected.own, corrected.shared), (0.02, 0.17));
     }
 }

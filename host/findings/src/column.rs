@@ -7,6 +7,8 @@
 use std::borrow::Cow;
 use std::ops::{Index, Range};
 
+use inquisitor_values::Timestamp;
+
 /// Cells of a block. Changing one cell copies at most this many.
 const BLOCK: usize = 4096;
 
@@ -20,7 +22,7 @@ pub(crate) trait Cell: Copy + Default + PartialEq + 'static {
 
 impl Cell for bool {}
 impl Cell for u32 {}
-impl Cell for i64 {}
+impl Cell for Timestamp {}
 impl Cell for usize {}
 
 impl Cell for f64 {

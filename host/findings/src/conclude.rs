@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Axiom;
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::analysis;
 use crate::arrival;
@@ -149,10 +149,8 @@ fn running(
     for summary in &mut draft.0.instruments {
         summary.clock_ahead = next.clocks_ahead.get(&summary.instrument).copied();
     }
-    let remark = |(id, ahead): (&String, &u64)| Remark::ClockAhead {
-        instrument: id.clone(),
-        ahead: TimeSpan::from_nanos(*ahead),
-    };
+    let remark =
+        |(id, ahead): (&String, &TimeSpan)| Remark::ClockAhead { instrument: id.clone(), ahead: *ahead };
     draft.prepend_remarks(next.clocks_ahead.iter().map(remark).collect());
     next.transitions = std::mem::take(&mut arrived.next.transitions);
     next.at_arrival = Some(Box::new(arrived.next));
@@ -389,8 +387,10 @@ fn estimate_all(
         let meaning = if plan.is_required(name) { required } else { Meaning::Constant };
         if meaning == Meaning::Record {
             let asked = || plan.requirements.iter().filter(|asked| asked.quantity == *name);
-            let from = asked().map(|asked| asked.from.unwrap_or(i64::MIN)).min().unwrap_or(i64::MIN);
-            let until = asked().map(|asked| asked.until.unwrap_or(i64::MAX)).max().unwrap_or(i64::MAX);
+            let from =
+                asked().map(|asked| asked.from.unwrap_or(Timestamp::MIN)).min().unwrap_or(Timestamp::MIN);
+            let until =
+                asked().map(|asked| asked.until.unwrap_or(Timestamp::MAX)).max().unwrap_or(Timestamp::MAX);
             traces.iter_mut().for_each(|trace| trace.list.retain(from..=until));
         }
         let unit = units[at].unwrap_or("1");

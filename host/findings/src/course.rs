@@ -1,5 +1,7 @@
 //! The course of an estimate: its moments in columns, and the few of them that a finding lists.
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use crate::column::Column;
 use crate::finding::{Moment, Spot};
 
@@ -7,7 +9,7 @@ use crate::finding::{Moment, Spot};
 #[derive(Debug, Default)]
 pub(crate) struct Course<'t> {
     /// The times of all moments, arbitrated or not.
-    times: Column<'t, i64>,
+    times: Column<'t, Timestamp>,
     /// How many moments could not be arbitrated.
     without: usize,
     /// How many of those lie before each moment.
@@ -20,12 +22,12 @@ pub(crate) struct Course<'t> {
 
 impl<'t> Course<'t> {
     /// An empty course. [`Self::push`] adds a moment for each of these times.
-    pub(crate) fn at(times: &'t Column<'_, i64>) -> Self {
+    pub(crate) fn at(times: &'t Column<'_, Timestamp>) -> Self {
         Self { times: times.slice(0..times.len()), ..Self::default() }
     }
 
     /// The course with these values, whose moments are otherwise all like `first`.
-    pub(crate) fn like(first: Moment, times: &'t Column<'_, i64>, values: &'t Column<'_, f64>) -> Self {
+    pub(crate) fn like(first: Moment, times: &'t Column<'_, Timestamp>, values: &'t Column<'_, f64>) -> Self {
         let mut course = Self::at(times);
         course.value = values.slice(0..values.len());
         course.skipped.repeat(0, values.len());
@@ -72,7 +74,7 @@ impl<'t> Course<'t> {
     }
 
     /// Time and value of each moment.
-    pub(crate) fn points(&self) -> impl DoubleEndedIterator<Item = (i64, f64)> {
+    pub(crate) fn points(&self) -> impl DoubleEndedIterator<Item = (Timestamp, f64)> {
         (0..self.len()).map(|i| (self.times[i + self.skipped[i]], self.value[i]))
     }
 
@@ -109,20 +111,24 @@ fn extremes(len: usize, value: impl Fn(usize) -> f64, most: usize) -> Vec<usize>
 
 /// Thins a course while it is followed: keeps the lowest and the highest value of each of equal stretches of time.
 pub(crate) struct Thinning {
-    from: i64,
+    from: Timestamp,
     /// Nanoseconds of a stretch.
-    length: u64,
+    length: TimeSpan,
     kept: Vec<[Spot; 2]>,
 }
 
 impl Thinning {
-    pub(crate) fn over(from: i64, until: i64, stretches: usize) -> Self {
-        Self { from, length: from.abs_diff(until) / stretches.max(1) as u64 + 1, kept: Vec::new() }
+    pub(crate) fn over(from: Timestamp, until: Timestamp, stretches: usize) -> Self {
+        Self {
+            from,
+            length: from.abs_diff(until) / stretches.max(1) as u64 + TimeSpan::NANOSECOND,
+            kept: Vec::new(),
+        }
     }
 
     /// Adds the next value.
     pub(crate) fn add(&mut self, spot: Spot) {
-        let stretch = |spot: &Spot| spot.time.abs_diff(self.from) / self.length;
+        let stretch = |spot: &Spot| spot.time.abs_diff(self.from).as_nanos() / self.length.as_nanos();
         match self.kept.last_mut().filter(|[low, _]| stretch(low) == stretch(&spot)) {
             Some([low, _]) if spot.value < low.value => *low = spot,
             Some([_, high]) if spot.value > high.value => *high = spot,
@@ -144,13 +150,13 @@ impl Thinning {
 mod tests {
     use super::*;
 
-    fn moment(time: i64, value: f64) -> Moment {
+    fn moment(time: Timestamp, value: f64) -> Moment {
         Moment { time, value, standard_uncertainty: 0.1, degrees_of_freedom: None, instruments: 1 }
     }
 
     #[test]
     fn thinning_keeps_extremes_and_order() {
-        let mut course: Vec<Moment> = (0..10_000).map(|i| moment(i, 5.0)).collect();
+        let mut course: Vec<Moment> = (0..10_000).map(|i| moment(Timestamp::from_nanos(i), 5.0)).collect();
         course[4321].value = 50.0;
         course[8765].value = -50.0;
         let thinned = thin(&course, 100);
@@ -162,20 +168,28 @@ mod tests {
 
     #[test]
     fn a_course_of_like_moments_has_each_time_and_value() {
-        let (times, values) = (Column::from_iter([10, 20]), Column::from_iter([1.0, 2.0]));
-        let course = Course::like(moment(10, 1.0), &times, &values);
-        assert_eq!(course.thin(10), [moment(10, 1.0), moment(20, 2.0)]);
+        let (times, values) =
+            (Column::from_iter([10, 20].map(Timestamp::from_nanos)), Column::from_iter([1.0, 2.0]));
+        let course = Course::like(moment(Timestamp::from_nanos(10), 1.0), &times, &values);
+        assert_eq!(
+            course.thin(10),
+            [moment(Timestamp::from_nanos(10), 1.0), moment(Timestamp::from_nanos(20), 2.0)]
+        );
     }
 
     #[test]
     fn moments_keep_their_times_when_others_are_missing() {
-        let last = Moment { degrees_of_freedom: Some(3.0), instruments: 2, ..moment(40, 2.0) };
-        let times = Column::from_iter([10, 20, 30, 40]);
+        let last = Moment {
+            degrees_of_freedom: Some(3.0),
+            instruments: 2,
+            ..moment(Timestamp::from_nanos(40), 2.0)
+        };
+        let times = Column::from_iter([10, 20, 30, 40].map(Timestamp::from_nanos));
         let mut course = Course::at(&times);
-        for moment in [None, Some(moment(20, 1.0)), None, Some(last)] {
+        for moment in [None, Some(moment(Timestamp::from_nanos(20), 1.0)), None, Some(last)] {
             course.push(moment);
         }
-        assert_eq!(course.thin(10), [moment(20, 1.0), last]);
+        assert_eq!(course.thin(10), [moment(Timestamp::from_nanos(20), 1.0), last]);
         assert_eq!(course.without(), 2);
     }
 }

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::arbitration::Quorum;
 use crate::coverage;
@@ -24,7 +24,7 @@ const RISK: f64 = 0.05;
 pub(crate) struct Dissent {
     /// Rank of the instrument.
     pub(crate) instrument: u32,
-    pub(crate) time: i64,
+    pub(crate) time: Timestamp,
     pub(crate) value: f64,
     /// Whether enough others read something else at the same time.
     pub(crate) is_outvoted: bool,
@@ -55,14 +55,14 @@ pub(crate) fn find(
     let shortest = traces.iter().filter_map(|trace| trace.sampling_interval).min();
     let mut found = Vec::new();
     for (trace, points) in traces.iter().zip(&beyond) {
-        let reach = trace.sampling_interval.or(shortest).map_or(u64::MAX, |interval| interval / 2);
-        let same_moment = i64::try_from(reach / (SAME_MOMENT / 2)).unwrap_or(i64::MAX);
+        let reach = trace.sampling_interval.or(shortest).map_or(TimeSpan::MAX, |interval| interval / 2);
+        let same_moment = reach / (SAME_MOMENT / 2);
         // A spell is an unbroken row of readings outside of the range.
         for spell in points.chunk_by(|a, b| a.0 + 1 == b.0) {
             let ends = spell.first().zip(spell.last()).map(|(first, last)| (first.1.time, last.1.time));
             let (from, until) = ends.unwrap_or_default();
             // An instrument that was read only before and after a spell, however short, cannot contradict it.
-            let (from, until) = (from.saturating_sub(same_moment), until.saturating_add(same_moment));
+            let (from, until) = (from - same_moment, until + same_moment);
             for (_, point) in spell {
                 let witnesses = traces.iter().zip(&beyond).filter(|(other, beyond)| {
                     let next = beyond.partition_point(|(_, own)| own.time < point.time);
@@ -111,7 +111,11 @@ pub(crate) fn may_be_true(
 }
 
 /// Whether one of the points around a time is less than `reach` away from it.
-pub(crate) fn is_near((before, after): (Option<Point>, Option<Point>), to: i64, reach: u64) -> bool {
+pub(crate) fn is_near(
+    (before, after): (Option<Point>, Option<Point>),
+    to: Timestamp,
+    reach: TimeSpan,
+) -> bool {
     before.into_iter().chain(after).any(|point| point.time == to || point.time.abs_diff(to) < reach)
 }
 
@@ -119,7 +123,7 @@ pub(crate) fn is_near((before, after): (Option<Point>, Option<Point>), to: i64, 
 #[derive(Debug, Clone, Copy, PartialEq, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Dissenter {
     /// Time of the first of them.
-    pub(crate) time: i64,
+    pub(crate) time: Timestamp,
     pub(crate) value: f64,
     /// Whether all of them were outvoted.
     pub(crate) is_outvoted: bool,
@@ -146,7 +150,7 @@ pub(crate) fn not_outvoted(dissenters: &Dissenters, max_faulty: usize, unit: &st
     }
     let mut readings = Vec::new();
     for (instrument, first) in dissenters.iter().take(MAX_NAMED) {
-        let time = Timestamp::from_nanos(first.time);
+        let time = first.time;
         readings.push(DissentingReading { instrument: instrument.clone(), time, value: first.value });
     }
     Some(Withheld::Dissent {

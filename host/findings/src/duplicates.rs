@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::Timestamp;
 
 use crate::arithmetic::count;
 use crate::reading::Observed;
@@ -38,12 +39,13 @@ struct Given {
 }
 
 impl Given {
-    fn add(&mut self, time: Option<i64>, value: f64) {
+    fn add(&mut self, time: Option<Timestamp>, value: f64) {
         let value = value.to_bits();
         // Without times, two successive values identify a reading better than one.
         let before = if time.is_none() { self.last } else { None };
         let kind = u64::from(time.is_some()) + 2 * u64::from(before.is_some());
-        let hash = hash_of([kind, time.map(i64::cast_unsigned).or(before).unwrap_or(0), value]);
+        let hash =
+            hash_of([kind, time.map(|time| time.as_nanos().cast_unsigned()).or(before).unwrap_or(0), value]);
         if self.sketch.len() < COMPARED || self.sketch.last().is_some_and(|largest| hash < *largest) {
             self.sketch.insert(hash);
         }

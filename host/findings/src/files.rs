@@ -1,5 +1,6 @@
 //! How the files of an inquiry were read. People check this against their files; no finding depends on it.
 
+use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::explanation::Explanation;
@@ -20,7 +21,7 @@ pub struct FileRead {
     pub rows: u64,
     /// First and last time of the selected rows, in nanoseconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub period: Option<(i64, i64)>,
+    pub period: Option<(Timestamp, Timestamp)>,
     /// The time zone of its times.
     pub zone: Zone,
     /// Lines that hold no data: the preamble, rows of units, blank lines, repeated headers and the trailer.

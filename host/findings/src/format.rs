@@ -4,6 +4,8 @@
 
 use std::fmt::Display;
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use crate::arithmetic::power_of_ten;
 
 /// Decimal places within which numbers are written out; beyond them scientific notation is used.
@@ -55,7 +57,8 @@ pub fn plain(value: f64) -> String {
 }
 
 /// A length of time in the largest unit in which it is a whole number.
-pub fn duration(nanoseconds: u64) -> String {
+pub fn duration(span: TimeSpan) -> String {
+    let nanoseconds = span.as_nanos();
     const UNITS: [(u64, &str); 6] = [
         (86_400_000_000_000, "d"),
         (3_600_000_000_000, "h"),
@@ -71,14 +74,15 @@ pub fn duration(nanoseconds: u64) -> String {
 }
 
 /// A measured length of time, to the minute where it has hours and to the second where it has minutes: `6 h 5 min`.
-pub fn elapsed(nanoseconds: u64) -> String {
-    let seconds = nanoseconds / 1_000_000_000;
+pub fn elapsed(span: TimeSpan) -> String {
+    let nanoseconds = span.as_nanos();
+    let seconds = span.as_secs();
     let part =
         |amount: u64, unit: &str| if amount == 0 { String::new() } else { format!(" {amount} {unit}") };
     match seconds {
         0 if nanoseconds >= 1_000_000 => format!("{} ms", nanoseconds / 1_000_000),
         0 if nanoseconds == 0 => "0 s".to_owned(),
-        0 => duration(nanoseconds),
+        0 => duration(span),
         1..60 => format!("{seconds} s"),
         60..3600 => format!("{} min{}", seconds / 60, part(seconds % 60, "s")),
         3600..172_800 => format!("{} h{}", seconds / 3600, part(seconds % 3600 / 60, "min")),
@@ -87,7 +91,7 @@ pub fn elapsed(nanoseconds: u64) -> String {
 }
 
 /// A length of time to the last nanosecond, as `2 h 8 s`.
-pub fn elapsed_in_full(nanoseconds: u64) -> String {
+pub fn elapsed_in_full(span: TimeSpan) -> String {
     const UNITS: [(u64, &str); 7] = [
         (86_400_000_000_000, "d"),
         (3_600_000_000_000, "h"),
@@ -97,9 +101,10 @@ pub fn elapsed_in_full(nanoseconds: u64) -> String {
         (1_000, "µs"),
         (1, "ns"),
     ];
-    if nanoseconds == 0 {
-        return elapsed(0);
+    if span.is_zero() {
+        return elapsed(span);
     }
+    let nanoseconds = span.as_nanos();
     // As in [`elapsed`], up to two days are hours.
     let units = if nanoseconds < 2 * UNITS[0].0 { &UNITS[1..] } else { &UNITS };
     let mut rest = nanoseconds;
@@ -112,31 +117,30 @@ pub fn elapsed_in_full(nanoseconds: u64) -> String {
 }
 
 /// [`elapsed`], or more digits if they are needed to tell it from a limit.
-pub fn elapsed_beside(nanoseconds: u64, limit: u64) -> String {
-    let short = elapsed(nanoseconds);
-    if nanoseconds == limit || short != elapsed(limit) {
+pub fn elapsed_beside(span: TimeSpan, limit: TimeSpan) -> String {
+    let short = elapsed(span);
+    if span == limit || short != elapsed(limit) {
         return short;
     }
-    let steps = [1_000_000_000, 1_000_000, 1_000, 1];
-    let step = steps.into_iter().find(|step| nanoseconds / step != limit / step).unwrap_or(1);
-    elapsed_in_full(nanoseconds - nanoseconds % step)
+    let steps = [1_000_000_000, 1_000_000, 1_000].map(TimeSpan::from_nanos);
+    let step = steps.into_iter().find(|step| span.round_down(*step) != limit.round_down(*step));
+    elapsed_in_full(span.round_down(step.unwrap_or(TimeSpan::NANOSECOND)))
 }
 
 /// The start of the second in which a time lies.
-pub fn whole_second(nanoseconds: i64) -> i64 {
-    nanoseconds.saturating_sub(nanoseconds.rem_euclid(1_000_000_000))
+pub fn whole_second(time: Timestamp) -> Timestamp {
+    time.round_down(TimeSpan::SECOND)
 }
 
 /// RFC 3339 in UTC, to the millisecond.
-pub fn time(nanoseconds: i64) -> String {
-    let milliseconds = nanoseconds.div_euclid(1_000_000);
-    jiff::Timestamp::from_millisecond(milliseconds)
-        .map_or_else(|_| format!("{nanoseconds} ns"), |time| time.to_string())
+pub fn time(time: Timestamp) -> String {
+    jiff::Timestamp::from_millisecond(time.as_millis())
+        .map_or_else(|_| time.to_jiff().to_string(), |time| time.to_string())
 }
 
 /// The date in UTC.
-pub fn date(nanoseconds: i64) -> String {
-    time(nanoseconds).split('T').next().unwrap_or_default().to_owned()
+pub fn date(time: Timestamp) -> String {
+    jiff::tz::Offset::UTC.to_datetime(time.to_jiff()).date().to_string()
 }
 
 /// A UCUM code as people write it: °C, Ω, µm.
@@ -294,13 +298,18 @@ mod tests {
 
     #[test]
     fn a_length_of_time_is_told_from_its_limit() {
-        const HOUR: u64 = 3_600_000_000_000;
-        assert_eq!(elapsed_beside(2 * HOUR, 2 * HOUR), "2 h");
-        assert_eq!(elapsed_beside(2 * HOUR + 8_571_428_571, 2 * HOUR), "2 h 8 s");
-        assert_eq!(elapsed_beside(2 * HOUR + 1_200_000, 2 * HOUR), "2 h 1 ms");
-        assert_eq!(elapsed_beside(3 * HOUR + 1, 2 * HOUR), "3 h");
-        assert_eq!(elapsed_in_full(72 * HOUR + HOUR / 6), "3 d 10 min");
-        assert_eq!(elapsed_in_full(24 * HOUR), "24 h");
+        assert_eq!(elapsed_beside(2 * TimeSpan::HOUR, 2 * TimeSpan::HOUR), "2 h");
+        assert_eq!(
+            elapsed_beside(2 * TimeSpan::HOUR + TimeSpan::from_nanos(8_571_428_571), 2 * TimeSpan::HOUR),
+            "2 h 8 s"
+        );
+        assert_eq!(
+            elapsed_beside(2 * TimeSpan::HOUR + TimeSpan::from_nanos(1_200_000), 2 * TimeSpan::HOUR),
+            "2 h 1 ms"
+        );
+        assert_eq!(elapsed_beside(3 * TimeSpan::HOUR + TimeSpan::NANOSECOND, 2 * TimeSpan::HOUR), "3 h");
+        assert_eq!(elapsed_in_full(72 * TimeSpan::HOUR + TimeSpan::HOUR / 6), "3 d 10 min");
+        assert_eq!(elapsed_in_full(24 * TimeSpan::HOUR), "24 h");
     }
 
     #[test]

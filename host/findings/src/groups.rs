@@ -9,6 +9,8 @@
 //! of the instruments' intervals: one instrument cannot change it if three sample regularly. If no instrument has more
 //! than one time, all readings are one moment. If there is only one instrument, each of its times is a moment.
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use crate::arithmetic;
 use crate::table::{Row, Table};
 
@@ -24,12 +26,12 @@ pub(crate) struct Group {
 
 impl Group {
     /// Median distance of distinct times, in nanoseconds; `None` if there is only one time.
-    pub(crate) fn interval(&self, table: &Table<'_>) -> Option<u64> {
-        let mut gaps: Vec<u64> = self
+    pub(crate) fn interval(&self, table: &Table<'_>) -> Option<TimeSpan> {
+        let mut gaps: Vec<TimeSpan> = self
             .rows
             .windows(2)
             .map(|pair| table.time[pair[1] as usize].abs_diff(table.time[pair[0] as usize]))
-            .filter(|gap| *gap > 0)
+            .filter(|gap| *gap > TimeSpan::ZERO)
             .collect();
         if gaps.is_empty() {
             return None;
@@ -40,7 +42,7 @@ impl Group {
 
     /// The row nearest to `time`, if it is at most `tolerance` nanoseconds away. Of two equally near rows, the earlier
     /// one.
-    pub(crate) fn nearest(&self, table: &Table<'_>, time: i64, tolerance: u64) -> Option<Row> {
+    pub(crate) fn nearest(&self, table: &Table<'_>, time: Timestamp, tolerance: TimeSpan) -> Option<Row> {
         let at = self.rows.partition_point(|row| table.time[*row as usize] < time);
         let distance = |row: &Row| table.time[*row as usize].abs_diff(time);
         let after = self.rows.get(at);
@@ -94,7 +96,7 @@ impl Moments {
         let mut rows: Vec<Row> = groups.iter().flat_map(|group| group.rows.iter().copied()).collect();
         rows.sort_unstable_by_key(|row| (table.time[*row as usize], table.instrument(*row), *row));
         let mut starts = Vec::new();
-        let mut begin: Option<i64> = None;
+        let mut begin: Option<Timestamp> = None;
         for (i, row) in rows.iter().enumerate() {
             let time = table.time[*row as usize];
             if begin.is_none_or(|begin| tolerance.is_some_and(|tolerance| time.abs_diff(begin) > tolerance)) {
@@ -121,10 +123,10 @@ pub(crate) fn by_instrument<'r>(table: &'r Table<'_>, moment: &'r [Row]) -> impl
 }
 
 /// Mean time of the rows of a moment, in nanoseconds since the Unix epoch.
-pub(crate) fn mean_time(table: &Table<'_>, moment: &[Row]) -> i64 {
-    let total: i128 = moment.iter().map(|row| i128::from(table.time[*row as usize])).sum();
+pub(crate) fn mean_time(table: &Table<'_>, moment: &[Row]) -> Timestamp {
+    let total: i128 = moment.iter().map(|row| i128::from(table.time[*row as usize].as_nanos())).sum();
     let mean = total.div_euclid(i128::try_from(moment.len().max(1)).unwrap_or(1));
-    i64::try_from(mean).unwrap_or_default()
+    Timestamp::from_nanos(i64::try_from(mean).unwrap_or_default())
 }
 
 pub(crate) fn mean_value(table: &Table<'_>, rows: &[Row]) -> f64 {
@@ -138,13 +140,13 @@ pub(crate) fn mean_value(table: &Table<'_>, rows: &[Row]) -> f64 {
 }
 
 /// How long after its first reading a moment ends, in nanoseconds; `None` if all readings are one moment.
-fn tolerance(table: &Table<'_>, groups: &[Group]) -> Option<u64> {
-    let mut intervals: Vec<u64> = groups.iter().filter_map(|group| group.interval(table)).collect();
+fn tolerance(table: &Table<'_>, groups: &[Group]) -> Option<TimeSpan> {
+    let mut intervals: Vec<TimeSpan> = groups.iter().filter_map(|group| group.interval(table)).collect();
     if intervals.is_empty() {
         return None;
     }
     if groups.len() == 1 {
-        return Some(0);
+        return Some(TimeSpan::ZERO);
     }
     intervals.sort_unstable();
     Some(intervals[(intervals.len() - 1) / 2] / 2)

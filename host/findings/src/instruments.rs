@@ -23,7 +23,7 @@ pub(crate) fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, carryover: &C
         }
         let heard = heard.max(carryover.heard(id));
         let since = heard.unwrap_or(clock.since);
-        if since < clock.now && since.abs_diff(clock.now) > interval.saturating_mul(INTERVALS_SEEN) {
+        if since < clock.now && since.abs_diff(clock.now) > interval * INTERVALS_SEEN {
             silent.push(Silence { instrument: id.clone(), since: heard });
         }
     }

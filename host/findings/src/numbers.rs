@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::Timestamp;
 
 use crate::axioms::{self, Judged};
 use crate::calibration::Calibrations;
@@ -17,7 +18,7 @@ pub struct Number<'a> {
     /// Id of the instrument.
     pub instrument: &'a str,
     /// Nanoseconds since the Unix epoch.
-    pub time: i64,
+    pub time: Timestamp,
     /// Corrected by the calibration, in the unit of its quantity. NaN if the reading was excluded before that, for
     /// example because its own unit does not convert.
     pub value: f64,

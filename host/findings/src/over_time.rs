@@ -1,16 +1,21 @@
 //! The mean of a course whose readings do not come at equal intervals.
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use crate::arithmetic::{Squared, Sum, count};
 use crate::trace::LONGEST_GAP;
 
 /// The course that has these values at these times.
-pub(crate) fn timed(times: &[i64], values: &[f64]) -> impl Iterator<Item = (i64, f64)> + Clone {
+pub(crate) fn timed(times: &[Timestamp], values: &[f64]) -> impl Iterator<Item = (Timestamp, f64)> + Clone {
     times.iter().copied().zip(values.iter().copied())
 }
 
 /// The mean of a course, each value weighed by the time around it. On each side this is at most half of `max_gap`, or
 /// half an hour if that is longer: a logger may read less often while little happens. See [`weights_over_time`].
-pub(crate) fn mean_over_time(course: impl Iterator<Item = (i64, f64)> + Clone, max_gap: u64) -> f64 {
+pub(crate) fn mean_over_time(
+    course: impl Iterator<Item = (Timestamp, f64)> + Clone,
+    max_gap: TimeSpan,
+) -> f64 {
     let seen = course.clone().map(|(_, value)| value).filter(|value| !value.is_nan());
     let Some(origin) = seen.clone().next() else { return f64::NAN };
     let (mut weighed, mut total) = (Sum::new(), Sum::new());
@@ -23,7 +28,7 @@ pub(crate) fn mean_over_time(course: impl Iterator<Item = (i64, f64)> + Clone, m
 
 /// How many times larger the uncertainty of [`mean_over_time`] is than that of a mean with equal weights (GUM 5.1.2 for
 /// wᵢ / Σ w).
-pub(crate) fn widening(course: impl Iterator<Item = (i64, f64)> + Clone, max_gap: u64) -> f64 {
+pub(crate) fn widening(course: impl Iterator<Item = (Timestamp, f64)> + Clone, max_gap: TimeSpan) -> f64 {
     let (mut n, mut squares, mut total) = (0, Sum::new(), Sum::new());
     for weight in weights_over_time(course, max_gap) {
         n += 1;
@@ -37,12 +42,14 @@ pub(crate) fn widening(course: impl Iterator<Item = (i64, f64)> + Clone, max_gap
 /// The time that each value stands for. Time that nobody saw belongs to no value: beside a longer gap, a value stands for the
 /// usual interval, so that a single reading with a wrong date weighs no more than another.
 pub(crate) fn weights_over_time(
-    course: impl Iterator<Item = (i64, f64)> + Clone,
-    max_gap: u64,
+    course: impl Iterator<Item = (Timestamp, f64)> + Clone,
+    max_gap: TimeSpan,
 ) -> impl Iterator<Item = f64> {
     let mut seen = course.filter(|(_, value)| !value.is_nan()).map(|(time, _)| time);
     let first = seen.next();
-    let gaps = seen.scan(first.unwrap_or(0), |last, time| Some(std::mem::replace(last, time).abs_diff(time)));
+    let gaps = seen.scan(first.unwrap_or(Timestamp::EPOCH), |last, time| {
+        Some(std::mem::replace(last, time).abs_diff(time))
+    });
     let longest = max_gap.max(LONGEST_GAP);
     let mut usual = longest;
     if gaps.clone().any(|gap| gap > longest) {
@@ -52,7 +59,7 @@ pub(crate) fn weights_over_time(
     }
     let halves = gaps.map(move |gap| {
         let gap = if gap > longest { usual } else { gap };
-        Some(count(usize::try_from(gap).unwrap_or(usize::MAX)) / 2.0)
+        Some(gap.as_nanos_f64() / 2.0)
     });
     // No gap follows the last value.
     halves.chain(first.map(|_| None)).scan(None, |before, after| {
@@ -70,14 +77,22 @@ mod tests {
 
     #[test]
     fn a_reading_with_a_wrong_date_weighs_no_more_than_another() {
-        const MINUTE: i64 = 60_000_000_000;
-        let times: Vec<i64> =
-            std::iter::once(0).chain((0..40).map(|i| (1_000_000 + 5 * i) * MINUTE)).collect();
+        let times: Vec<Timestamp> = std::iter::once(0)
+            .chain((0..40).map(|i| 1_000_000 + 5 * i))
+            .map(|minute| Timestamp::EPOCH + minute * TimeSpan::MINUTE)
+            .collect();
         let values: Vec<f64> = std::iter::once(1.9).chain((0..40).map(|_| 1.5)).collect();
-        let mean = mean_over_time(timed(&times, &values), 15 * MINUTE as u64);
+        let mean = mean_over_time(timed(&times, &values), 15 * TimeSpan::MINUTE);
         assert!((mean - 1.5 - 0.4 / 41.0).abs() < 1e-9, "{mean}");
-        let halves: Vec<f64> =
-            weights_over_time([0, 10 * MINUTE, 40 * MINUTE].into_iter().zip([1.0; 3]), 0).collect();
-        assert_eq!(halves, [10.0, 20.0, 30.0].map(|minutes| minutes * MINUTE as f64), "seen less often");
+        let halves: Vec<f64> = weights_over_time(
+            [0, 10, 40].into_iter().map(|minute| Timestamp::EPOCH + minute * TimeSpan::MINUTE).zip([1.0; 3]),
+            TimeSpan::ZERO,
+        )
+        .collect();
+        assert_eq!(
+            halves,
+            [10.0, 20.0, 30.0].map(|minutes| minutes * TimeSpan::MINUTE.as_nanos_f64()),
+            "seen less often"
+        );
     }
 }

@@ -4,13 +4,15 @@
 
 use std::ops::{Range, RangeInclusive};
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use crate::column::Column;
 use crate::table::Row;
 
 /// A usable reading.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Point {
-    pub(crate) time: i64,
+    pub(crate) time: Timestamp,
     pub(crate) row: Row,
     pub(crate) value: f64,
 }
@@ -18,20 +20,24 @@ pub(crate) struct Point {
 /// Rows of a table, in the order of their times.
 #[derive(Debug, Clone)]
 pub(crate) struct PointList<'t> {
-    times: &'t Column<'t, i64>,
+    times: &'t Column<'t, Timestamp>,
     values: &'t Column<'t, f64>,
     /// Empty if the `positions` are the rows themselves.
     rows: Vec<Row>,
     positions: Range<usize>,
     /// The time that replaces those of all rows.
-    pub(crate) date: Option<i64>,
+    pub(crate) date: Option<Timestamp>,
     /// Whether no two rows have the same time.
     is_strict: bool,
 }
 
 impl<'t> PointList<'t> {
     /// Rows with equal times keep their order.
-    pub(crate) fn new(times: &'t Column<'t, i64>, values: &'t Column<'t, f64>, runs: &[Range<Row>]) -> Self {
+    pub(crate) fn new(
+        times: &'t Column<'t, Timestamp>,
+        values: &'t Column<'t, f64>,
+        runs: &[Range<Row>],
+    ) -> Self {
         let positions =
             runs.first().map_or(0, |run| run.start as usize)..runs.last().map_or(0, |run| run.end as usize);
         let list = Self { times, values, rows: Vec::new(), positions, date: None, is_strict: true };
@@ -58,13 +64,13 @@ impl<'t> PointList<'t> {
     }
 
     /// Drops the points outside of a period.
-    pub(crate) fn retain(&mut self, period: RangeInclusive<i64>) {
+    pub(crate) fn retain(&mut self, period: RangeInclusive<Timestamp>) {
         let kept = self.all().within(period);
         self.positions = kept.start..kept.end;
     }
 
     /// The times and the values of all points. They share the table's memory where they can.
-    pub(crate) fn columns(&self) -> (Column<'t, i64>, Column<'t, f64>) {
+    pub(crate) fn columns(&self) -> (Column<'t, Timestamp>, Column<'t, f64>) {
         let points = self.all().iter();
         match self.rows.is_empty() && self.date.is_none() {
             true => (self.times.slice(self.positions.clone()), self.values.slice(self.positions.clone())),
@@ -81,7 +87,7 @@ pub(crate) struct Points<'p> {
     list: &'p PointList<'p>,
     start: usize,
     end: usize,
-    date: Option<i64>,
+    date: Option<Timestamp>,
 }
 
 impl<'p> Points<'p> {
@@ -142,7 +148,7 @@ impl<'p> Points<'p> {
     }
 
     /// The points before a time, and the others.
-    pub(crate) fn split_at_time(self, time: i64) -> (Self, Self) {
+    pub(crate) fn split_at_time(self, time: Timestamp) -> (Self, Self) {
         let (mut low, mut high) = (0, self.len());
         while low < high {
             let middle = low.midpoint(high);
@@ -152,18 +158,21 @@ impl<'p> Points<'p> {
     }
 
     /// The last point before a time, and the point after that one.
-    pub(crate) fn around(self, time: i64) -> (Option<Point>, Option<Point>) {
+    pub(crate) fn around(self, time: Timestamp) -> (Option<Point>, Option<Point>) {
         let (before, after) = self.split_at_time(time);
         (before.last(), after.first())
     }
 
-    pub(crate) fn within(self, period: RangeInclusive<i64>) -> Self {
+    pub(crate) fn within(self, period: RangeInclusive<Timestamp>) -> Self {
         let later = self.split_at_time(*period.start()).1;
-        period.end().checked_add(1).map_or(later, |end| later.split_at_time(end).0)
+        if *period.end() == Timestamp::MAX {
+            return later;
+        }
+        later.split_at_time(*period.end() + TimeSpan::NANOSECOND).0
     }
 
     /// The same points, all at one time.
-    pub(crate) fn dated(self, time: i64) -> Self {
+    pub(crate) fn dated(self, time: Timestamp) -> Self {
         Self { date: Some(time), ..self }
     }
 

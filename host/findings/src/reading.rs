@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Subject;
+use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// Whether a value is ±9.9E37, which meters send for an input beyond their range (SCPI-1999, volume 1, 7.2.1.4). It may have
@@ -61,7 +62,7 @@ pub struct Reading {
     pub confidence: f64,
     /// Nanoseconds since the Unix epoch; `None` means the time of the step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub time: Option<i64>,
+    pub time: Option<Timestamp>,
     /// Further values that describe the reading, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub attributes: BTreeMap<String, Value>,
@@ -76,7 +77,7 @@ pub struct Series {
     pub unit: String,
     /// Nanoseconds since the Unix epoch; empty, or one for each value.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub times: Vec<i64>,
+    pub times: Vec<Timestamp>,
     /// Finite values.
     pub values: Vec<f64>,
     /// Standard uncertainties: none, one for all, or one for each value.
@@ -154,14 +155,14 @@ pub struct Observed {
     /// Name of the step.
     pub step: String,
     /// When the step ran, nanoseconds since the Unix epoch: the time of readings that have none.
-    pub time: i64,
+    pub time: Timestamp,
     /// The readings.
     pub observation: Observation,
 }
 
 impl Observed {
     /// The times of its readings. A series without times has that of the step, once.
-    pub fn times(&self) -> impl Iterator<Item = i64> {
+    pub fn times(&self) -> impl Iterator<Item = Timestamp> {
         let Observation { readings, series } = &self.observation;
         let untimed = series.iter().filter(|one| one.times.len() < one.values.len()).map(|_| self.time);
         let timed = series.iter().flat_map(|one| one.times.iter().copied());

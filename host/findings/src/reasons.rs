@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Subject;
-use inquisitor_values::TimeSpan;
+use inquisitor_values::Timestamp;
 
 use crate::axioms::Judged;
 use crate::belief::Believed;
@@ -27,7 +27,7 @@ pub(crate) struct ReasonInput<'t, 'a> {
     /// The finding as far as it is drawn: without reasons and estimates.
     pub(crate) finding: &'t Finding,
     /// The current time of a running inquiry, nanoseconds since the Unix epoch; otherwise `None`.
-    pub(crate) now: Option<i64>,
+    pub(crate) now: Option<Timestamp>,
 }
 
 /// All reasons; at least one.
@@ -81,7 +81,7 @@ fn silence(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
     for one in input.finding.silent.iter().take(MAX_OF_ONE_KIND) {
         reasons.push(Reason::SilentInstrument {
             instrument: one.instrument.clone(),
-            silent_for: one.since.map(|since| TimeSpan::from_nanos(since.abs_diff(now))),
+            silent_for: one.since.map(|since| since.abs_diff(now)),
         });
     }
     count_the_rest(input.finding.silent.len(), ShortenedList::SilentInstruments, reasons);

@@ -9,9 +9,10 @@ use std::ops::Range;
 
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requirement, Subject};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 /// Requirement → instrument → the time in which the one held for the other.
-pub type Stints = BTreeMap<String, BTreeMap<String, Range<i64>>>;
+pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
 
 /// What follows the id in the name of an earlier part.
 const EARLIER: &str = " (before edit ";
@@ -27,7 +28,7 @@ pub struct Replaced {
     /// The plan.
     pub plan: Plan,
     /// The time of the edit, in nanoseconds since the Unix epoch.
-    pub until: i64,
+    pub until: Timestamp,
 }
 
 /// What a combined plan does not show of its revisions. Empty if there was no edit.
@@ -50,7 +51,7 @@ pub struct Combined {
     /// The newest plan, with the instruments and requirements of the earlier ones.
     pub plan: Plan,
     /// The id of an instrument, the time until which its readings belong to another id, and that id. Oldest first.
-    pub renamed: Vec<(String, i64, String)>,
+    pub renamed: Vec<(String, Timestamp, String)>,
     /// The edits between the revisions.
     pub edits: Edits,
     /// Requirement → the replaced plan whose axioms, arbitration and formulas apply to it, if they differ from the newest.
@@ -68,7 +69,7 @@ pub(crate) struct Terms<'p> {
 }
 
 /// What the rule needs to know of an instrument.
-type Setup<'p> = (&'p [Calibration], Option<u64>);
+type Setup<'p> = (&'p [Calibration], Option<TimeSpan>);
 
 fn setup(instrument: &PlannedInstrument) -> Setup<'_> {
     (&instrument.calibrations, instrument.probe_interval)
@@ -130,8 +131,8 @@ impl Combined {
         let plan_at = |at: usize| replaced.get(at).map_or(newest, |one| &one.plan);
         for at in (0..=replaced.len()).rev() {
             let (plan, next) = (plan_at(at), plan_at(at + 1));
-            let end = |at: usize| replaced.get(at).map_or(i64::MAX, |one| one.until);
-            let time = at.checked_sub(1).map_or(i64::MIN, end)..end(at);
+            let end = |at: usize| replaced.get(at).map_or(Timestamp::MAX, |one| one.until);
+            let time = at.checked_sub(1).map_or(Timestamp::MIN, end)..end(at);
             let label = |id: &str, is_taken: bool| {
                 if is_taken { format!("{id}{EARLIER}{})", at + 1) } else { id.to_owned() }
             };
@@ -162,7 +163,7 @@ impl Combined {
         all
     }
 
-    fn add_instrument(&mut self, plan: &Plan, id: &str, name: &str, until: i64) {
+    fn add_instrument(&mut self, plan: &Plan, id: &str, name: &str, until: Timestamp) {
         let mut instrument =
             PlannedInstrument { source: plan.source_of_id(id).cloned(), ..plan.instruments[id].clone() };
         // With equal parameters, it would count as a copy of the instrument that replaced it.
@@ -181,13 +182,13 @@ impl Combined {
     }
 
     /// Returns the position of the new requirement.
-    fn add_requirement(&mut self, plan: &Plan, asked: &Requirement, id: String, until: i64) -> usize {
+    fn add_requirement(&mut self, plan: &Plan, asked: &Requirement, id: String, until: Timestamp) -> usize {
         let [own, newest] =
             [plan, &self.plan].map(|plan| (&plan.falsification, &plan.arbitration, &plan.derived));
         if own != newest {
             self.rules.insert(id.clone(), plan.clone());
         }
-        let until = Some(asked.until.unwrap_or(i64::MAX).min(until - 1));
+        let until = Some(asked.until.unwrap_or(Timestamp::MAX).min(until - TimeSpan::NANOSECOND));
         self.plan.requirements.push(Requirement { id, until, ..asked.clone() });
         self.plan.requirements.len() - 1
     }
@@ -198,7 +199,7 @@ impl Combined {
         position: usize,
         asked: &Requirement,
         names: impl Iterator<Item = &'n String>,
-        time: &Range<i64>,
+        time: &Range<Timestamp>,
     ) {
         let whole = &mut self.plan.requirements[position];
         let stints = self.edits.stints.entry(whole.id.clone()).or_default();

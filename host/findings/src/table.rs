@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_values::Timestamp;
 
 use crate::column::Column;
 use crate::duplicates::StandIns;
@@ -31,7 +32,7 @@ pub(crate) struct Table<'a> {
     pub(crate) duplicates: StandIns<'a>,
     /// Instrument and quantity → first and last time of the record, if the instrument states them. They may lie outside
     /// of its readings.
-    pub(crate) records: BTreeMap<(u32, u32), (i64, i64)>,
+    pub(crate) records: BTreeMap<(u32, u32), (Timestamp, Timestamp)>,
     /// Instrument → whether it only reads a finished record, and does not measure when it is called.
     pub(crate) reads_record: Vec<bool>,
     /// Quantities in the order of their first reading.
@@ -57,7 +58,7 @@ pub(crate) struct Table<'a> {
     /// Row → confidence.
     pub(crate) confidence: Column<'a, f64>,
     /// Row → nanoseconds since the Unix epoch.
-    pub(crate) time: Column<'a, i64>,
+    pub(crate) time: Column<'a, Timestamp>,
     /// Row → whether the value is a number.
     pub(crate) numeric: Column<'a, bool>,
     /// Row → number in the quantity's unit; NaN if it has none. The same as `raw` until the readings are judged.
@@ -208,7 +209,7 @@ impl<'a> Table<'a> {
     }
 
     /// Add the values, times and uncertainties of a series. Values without a time get `called`.
-    fn push_numbers(&mut self, series: &'a Series, called: i64) {
+    fn push_numbers(&mut self, series: &'a Series, called: Timestamp) {
         let n = series.values.len();
         self.raw.borrow(&series.values);
         let times = &series.times[..series.times.len().min(n)];
@@ -298,12 +299,12 @@ impl<'a> Table<'a> {
 
     /// When a reading was heard of at the latest: its own time, but no later than the call that brought it. So a clock that is
     /// ahead hides no silence.
-    pub(crate) fn heard(&self, row: Row) -> i64 {
+    pub(crate) fn heard(&self, row: Row) -> Timestamp {
         self.time[row as usize].min(self.observed(row).time)
     }
 
     /// The time of the latest reading of each instrument, by rank; `None` if it gave none.
-    pub(crate) fn latest(&self) -> Vec<Option<i64>> {
+    pub(crate) fn latest(&self) -> Vec<Option<Timestamp>> {
         let mut latest = vec![None; self.instruments.len()];
         for run in self.runs() {
             let (latest, called) =
@@ -321,12 +322,12 @@ impl<'a> Table<'a> {
 
 /// Begin and end of a record, if its instrument states them. The record may be longer than its values, as
 /// the first and the last may be missing.
-fn record(attributes: &BTreeMap<String, Value>) -> Option<(i64, i64)> {
+fn record(attributes: &BTreeMap<String, Value>) -> Option<(Timestamp, Timestamp)> {
     let time = |name: &str| match attributes.get(name)? {
         Value::Integer(time) => Some(*time),
         _ => None,
     };
-    Some((time("record_from")?, time("record_until")?))
+    Some((Timestamp::from_nanos(time("record_from")?), Timestamp::from_nanos(time("record_until")?)))
 }
 
 /// NaN means that no uncertainty is stated. A stated NaN must not pass for that; infinity is excluded later.

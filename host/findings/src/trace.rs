@@ -13,7 +13,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use crate::arithmetic::{Spread, Squared, count, mean};
+use inquisitor_values::{TimeSpan, Timestamp};
+
+use crate::arithmetic::{Spread, Squared, mean};
 use crate::axioms::Judged;
 use crate::column::Column;
 use crate::display;
@@ -21,13 +23,13 @@ use crate::points::{Point, PointList, Points};
 use crate::table::{Row, Table};
 
 /// The longest gap that counts as seen by default, in nanoseconds: one hour.
-pub(crate) const LONGEST_GAP: u64 = 3_600_000_000_000;
+pub(crate) const LONGEST_GAP: TimeSpan = TimeSpan::HOUR;
 /// By default, a gap of up to this many sampling intervals counts as seen.
 pub const INTERVALS_SEEN: u64 = 3;
 /// Readings belong to one moment if they are at most one twentieth of a sampling interval apart.
 pub(crate) const SAME_MOMENT: u64 = 20;
 /// A call that takes at most 10 s counts as one sample. In nanoseconds.
-const LONGEST_SAMPLE: u64 = 10_000_000_000;
+const LONGEST_SAMPLE: TimeSpan = TimeSpan::from_secs(10);
 /// If more than one reading in this many was lost and bridged, the losses are gaps and no spikes.
 const SPIKES: usize = 100;
 /// Most moments times instruments that are kept apart. With more, readings within half an interval become one moment.
@@ -42,15 +44,15 @@ pub(crate) struct Trace<'t> {
     /// The rows for which the time since the previous point must not be bridged, however short it is.
     cut_off: BTreeSet<Row>,
     /// Times of excluded readings, in order.
-    pub(crate) lost: Vec<i64>,
+    pub(crate) lost: Vec<Timestamp>,
     /// Longest time between two points that counts as seen.
-    pub(crate) max_gap: u64,
+    pub(crate) max_gap: TimeSpan,
     /// First and last time of any reading, excluded ones too.
-    pub(crate) span: (i64, i64),
+    pub(crate) span: (Timestamp, Timestamp),
     /// Median distance of distinct times, including excluded readings; `None` if there is only one time.
-    pub(crate) between_readings: Option<u64>,
+    pub(crate) between_readings: Option<TimeSpan>,
     /// The same between samples, where a short call counts as one sample; `None` if there is only one.
-    pub(crate) sampling_interval: Option<u64>,
+    pub(crate) sampling_interval: Option<TimeSpan>,
 }
 
 /// The traces of a quantity, one for each instrument that gave a reading of it, in order of the instruments.
@@ -65,14 +67,14 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
         Vec::from_iter(of_instruments.values().map(|runs| PointList::new(&table.time, &table.value, runs)));
     let (by_instrument, has_excluded) =
         (|| lists.iter().map(PointList::all), judged.excluded().next().is_some());
-    let spacings: Vec<Option<u64>> = by_instrument().map(|rows| sampling_interval(table, rows)).collect();
+    let spacings: Vec<Option<TimeSpan>> =
+        by_instrument().map(|rows| sampling_interval(table, rows)).collect();
     let densest = spacings.iter().flatten().min().copied();
     // Clocks are not exact: an hourly logger may be a little late.
     let longest = LONGEST_GAP + LONGEST_GAP / SAME_MOMENT;
-    let by_default =
-        densest.map_or(LONGEST_GAP, |interval| INTERVALS_SEEN.saturating_mul(interval).min(longest));
+    let by_default = densest.map_or(LONGEST_GAP, |interval| (INTERVALS_SEEN * interval).min(longest));
     // Time and instrument of each first reading that was lost.
-    let mut lost: Vec<(i64, u32)> = by_instrument()
+    let mut lost: Vec<(Timestamp, u32)> = by_instrument()
         .filter(|_| has_excluded)
         .flat_map(|rows| rows.chunk_by(|a, b| judged.survives(a.row) == judged.survives(b.row)))
         .filter_map(|run| run.first().filter(|point| !judged.survives(point.row)))
@@ -87,13 +89,13 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
             let instrument = table.instrument(rows.first()?.row);
             let of_record = spacing.filter(|_| table.reads_record[instrument as usize]);
             let between_readings = of_record.or_else(|| interval(rows.iter().map(|point| point.time)));
-            let of_record = of_record.map(|interval| INTERVALS_SEEN.saturating_mul(interval));
+            let of_record = of_record.map(|interval| INTERVALS_SEEN * interval);
             let max_gap = of_record.unwrap_or(by_default);
-            let mut excluded: Vec<i64> = Vec::new();
+            let mut excluded: Vec<Timestamp> = Vec::new();
             let (mut usable, mut cut_off) = (Vec::new(), BTreeSet::new());
             // Excluded readings since the last point, and the time of the last of them.
-            let mut between: Option<(usize, i64)> = None;
-            let mut lost_before: Option<i64> = None;
+            let mut between: Option<(usize, Timestamp)> = None;
+            let mut lost_before: Option<Timestamp> = None;
             let mut bridged = Vec::new();
             for Point { time, row, .. } in rows.iter().take_while(|_| has_excluded) {
                 if !judged.survives(row) {
@@ -135,7 +137,7 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
 }
 
 /// The interval of one instrument's rows. Of a call that measured for at most [`LONGEST_SAMPLE`], only the first row counts.
-fn sampling_interval(table: &Table<'_>, rows: Points<'_>) -> Option<u64> {
+fn sampling_interval(table: &Table<'_>, rows: Points<'_>) -> Option<TimeSpan> {
     if table.reads_record[table.instrument(rows.first()?.row) as usize] {
         return interval(rows.iter().map(|point| point.time));
     }
@@ -148,21 +150,17 @@ fn sampling_interval(table: &Table<'_>, rows: Points<'_>) -> Option<u64> {
 }
 
 /// Whether another instrument began to lose readings within `together` nanoseconds.
-fn another_lost(lost: &[(i64, u32)], at: i64, instrument: u32, together: u64) -> bool {
-    let reach = i64::try_from(together).unwrap_or(i64::MAX);
-    let from = lost.partition_point(|(time, _)| *time < at.saturating_sub(reach));
-    lost[from..]
-        .iter()
-        .take_while(|(time, _)| *time <= at.saturating_add(reach))
-        .any(|(_, other)| *other != instrument)
+fn another_lost(lost: &[(Timestamp, u32)], at: Timestamp, instrument: u32, together: TimeSpan) -> bool {
+    let from = lost.partition_point(|(time, _)| *time < at - together);
+    lost[from..].iter().take_while(|(time, _)| *time <= at + together).any(|(_, other)| *other != instrument)
 }
 
 /// Median distance of distinct times, which must be in order; `None` if there is only one time.
-pub(crate) fn interval(times: impl Iterator<Item = i64> + Clone) -> Option<u64> {
+pub(crate) fn interval(times: impl Iterator<Item = Timestamp> + Clone) -> Option<TimeSpan> {
     let mut last = None;
     let gaps = times
-        .filter_map(move |time| last.replace(time).map(|last: i64| time.abs_diff(last)))
-        .filter(|gap| *gap > 0);
+        .filter_map(move |time| last.replace(time).map(|last: Timestamp| time.abs_diff(last)))
+        .filter(|gap| *gap > TimeSpan::ZERO);
     // Most records have one distance more than half of the time. That is their median, and no list is needed to find it.
     let first = gaps.clone().next()?;
     let (equal, all) =
@@ -179,7 +177,7 @@ pub(crate) fn interval(times: impl Iterator<Item = i64> + Clone) -> Option<u64> 
 #[derive(Debug)]
 pub(crate) struct Aligned<'t> {
     /// In order.
-    pub(crate) times: Column<'t, i64>,
+    pub(crate) times: Column<'t, Timestamp>,
     /// Trace → its value at each moment; NaN if it saw nothing.
     pub(crate) values: Vec<Column<'t, f64>>,
 }
@@ -222,7 +220,7 @@ impl<'t> Aligned<'t> {
         reached.into_iter().all(|is| is)
     }
 
-    fn at(traces: &[Trace<'_>], times: Vec<i64>) -> Self {
+    fn at(traces: &[Trace<'_>], times: Vec<Timestamp>) -> Self {
         let times = Column::from_iter(times);
         let values = traces.iter().map(|trace| trace.at(&times, |point| point.value)).collect();
         Self { times, values }
@@ -230,7 +228,7 @@ impl<'t> Aligned<'t> {
 }
 
 /// The moments of several traces. Times of different instruments that nearly coincide are one moment.
-fn moments(traces: &[Trace<'_>], with_lost: bool) -> Vec<i64> {
+fn moments(traces: &[Trace<'_>], with_lost: bool) -> Vec<Timestamp> {
     let all = traces.iter().flat_map(|trace| {
         let lost = trace.lost.iter().copied().filter(|_| with_lost);
         let read = trace.points().iter().map(|point| point.time);
@@ -241,9 +239,9 @@ fn moments(traces: &[Trace<'_>], with_lost: bool) -> Vec<i64> {
         return distinct(all.map(|(time, _)| time), most);
     }
     let times = distinct(all, most);
-    let interval = traces.iter().filter_map(|trace| trace.between_readings).min().unwrap_or(0);
-    let close = |within: u64, once_each: bool| -> Vec<i64> {
-        let mut kept: Vec<i64> = Vec::with_capacity(times.len());
+    let interval = traces.iter().filter_map(|trace| trace.between_readings).min().unwrap_or(TimeSpan::ZERO);
+    let close = |within: TimeSpan, once_each: bool| -> Vec<Timestamp> {
+        let mut kept: Vec<Timestamp> = Vec::with_capacity(times.len());
         let mut of_moment: Vec<u32> = Vec::new();
         for (time, instrument) in &times {
             // Two readings of one instrument are two moments, however close. Otherwise an alarm could be lost.
@@ -277,8 +275,12 @@ impl Trace<'_> {
 
     /// The `figure` of the course at each of `times`, which must be in order; NaN if nothing was seen. Up to `max_gap`
     /// before the first point and after the last one, it is that of the nearest point.
-    pub(crate) fn at(&self, times: &Column<'_, i64>, figure: impl Fn(Point) -> f64) -> Column<'static, f64> {
-        let near = self.between_readings.unwrap_or(0) / SAME_MOMENT;
+    pub(crate) fn at(
+        &self,
+        times: &Column<'_, Timestamp>,
+        figure: impl Fn(Point) -> f64,
+    ) -> Column<'static, f64> {
+        let near = self.between_readings.unwrap_or(TimeSpan::ZERO) / SAME_MOMENT;
         let mut next = 0;
         times
             .iter()
@@ -295,7 +297,8 @@ impl Trace<'_> {
                 }
                 match (before, after) {
                     (Some(a), Some(b)) if self.bridges(a, b) => {
-                        let share = count_of(a.time.abs_diff(time)) / count_of(a.time.abs_diff(b.time));
+                        let share =
+                            a.time.abs_diff(time).as_nanos_f64() / a.time.abs_diff(b.time).as_nanos_f64();
                         figure(a) + share * (figure(b) - figure(a))
                     }
                     (None, Some(only)) | (Some(only), None)
@@ -403,21 +406,17 @@ fn average(mut values: impl Iterator<Item = f64> + Clone) -> f64 {
     }
 }
 
-fn count_of(nanoseconds: u64) -> f64 {
-    count(usize::try_from(nanoseconds).unwrap_or(usize::MAX))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn trace(points: &[(i64, f64, bool)], max_gap: u64) -> Trace<'static> {
+    fn trace(points: &[(Timestamp, f64, bool)], max_gap: TimeSpan) -> Trace<'static> {
         let times = Box::leak(Box::new(points.iter().map(|point| point.0).collect()));
         let values = Box::leak(Box::new(points.iter().map(|point| point.1).collect()));
         let (rows, interval) = (0..points.len() as Row, interval(points.iter().map(|point| point.0)));
         Trace {
             instrument: 0,
-            span: (0, 0),
+            span: (Timestamp::EPOCH, Timestamp::EPOCH),
             list: PointList::new(times, values, std::slice::from_ref(&rows)),
             cut_off: rows.filter(|row| points[*row as usize].2).collect(),
             lost: Vec::new(),
@@ -429,9 +428,19 @@ mod tests {
 
     #[test]
     fn a_course_is_straight_between_readings_and_unknown_in_gaps() {
-        let trace = trace(&[(0, 1.0, false), (10, 2.0, false), (40, 5.0, false), (50, 6.0, true)], 15);
-        let values =
-            trace.at(&Column::from_iter([-20, -10, 0, 5, 10, 20, 40, 45, 50, 60, 70]), |point| point.value);
+        let trace = trace(
+            &[
+                (Timestamp::EPOCH, 1.0, false),
+                (Timestamp::from_nanos(10), 2.0, false),
+                (Timestamp::from_nanos(40), 5.0, false),
+                (Timestamp::from_nanos(50), 6.0, true),
+            ],
+            TimeSpan::from_nanos(15),
+        );
+        let values = trace.at(
+            &Column::from_iter([-20, -10, 0, 5, 10, 20, 40, 45, 50, 60, 70].map(Timestamp::from_nanos)),
+            |point| point.value,
+        );
         let seen: Vec<Option<f64>> = values.iter().map(|v| Some(v).filter(|v| !v.is_nan())).collect();
         let expected = [
             None,
@@ -452,10 +461,16 @@ mod tests {
     #[test]
     fn instruments_that_sample_at_different_moments_are_compared_at_all_of_them() {
         let aligned = Aligned::of(&[
-            trace(&[(0, 0.0, false), (300, 3.0, false)], 900),
-            trace(&[(100, 1.0, false), (400, 4.0, false)], 900),
+            trace(
+                &[(Timestamp::EPOCH, 0.0, false), (Timestamp::from_nanos(300), 3.0, false)],
+                TimeSpan::from_nanos(900),
+            ),
+            trace(
+                &[(Timestamp::from_nanos(100), 1.0, false), (Timestamp::from_nanos(400), 4.0, false)],
+                TimeSpan::from_nanos(900),
+            ),
         ]);
-        assert_eq!(Vec::from_iter(aligned.times.iter()), [0, 100, 300, 400]);
+        assert_eq!(Vec::from_iter(aligned.times.iter().map(Timestamp::as_nanos)), [0, 100, 300, 400]);
         assert_eq!(
             [0, 1].map(|at| Vec::from_iter(aligned.values[at].iter())),
             [vec![0.0, 1.0, 3.0, 3.0], vec![1.0, 1.0, 3.0, 4.0]]
@@ -464,12 +479,18 @@ mod tests {
 
     #[test]
     fn times_that_nearly_coincide_are_one_moment() {
-        let late = trace(&[(7, 1.0, false), (307, 4.0, false)], 900);
+        let late = trace(
+            &[(Timestamp::from_nanos(7), 1.0, false), (Timestamp::from_nanos(307), 4.0, false)],
+            TimeSpan::from_nanos(900),
+        );
         let aligned = Aligned::of(&[
-            trace(&[(0, 0.0, false), (300, 3.0, false)], 900),
+            trace(
+                &[(Timestamp::EPOCH, 0.0, false), (Timestamp::from_nanos(300), 3.0, false)],
+                TimeSpan::from_nanos(900),
+            ),
             Trace { instrument: 1, ..late },
         ]);
-        assert_eq!(Vec::from_iter(aligned.times.iter()), [0, 300]);
+        assert_eq!(Vec::from_iter(aligned.times.iter().map(Timestamp::as_nanos)), [0, 300]);
         assert_eq!(Vec::from_iter(aligned.values[1].iter()), [1.0, 4.0]);
     }
 }

@@ -1,5 +1,6 @@
 //! What a record keeps about the call of an instrument, beside its readings: the transcript, the resources used, and the log.
 
+use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
 
 /// The seed of a session, and the digest of its rows.
@@ -27,7 +28,7 @@ pub struct Transcript {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Usage {
     /// Nanoseconds of wall time in calls.
-    pub wall: u64,
+    pub wall: TimeSpan,
     /// Fuel consumed; `None` without a limit on fuel.
     pub fuel: Option<u64>,
     /// Largest linear memory, bytes.

@@ -4,13 +4,13 @@ use inquisitor_codec::MAX_JSON_READINGS;
 use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, Tenant};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{BlobDigest, InlineReports, InquiryId};
 use crate::inquiry::{Abort, Token};
 use crate::lineage::{LineageChange, Takeover};
 use crate::record::StepRecord;
+use crate::reports::InlineReports;
 use crate::saved::{Savable, SavedKind};
 
 /// A change of state. Every wall-clock value is stamped by the proposer, so that applying is deterministic.
@@ -24,7 +24,7 @@ pub enum Command {
         /// The compiled plan.
         plan: Box<Plan>,
         /// SHA-256 of the manifest's text, under which it can be read as a blob.
-        manifest: BlobDigest,
+        manifest: Digest,
         /// The text, if it is small enough to travel with the command. `None`: it is already stored as a blob.
         text: Option<String>,
         /// Folder that relative paths of the manifest are relative to; `None` if the inquiry may read no files.
@@ -38,7 +38,7 @@ pub enum Command {
         /// The running inquiry that ends with this submission, and whose lineage the new one continues.
         takeover: Option<Takeover>,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Give a step to an executor.
     Lease {
@@ -54,7 +54,7 @@ pub enum Command {
         /// Who runs it.
         executor: String,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Record the end of an attempt. Refused unless it comes from the holder of the lease.
     Record {
@@ -94,21 +94,21 @@ pub enum Command {
         /// The finding.
         finding: Box<Finding>,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Write one ledger entry for all later rounds of a continuous inquiry since the last such entry. Ending it does so too.
     CloseRounds {
         /// The inquiry.
         inquiry: InquiryId,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Ask for an inquiry to end: one that runs once is aborted, a continuous one concludes with what it has.
     Cancel {
         /// The inquiry.
         inquiry: InquiryId,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// End an inquiry with its finding.
     Conclude {
@@ -117,11 +117,11 @@ pub enum Command {
         /// The finding.
         finding: Box<Finding>,
         /// The reports written, name and blob.
-        artifacts: Vec<(String, BlobDigest)>,
+        artifacts: Vec<(String, Digest)>,
         /// The reports among them that are no blobs.
         inline: InlineReports,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// End an inquiry that failed or was cancelled, without a finding.
     Abort {
@@ -130,7 +130,7 @@ pub enum Command {
         /// Why it ends.
         reason: Abort,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Make a change together with the decision that allowed it. Both are committed at once; if the change is refused, the
     /// decision is still recorded. Not nested.
@@ -150,14 +150,14 @@ pub enum Command {
         /// The tenant.
         tenant: Box<Tenant>,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Replace a tenant's description and policy. Inquiries that were submitted before keep their bounds.
     UpdateTenant {
         /// The tenant.
         tenant: Box<Tenant>,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Remove a tenant, its keys and its plugins; refused while it has inquiries that have not ended. Its ended inquiries
     /// stay readable for those who see all tenants.
@@ -165,21 +165,21 @@ pub enum Command {
         /// Its name.
         tenant: String,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Add a key.
     CreateKey {
         /// The key, without its secret.
         key: Box<KeyRecord>,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Revoke a key. It stays listed.
     RevokeKey {
         /// Its id.
         id: String,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Add a plugin whose component is a stored blob. Adding the same digest again changes nothing. Refused if the same tenant,
     /// or everybody, has another digest under this name and version.
@@ -187,16 +187,16 @@ pub enum Command {
         /// The plugin.
         plugin: Box<PluginRecord>,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Remove a plugin; refused while an inquiry that has not ended was planned with it.
     RemovePlugin {
         /// Its digest.
-        digest: String,
+        digest: Digest,
         /// The tenant that it belongs to; `None` if everybody has it.
         tenant: Option<String>,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Remove an ended inquiry with all that is stored of it. Its ledger entries stay.
     RemoveInquiry {
@@ -205,7 +205,7 @@ pub enum Command {
         /// By which rule, or on whose behalf, for the ledger.
         rule: String,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Remove the readings and log lines of an ended inquiry. Its finding, its reports and its ledger entries stay.
     RemoveReadings {
@@ -214,7 +214,7 @@ pub enum Command {
         /// By which rule, for the ledger.
         rule: String,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Store rows that were pushed to an inquiry. Each step that is observed again and again reads them in its next round.
     Push {
@@ -223,7 +223,7 @@ pub enum Command {
         /// JSON lines, an object for each row.
         rows: String,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Change the alarms, pauses or periods of an inquiry's lineage.
     #[serde(rename = "thread")]
@@ -233,7 +233,7 @@ pub enum Command {
         /// The change.
         change: LineageChange,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Save, replace or remove a [small value](crate::saved).
     Save {
@@ -246,7 +246,7 @@ pub enum Command {
         /// `None` removes it.
         json: Option<String>,
         /// Nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
 }
 
@@ -254,12 +254,24 @@ impl Command {
     /// The command that saves a value now.
     pub fn save<T: Savable>(tenant: &str, name: &str, value: &T) -> Self {
         let json = Some(serde_json::json!(value).to_string());
-        Self::Save { tenant: tenant.to_owned(), kind: T::KIND, name: name.to_owned(), json, at: crate::now() }
+        Self::Save {
+            tenant: tenant.to_owned(),
+            kind: T::KIND,
+            name: name.to_owned(),
+            json,
+            at: Timestamp::now(),
+        }
     }
 
     /// The command that removes a saved value.
     pub fn discard(kind: SavedKind, tenant: &str, name: &str) -> Self {
-        Self::Save { tenant: tenant.to_owned(), kind, name: name.to_owned(), json: None, at: crate::now() }
+        Self::Save {
+            tenant: tenant.to_owned(),
+            kind,
+            name: name.to_owned(),
+            json: None,
+            at: Timestamp::now(),
+        }
     }
 
     /// The oldest format that can carry this command. A command needs a later format if an older member could not read it,
@@ -325,7 +337,7 @@ pub enum Refusal {
     #[error("there is no inquiry {inquiry}")]
     NoSuchInquiry {
         /// The id asked for.
-        inquiry: String,
+        inquiry: InquiryId,
     },
     /// There is no such step.
     #[error("the plan has no step {step}")]
@@ -409,7 +421,7 @@ pub enum Refusal {
         /// Its version.
         version: String,
         /// Digest of that component.
-        digest: String,
+        digest: Digest,
     },
     /// An inquiry that has not ended was planned with the plugin.
     #[error("the plugin is in use by inquiry {inquiry}, which has not ended")]

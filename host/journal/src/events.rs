@@ -3,6 +3,7 @@
 //! Texts in events have a bounded length and hold no secrets.
 
 use inquisitor_findings::finding::{SubjectState, Verdict};
+use inquisitor_values::{InquiryId, TimeSpan};
 use serde::Serialize;
 
 use crate::call::{LogLine, Usage};
@@ -62,7 +63,7 @@ pub enum Event {
         /// `completed`, or the name of the failure, such as `memory-limit`.
         outcome: &'static str,
         /// Nanoseconds that it took, without the wait for a free slot.
-        took_ns: u64,
+        took_ns: TimeSpan,
         /// What it used: fuel, memory, calls to the host.
         usage: Usage,
         /// Which observation of the step.
@@ -166,12 +167,12 @@ impl Ending {
 /// Hears of events. Must not block: it is called from within the work.
 pub trait Observer: Send + Sync {
     /// Something happened in the inquiry with this id.
-    fn event(&self, inquiry: &str, event: Event);
+    fn event(&self, inquiry: &InquiryId, event: Event);
 }
 
 /// Ignores all events.
 pub struct Silent;
 
 impl Observer for Silent {
-    fn event(&self, _: &str, _: Event) {}
+    fn event(&self, _: &InquiryId, _: Event) {}
 }

@@ -6,11 +6,11 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use inquisitor_values::{Digest, InquiryId};
 use serde::{Deserialize, Serialize};
 
 use crate::call::LogLine;
 use crate::events::Event;
-use crate::ids::{BlobDigest, InquiryId};
 use crate::inquiry::Token;
 use crate::record::{KeptState, StepRecord};
 
@@ -47,7 +47,7 @@ pub struct Scope {
     /// The tenant whose quota the result counts against.
     pub tenant: String,
     /// The blobs that it may read: its plugin, its state and the files that came with the submission.
-    pub blobs: Vec<BlobDigest>,
+    pub blobs: Vec<Digest>,
 }
 
 /// The executor of a worker has this before its name. No member's name has a slash.

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_manifest::plan::{Plan, memory_of};
 use inquisitor_policy::{Bounds, Origin};
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{BlobDigest, InquiryId};
 use crate::record::StepRecord;
 
 /// Fencing token of a lease: term and attempt number. A later lease has a greater token.
@@ -27,7 +27,7 @@ pub struct Inquiry {
     /// The plan.
     pub plan: Plan,
     /// The manifest's text, as a blob.
-    pub manifest: BlobDigest,
+    pub manifest: Digest,
     /// Folder that relative paths of the manifest are relative to.
     pub base_dir: Option<String>,
     /// The tenant, and what it allowed when the inquiry was submitted.
@@ -35,9 +35,9 @@ pub struct Inquiry {
     /// Who asked for it.
     pub origin: Origin,
     /// When it was submitted.
-    pub submitted: i64,
+    pub submitted: Timestamp,
     /// When somebody asked for it to end, if anybody did.
-    pub cancel_requested: Option<i64>,
+    pub cancel_requested: Option<Timestamp>,
     /// How far it is.
     pub status: Status,
     /// The last finding of a continuous inquiry that has not ended.
@@ -92,7 +92,7 @@ pub struct Interim {
     /// The finding.
     pub finding: Finding,
     /// When it was drawn.
-    pub at: i64,
+    pub at: Timestamp,
 }
 
 /// How far an inquiry is.
@@ -106,16 +106,16 @@ pub enum Status {
         /// The finding.
         finding: Box<Finding>,
         /// Reports, name and blob.
-        artifacts: Vec<(String, BlobDigest)>,
+        artifacts: Vec<(String, Digest)>,
         /// When.
-        at: i64,
+        at: Timestamp,
     },
     /// Ended without a finding.
     Aborted {
         /// Why.
         reason: Abort,
         /// When.
-        at: i64,
+        at: Timestamp,
     },
 }
 
@@ -195,7 +195,7 @@ pub struct StepState {
     pub executor: String,
     /// When it was leased last, in nanoseconds since the Unix epoch. `None` if an older version of the host leased it.
     #[serde(default)]
-    pub leased: Option<i64>,
+    pub leased: Option<Timestamp>,
     /// The round of the last lease; 0 except for the observing steps of a continuous inquiry.
     pub round: u32,
     /// Rounds that were never leased because their time had passed.

@@ -10,23 +10,18 @@ mod call;
 mod command;
 pub mod events;
 pub mod execution;
-mod ids;
 mod inquiry;
 pub mod lineage;
 mod record;
 pub mod recording;
+mod reports;
 pub mod rounds;
 pub mod saved;
 mod traits;
 
 pub use self::call::{LogLevel, LogLine, Transcript, Usage};
 pub use self::command::{Applied, Command, Refusal};
-pub use self::ids::{BASIS, BlobDigest, InlineReports, InquiryId};
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::record::{Attached, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult};
+pub use self::reports::{BASIS, InlineReports};
 pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError, LineageStore};
-
-/// The current time as commands and records have it: nanoseconds since the Unix epoch. It saturates in the year 2262.
-pub fn now() -> i64 {
-    i64::try_from(jiff::Timestamp::now().as_nanosecond()).unwrap_or(i64::MAX)
-}

@@ -10,10 +10,10 @@ use std::ops::Range;
 use inquisitor_codec::archive::Commitment;
 use inquisitor_findings::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_findings::finding::Verdict;
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{BlobDigest, InlineReports, InquiryId};
+use crate::reports::InlineReports;
 
 /// The most pauses of a lineage that have not ended.
 pub const MAX_PAUSES: usize = 100;
@@ -55,9 +55,9 @@ pub struct Lineage {
     /// How many readings are in chunks, and so in no closed period.
     pub open_readings: u64,
     /// The name and the end of the last closed period.
-    pub closed: Option<(String, i64)>,
+    pub closed: Option<(String, Timestamp)>,
     /// The end of the last period whose reports have reached their destinations.
-    pub delivered: i64,
+    pub delivered: Timestamp,
 }
 
 /// Compressed readings; see [`inquisitor_codec::archive`].
@@ -77,11 +77,11 @@ pub enum ChunkData {
     /// In the state.
     Inline(Vec<u8>),
     /// In a blob.
-    Blob(BlobDigest),
+    Blob(Digest),
     /// Like `Inline`, with the times of the first and the last entry. This needs data format 9.
-    DatedInline(Vec<u8>, (i64, i64)),
+    DatedInline(Vec<u8>, (Timestamp, Timestamp)),
     /// The same for `Blob`.
-    DatedBlob(BlobDigest, (i64, i64)),
+    DatedBlob(Digest, (Timestamp, Timestamp)),
 }
 
 impl Chunk {
@@ -89,7 +89,7 @@ impl Chunk {
     ///
     /// # Errors
     /// The digest of that blob.
-    pub fn inline(&self) -> Result<&[u8], &BlobDigest> {
+    pub fn inline(&self) -> Result<&[u8], &Digest> {
         match &self.data {
             ChunkData::Inline(bytes) | ChunkData::DatedInline(bytes, _) => Ok(bytes),
             ChunkData::Blob(digest) | ChunkData::DatedBlob(digest, _) => Err(digest),
@@ -97,17 +97,17 @@ impl Chunk {
     }
 
     /// SHA-256 of its bytes, lower-case hex.
-    pub fn digest(&self) -> BlobDigest {
-        self.inline().map_or_else(Clone::clone, inquisitor_manifest::digest)
+    pub fn digest(&self) -> Digest {
+        self.inline().map_or_else(Clone::clone, Digest::of)
     }
 
     /// The blob that it names, if any.
-    pub fn blob(&self) -> Option<&BlobDigest> {
+    pub fn blob(&self) -> Option<&Digest> {
         self.inline().err()
     }
 
     /// The times of its first and its last entry, if it states them.
-    pub fn span(&self) -> Option<(i64, i64)> {
+    pub fn span(&self) -> Option<(Timestamp, Timestamp)> {
         match self.data {
             ChunkData::Inline(_) | ChunkData::Blob(_) => None,
             ChunkData::DatedInline(_, span) | ChunkData::DatedBlob(_, span) => Some(span),
@@ -115,7 +115,7 @@ impl Chunk {
     }
 
     /// Whether it may have an entry in this range.
-    pub fn touches(&self, times: &Range<i64>) -> bool {
+    pub fn touches(&self, times: &Range<Timestamp>) -> bool {
         self.span().is_none_or(|(first, last)| first < times.end && times.start <= last)
     }
 }
@@ -128,7 +128,7 @@ pub struct SeriesChunk {
     /// The tenant, whose retention applies.
     pub tenant: String,
     /// When its latest readings were archived.
-    pub archived: i64,
+    pub archived: Timestamp,
     /// Whether it was merged from smaller chunks, and the ledger has its digest.
     pub is_sealed: bool,
     /// The readings.
@@ -141,7 +141,7 @@ pub enum Chunks {
     /// Those that wait for their period to close.
     Open,
     /// All that may have an entry in this range.
-    Touching(Range<i64>),
+    Touching(Range<Timestamp>),
 }
 
 /// Chunks of a lineage, as they were at one moment.
@@ -163,9 +163,9 @@ pub struct Period {
     /// The inquiry whose requirements were applied.
     pub inquiry: InquiryId,
     /// Its start.
-    pub from: i64,
+    pub from: Timestamp,
     /// Its end, exclusive.
-    pub until: i64,
+    pub until: Timestamp,
     /// The verdict of its finding.
     pub verdict: Verdict,
     /// How many readings were judged.
@@ -177,7 +177,7 @@ pub struct Period {
     /// The size of its finding and its reports.
     pub report_bytes: u64,
     /// The names and digests of its reports.
-    pub artifacts: Vec<(String, BlobDigest)>,
+    pub artifacts: Vec<(String, Digest)>,
 }
 
 /// The finding of a period, and its small reports.
@@ -188,7 +188,7 @@ pub struct PeriodFinding {
     /// The reports that are no blobs.
     pub inline: InlineReports,
     /// The digests of the other reports.
-    pub blobs: Vec<BlobDigest>,
+    pub blobs: Vec<Digest>,
 }
 
 /// All that is stored when a period closes.
@@ -224,7 +224,7 @@ pub struct StoredAlarm {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delivery {
     /// When it accepted the opening, or the latest reminder.
-    pub last: i64,
+    pub last: Timestamp,
     /// Whether it has accepted the closing.
     pub is_closed: bool,
 }
@@ -263,7 +263,7 @@ pub struct Receipt {
     /// What it was told.
     pub notice: Notice,
     /// When.
-    pub at: i64,
+    pub at: Timestamp,
 }
 
 /// A change of a lineage.
@@ -313,12 +313,12 @@ pub enum LineageChange {
     /// Note that the destinations have the reports of all periods up to a time.
     Delivered {
         /// The end of the last of them.
-        until: i64,
+        until: Timestamp,
     },
     /// Remove the periods, alarms and pauses that ended before a time. The newest period stays.
     Expire {
         /// That time.
-        before: i64,
+        before: Timestamp,
         /// Whether only the readings of those periods are removed.
         only_readings: bool,
         /// By which rule, for the ledger.
@@ -343,7 +343,7 @@ pub enum LineageChange {
     /// Remove the appended chunks that were archived before a time. The command names the lineage, whose inquiries may have ended.
     ExpireSeries {
         /// That time.
-        before: i64,
+        before: Timestamp,
         /// By which rule, for the ledger.
         rule: String,
     },
@@ -380,7 +380,7 @@ impl LineageChange {
     }
 
     /// The blobs that the change names.
-    pub fn blobs(&self) -> Vec<&BlobDigest> {
+    pub fn blobs(&self) -> Vec<&Digest> {
         let reports =
             if let Self::ClosePeriod(closed) = self { closed.finding.blobs.as_slice() } else { &[] };
         reports.iter().chain(self.chunks().into_iter().filter_map(Chunk::blob)).collect()

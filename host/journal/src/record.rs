@@ -6,12 +6,10 @@ use inquisitor_findings::Carryover;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::loss::{Loss, Part, SkipReason};
 use inquisitor_findings::reading::Observation;
-use inquisitor_values::Failure;
+use inquisitor_values::{Digest, Failure, Timestamp};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 
 use crate::call::{LogLine, Transcript, Usage};
-use crate::ids::BlobDigest;
 use crate::recording::Recording;
 
 /// How an attempt ended.
@@ -42,7 +40,7 @@ pub struct StepRecord {
     /// When the file was written that the readings are from, in nanoseconds since the Unix epoch. Nothing in it was observed
     /// later. `None` if they are from elsewhere.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub data_written: Option<i64>,
+    pub data_written: Option<Timestamp>,
     /// How each file was read that the readings are from. No finding depends on this, so older members may ignore it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<FileRead>,
@@ -50,14 +48,14 @@ pub struct StepRecord {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub losses: Vec<Loss>,
     /// Nanoseconds since the Unix epoch.
-    pub started: i64,
+    pub started: Timestamp,
     /// Nanoseconds since the Unix epoch.
-    pub ended: i64,
+    pub ended: Timestamp,
 }
 
 impl StepRecord {
     /// The record of a step that called no instrument.
-    pub fn without_call(result: StepResult, started: i64, ended: i64) -> Self {
+    pub fn without_call(result: StepResult, started: Timestamp, ended: Timestamp) -> Self {
         Self {
             result,
             usage: Usage::default(),
@@ -77,7 +75,7 @@ impl StepRecord {
     }
 
     /// The blobs that the record names.
-    pub fn blobs(&self) -> impl Iterator<Item = &BlobDigest> {
+    pub fn blobs(&self) -> impl Iterator<Item = &Digest> {
         let readings = match &self.result {
             StepResult::Blob { digest, .. } => Some(digest),
             StepResult::Inline(_) | StepResult::Failed(_) | StepResult::Skipped { .. } => None,
@@ -105,7 +103,7 @@ impl StepRecord {
 #[serde(into = "String", try_from = "String")]
 pub enum KeptState {
     /// In a blob.
-    Blob(BlobDigest),
+    Blob(Digest),
     /// In the record, from data format 9 on. It has at most [`MAX_ATTACHED_BYTES`].
     Inline(Vec<u8>),
 }
@@ -116,7 +114,7 @@ const INLINE: &str = "base64:";
 impl From<KeptState> for String {
     fn from(state: KeptState) -> Self {
         match state {
-            KeptState::Blob(digest) => digest,
+            KeptState::Blob(digest) => digest.to_string(),
             KeptState::Inline(bytes) => format!("{INLINE}{}", BASE64.encode(bytes)),
         }
     }
@@ -128,14 +126,14 @@ impl TryFrom<String> for KeptState {
     fn try_from(text: String) -> Result<Self, Self::Error> {
         Ok(match text.strip_prefix(INLINE) {
             Some(bytes) => Self::Inline(BASE64.decode(bytes)?),
-            None => Self::Blob(text),
+            None => Self::Blob(Digest::from_hex(text)),
         })
     }
 }
 
 impl KeptState {
     /// The blob's digest; `None` if the state is inline.
-    pub fn blob(&self) -> Option<&BlobDigest> {
+    pub fn blob(&self) -> Option<&Digest> {
         if let Self::Blob(digest) = self { Some(digest) } else { None }
     }
 }
@@ -145,7 +143,7 @@ impl KeptState {
 #[serde(untagged)]
 pub enum Attached<T> {
     /// Digest of the blob that holds its JSON.
-    Blob(BlobDigest),
+    Blob(Digest),
     /// The value itself. Its JSON has at most [`MAX_ATTACHED_BYTES`].
     Inline(T),
 }
@@ -155,12 +153,12 @@ pub const MAX_ATTACHED_BYTES: usize = 4 << 10;
 
 impl<T: Serialize> Attached<T> {
     /// SHA-256 of its JSON in lower-case hex, for both variants.
-    pub fn digest(&self) -> BlobDigest {
+    pub fn digest(&self) -> Digest {
         match self {
             Self::Blob(digest) => digest.clone(),
             Self::Inline(value) => {
                 // Encoding does not fail: the value was encoded before it was attached, or was read from JSON.
-                hex::encode(Sha256::digest(serde_json::to_vec(value).unwrap_or_default()))
+                Digest::of(serde_json::to_vec(value).unwrap_or_default())
             }
         }
     }
@@ -168,7 +166,7 @@ impl<T: Serialize> Attached<T> {
 
 impl<T> Attached<T> {
     /// The blob's digest; `None` if the value is inline.
-    pub fn blob(&self) -> Option<&BlobDigest> {
+    pub fn blob(&self) -> Option<&Digest> {
         match self {
             Self::Blob(digest) => Some(digest),
             Self::Inline(_) => None,
@@ -185,7 +183,7 @@ pub enum StepResult {
     /// Readings in a blob ([`encode_readings`](inquisitor_codec::encode_readings)): sets whose JSON is larger than [`inquisitor_codec::MAX_INLINE_READINGS_BYTES`].
     Blob {
         /// The blob.
-        digest: BlobDigest,
+        digest: Digest,
         /// How many readings it holds.
         readings: usize,
         /// Memory in bytes that they take ([`Observation::memory`]). 0 if an older version of the host recorded them.

@@ -2,9 +2,8 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use inquisitor_values::Digest;
 use serde::{Deserialize, Serialize};
-
-use crate::ids::BlobDigest;
 
 /// The most bytes of the answers that one attempt gets, before compression.
 pub const MAX_TAPE_BYTES: usize = 32 << 20;
@@ -41,7 +40,7 @@ pub enum Recording {
 
 impl Recording {
     /// The blobs that it names.
-    pub fn blobs(&self) -> Vec<&BlobDigest> {
+    pub fn blobs(&self) -> Vec<&Digest> {
         let Self::Kept { tape, files, .. } = self else { return Vec::new() };
         tape.blob().into_iter().chain(files.iter().flatten().map(|file| &file.blob)).collect()
     }
@@ -54,7 +53,7 @@ pub enum StoredTape {
     /// A small one, in Base64.
     Inline(String),
     /// A large one.
-    Blob(BlobDigest),
+    Blob(Digest),
 }
 
 impl StoredTape {
@@ -69,7 +68,7 @@ impl StoredTape {
     }
 
     /// The blob of a large tape.
-    pub fn blob(&self) -> Option<&BlobDigest> {
+    pub fn blob(&self) -> Option<&Digest> {
         if let Self::Blob(digest) = self { Some(digest) } else { None }
     }
 }
@@ -101,5 +100,5 @@ pub struct KeptFile {
     /// SHA-256 of the content, lower-case hex.
     pub sha256: String,
     /// The name of the tenant, a zero byte, and the content compressed with Zstandard.
-    pub blob: BlobDigest,
+    pub blob: Digest,
 }

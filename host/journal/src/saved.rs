@@ -3,10 +3,9 @@
 //! The state stores them as JSON. They may hold secrets, so neither they nor their digests enter the ledger.
 
 use inquisitor_findings::finding::Verdict;
+use inquisitor_values::{InquiryId, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-
-use crate::ids::InquiryId;
 
 /// The most values of one kind that a tenant has.
 pub const MAX_SAVED: usize = 1000;
@@ -64,7 +63,7 @@ pub struct Saved<T> {
     /// Unique among the tenant's values of this kind.
     pub name: String,
     /// When it was saved, in nanoseconds since the Unix epoch.
-    pub at: i64,
+    pub at: Timestamp,
     /// The value.
     pub value: T,
 }
@@ -100,7 +99,7 @@ pub struct VerdictNotice {
     /// The position of the webhook in the manifest's `notify`.
     pub webhook: usize,
     /// The verdict and its time. `None` stands for the verdict with which the inquiry ends.
-    pub interim: Option<(Verdict, i64)>,
+    pub interim: Option<(Verdict, Timestamp)>,
     /// The verdict before it.
     pub before: Option<Verdict>,
 }

@@ -5,11 +5,10 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Applied, Command};
-use crate::ids::{BlobDigest, InquiryId};
 use crate::inquiry::{Inquiry, Outline};
 use crate::lineage::{Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings};
 use crate::record::StepRecord;
@@ -44,7 +43,7 @@ pub enum JournalError {
     #[error("blob {digest}: {message}")]
     Blob {
         /// The digest asked for.
-        digest: BlobDigest,
+        digest: Digest,
         /// What is wrong.
         message: String,
     },
@@ -66,22 +65,22 @@ pub trait AttemptStore: Send + Sync {
     fn format(&self) -> DataFormat;
 
     /// The inquiry as it stands.
-    async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError>;
+    async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
 
     /// The inquiry in outline. A journal that stores outlines separately need not read the whole inquiry.
-    async fn outline(&self, id: &str) -> Result<Option<Outline>, JournalError> {
+    async fn outline(&self, id: &InquiryId) -> Result<Option<Outline>, JournalError> {
         Ok(self.inquiry(id).await?.map(Outline::from))
     }
 
     /// Store a blob; durable when this returns.
-    async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError>;
+    async fn put_blob(&self, bytes: Vec<u8>) -> Result<Digest, JournalError>;
 
     /// Read a blob, checked against its digest.
-    async fn blob(&self, digest: &str) -> Result<Vec<u8>, JournalError>;
+    async fn blob(&self, digest: &Digest) -> Result<Vec<u8>, JournalError>;
 
     /// Pushed rows that the current round of a step is to read: JSON lines, in the order in which they were committed. Empty
     /// for a journal that does not support [`Command::Push`].
-    async fn pushed(&self, inquiry: &str, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+    async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
         let _ = (inquiry, step);
         Ok(Vec::new())
     }
@@ -111,7 +110,7 @@ pub trait Journal: AttemptStore {
     }
 
     /// Positions of the steps that failed to read pushed rows, and have not caught up with them.
-    async fn behind(&self, inquiry: &str) -> Result<Vec<usize>, JournalError> {
+    async fn behind(&self, inquiry: &InquiryId) -> Result<Vec<usize>, JournalError> {
         let _ = inquiry;
         Ok(Vec::new())
     }
@@ -135,35 +134,35 @@ pub trait Journal: AttemptStore {
 #[async_trait]
 pub trait LineageStore: Send + Sync {
     /// The place of the inquiry in its lineage, and the state of that lineage.
-    async fn lineage(&self, inquiry: &str) -> Result<(Link, Lineage), JournalError>;
+    async fn lineage(&self, inquiry: &InquiryId) -> Result<(Link, Lineage), JournalError>;
 
     /// The inquiry without its steps and its interim finding.
-    async fn definition(&self, inquiry: &str) -> Result<Option<Inquiry>, JournalError>;
+    async fn definition(&self, inquiry: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
 
     /// The standing of each topic, and the pauses that end after `since`.
-    async fn watch(&self, inquiry: &str, since: i64) -> Result<Watch, JournalError>;
+    async fn watch(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Watch, JournalError>;
 
     /// The alarms and pauses that concern the time from `from` to `until`, oldest first.
     async fn log(
         &self,
-        inquiry: &str,
-        from: i64,
-        until: i64,
+        inquiry: &InquiryId,
+        from: Timestamp,
+        until: Timestamp,
     ) -> Result<(Vec<Alarm>, Vec<Pause>), JournalError>;
 
     /// The final records of the next few rounds of a step, from round `first` on. Empty if there are no more.
     async fn rounds(
         &self,
-        inquiry: &str,
+        inquiry: &InquiryId,
         step: usize,
         first: u32,
     ) -> Result<Vec<(u32, StepRecord)>, JournalError>;
 
     /// Archived readings.
-    async fn chunks(&self, inquiry: &str, wanted: Chunks) -> Result<StoredReadings, JournalError>;
+    async fn chunks(&self, inquiry: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError>;
 
     /// The appended chunks after the last sealed one, oldest first.
-    async fn unsealed(&self, inquiry: &str) -> Result<Vec<SeriesChunk>, JournalError>;
+    async fn unsealed(&self, inquiry: &InquiryId) -> Result<Vec<SeriesChunk>, JournalError>;
 
     /// The name of the key with this id.
     fn key_name(&self, id: &str) -> Option<String>;
@@ -171,14 +170,22 @@ pub trait LineageStore: Send + Sync {
     /// At most `limit` closed periods whose ends lie in `ends`, newest first.
     async fn periods(
         &self,
-        inquiry: &str,
-        ends: Range<i64>,
+        inquiry: &InquiryId,
+        ends: Range<Timestamp>,
         limit: usize,
     ) -> Result<Vec<Period>, JournalError>;
 
     /// The finding of the period that ends at `until`.
-    async fn period_finding(&self, inquiry: &str, until: i64) -> Result<Option<PeriodFinding>, JournalError>;
+    async fn period_finding(
+        &self,
+        inquiry: &InquiryId,
+        until: Timestamp,
+    ) -> Result<Option<PeriodFinding>, JournalError>;
 
     /// The readings of the period that ends at `until`, unless they were removed.
-    async fn period_readings(&self, inquiry: &str, until: i64) -> Result<Option<Chunk>, JournalError>;
+    async fn period_readings(
+        &self,
+        inquiry: &InquiryId,
+        until: Timestamp,
+    ) -> Result<Option<Chunk>, JournalError>;
 }

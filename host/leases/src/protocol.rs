@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use inquisitor_journal::InquiryId;
 use inquisitor_journal::execution::{Assignment, Offer};
-use inquisitor_values::{DataFormat, MAX_BLOB_BYTES};
+use inquisitor_values::{DataFormat, InquiryId, MAX_BLOB_BYTES};
 use serde::{Deserialize, Serialize};
 
 /// Any member answers with a [`MemberReport`]. Only the leader answers the other requests.
@@ -85,7 +84,7 @@ pub(crate) struct Order {
     pub(crate) assignment: Assignment,
     /// See [`Assignment::predecessor`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) predecessor: Option<String>,
+    pub(crate) predecessor: Option<InquiryId>,
     /// The cluster's format.
     pub(crate) format: DataFormat,
 }

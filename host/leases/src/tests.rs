@@ -14,7 +14,7 @@ use inquisitor_peer::{
     Protocol, Refusal, Request, Response, ServerOptions, Tunnel, WorkerHandler,
 };
 use inquisitor_testing::{MemoryJournal, plan};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use tokio::sync::{oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -162,7 +162,7 @@ impl Setup {
     /// Leases step 0 of the inquiry `mine`, which may read these blobs.
     async fn lease<F: Future<Output = StepRecord> + Send + 'static>(
         &self,
-        blobs: Vec<String>,
+        blobs: Vec<Digest>,
         work: impl FnOnce(Arc<LeaderStore>) -> F + Send + 'static,
     ) -> Result<StepRecord, Lost> {
         *self.worker.next.lock() = Some(Box::new(|store| Box::pin(work(store))));
@@ -181,9 +181,16 @@ impl Setup {
     }
 }
 
-fn with_state(state: Option<String>) -> StepRecord {
+fn with_state(state: Option<Digest>) -> StepRecord {
     let state = state.map(inquisitor_journal::KeptState::Blob);
-    StepRecord { state, ..StepRecord::without_call(StepResult::Inline(Default::default()), 1, 2) }
+    StepRecord {
+        state,
+        ..StepRecord::without_call(
+            StepResult::Inline(Default::default()),
+            Timestamp::from_nanos(1),
+            Timestamp::from_nanos(2),
+        )
+    }
 }
 
 #[tokio::test]
@@ -197,23 +204,25 @@ async fn a_worker_reads_the_inputs_of_its_lease_and_nothing_else() {
     let foreign = journal.put_blob(b"foreign".into()).await.unwrap();
     let input = own.clone();
     let work = async move |store: Arc<LeaderStore>| {
-        assert_eq!(store.inquiry("mine").await.unwrap().unwrap().id, "mine");
+        assert_eq!(store.inquiry(&InquiryId::new("mine")).await.unwrap().unwrap().id, "mine");
         assert_eq!(store.blob(&input).await.unwrap(), b"own");
-        assert!(store.pushed("mine", 0).await.is_ok());
+        assert!(store.pushed(&InquiryId::new("mine"), 0).await.is_ok());
         let refusals = [
-            store.inquiry("other").await.unwrap_err(),
+            store.inquiry(&InquiryId::new("other")).await.unwrap_err(),
             store.blob(&foreign).await.unwrap_err(),
-            store.pushed("mine", 1).await.unwrap_err(),
+            store.pushed(&InquiryId::new("mine"), 1).await.unwrap_err(),
             store.use_format(DataFormat::NEWEST).await.unwrap_err(),
         ];
         assert!(refusals.iter().all(|error| error.to_string().contains("holds no lease")), "{refusals:?}");
         with_state(Some(store.put_blob(b"state".into()).await.unwrap()))
     };
-    let record = setup.lease(vec![own.clone()], work).await.unwrap();
+    let record = setup.lease(vec![Digest::from_hex(own.to_string())], work).await.unwrap();
     assert_eq!(journal.blob(record.state.unwrap().blob().unwrap()).await.unwrap(), b"state");
 
     let afterwards = &setup.worker.store;
-    assert!(afterwards.inquiry("mine").await.is_err() && afterwards.blob(&own).await.is_err());
+    assert!(
+        afterwards.inquiry(&InquiryId::new("mine")).await.is_err() && afterwards.blob(&own).await.is_err()
+    );
     assert!(afterwards.put_blob(b"late".into()).await.is_err());
 }
 
@@ -230,7 +239,7 @@ async fn many_large_results_at_once_do_not_stall_each_other() {
 async fn a_record_cannot_name_a_blob_of_somebody_else() {
     let setup = Setup::new().await;
     let foreign = setup.leader.journal.put_blob(b"foreign".into()).await.unwrap();
-    let lost = setup.lease(Vec::new(), async |_| with_state(Some(foreign))).await.unwrap_err();
+    let lost = setup.lease(Vec::new(), async move |_| with_state(Some(foreign.clone()))).await.unwrap_err();
     assert!(lost.reason.contains("which it has not stored"), "{lost}");
 }
 

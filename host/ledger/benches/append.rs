@@ -4,6 +4,7 @@ use std::hint::black_box;
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use inquisitor_ledger::{Entry, FORMAT, Frontier, rfc3339};
+use inquisitor_values::Timestamp;
 use serde_json::json;
 
 fn append(criterion: &mut Criterion) {
@@ -11,7 +12,7 @@ fn append(criterion: &mut Criterion) {
         v: FORMAT,
         index: 123_456,
         kind: "step-recorded".into(),
-        time: rfc3339(1_700_000_000_000_000_000),
+        time: rfc3339(Timestamp::from_secs(1_700_000_000)),
         inquiry: "018f3a3e-5f6b-7c1d-8e2f-001122334455".into(),
         body: json!({ "attempt": 1, "executor": "a", "outcome": "readings", "readings": "ab".repeat(32), "step": 4 })
             .as_object()

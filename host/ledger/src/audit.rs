@@ -123,6 +123,8 @@ where
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::Timestamp;
+
     use super::*;
 
     fn export(size: u64) -> Vec<Vec<u8>> {
@@ -133,7 +135,7 @@ mod tests {
                 v: crate::FORMAT,
                 index,
                 kind: "k".into(),
-                time: crate::rfc3339(index as i64),
+                time: crate::rfc3339(Timestamp::from_nanos(index as i64)),
                 inquiry: format!("q{index}"),
                 body: serde_json::Map::new(),
             };

@@ -1,5 +1,6 @@
 //! Canonical JSON after RFC 8785, and the values that have none.
 
+use inquisitor_values::Timestamp;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
@@ -37,14 +38,8 @@ pub(crate) fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, LedgerError> {
 
 /// A time as RFC 3339 in UTC with all nine digits, such as `2026-01-31T12:00:00.000000001Z`. It is exact, and sorting
 /// such texts sorts the times.
-///
-/// `nanoseconds` count from the Unix epoch; every `i64` has such a time, from 1677 to 2262.
-pub fn rfc3339(nanoseconds: i64) -> String {
-    match jiff::Timestamp::from_nanosecond(i128::from(nanoseconds)) {
-        Ok(time) => format!("{time:.9}"),
-        // Not reached: the calendar covers the whole range of an i64. The exact count is the honest answer if it were.
-        Err(_) => nanoseconds.to_string(),
-    }
+pub fn rfc3339(time: Timestamp) -> String {
+    format!("{:.9}", time.to_jiff())
 }
 
 /// Refuses what has another canonical form than serde_json gives it, or none.
@@ -169,10 +164,10 @@ mod tests {
 
     #[test]
     fn times_are_exact_and_ordered() {
-        assert_eq!(rfc3339(0), "1970-01-01T00:00:00.000000000Z");
-        assert_eq!(rfc3339(1), "1970-01-01T00:00:00.000000001Z");
-        assert_eq!(rfc3339(i64::MIN), "1677-09-21T00:12:43.145224192Z");
-        assert_eq!(rfc3339(i64::MAX), "2262-04-11T23:47:16.854775807Z");
-        assert!(rfc3339(-1) < rfc3339(0));
+        assert_eq!(rfc3339(Timestamp::EPOCH), "1970-01-01T00:00:00.000000000Z");
+        assert_eq!(rfc3339(Timestamp::from_nanos(1)), "1970-01-01T00:00:00.000000001Z");
+        assert_eq!(rfc3339(Timestamp::MIN), "1677-09-21T00:12:43.145224192Z");
+        assert_eq!(rfc3339(Timestamp::MAX), "2262-04-11T23:47:16.854775807Z");
+        assert!(rfc3339(Timestamp::from_nanos(-1)) < rfc3339(Timestamp::EPOCH));
     }
 }

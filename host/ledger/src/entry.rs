@@ -71,6 +71,7 @@ impl Entry {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::Timestamp;
     use serde_json::json;
 
     use super::*;
@@ -81,7 +82,7 @@ mod tests {
             v: FORMAT,
             index: 7,
             kind: "inquiry-submitted".into(),
-            time: crate::rfc3339(1),
+            time: crate::rfc3339(Timestamp::from_nanos(1)),
             inquiry: "q".into(),
             body,
         }

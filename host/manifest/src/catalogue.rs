@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
+use inquisitor_values::Digest;
 use serde::{Deserialize, Serialize};
 
 use crate::diagnostic::similar;
@@ -19,7 +20,7 @@ pub struct PluginInfo {
     /// Semantic version.
     pub version: String,
     /// SHA-256 of the component, lower-case hex.
-    pub digest: String,
+    pub digest: Digest,
     /// Other names that manifests may use; the name of another plugin takes precedence.
     pub aliases: Vec<String>,
     /// JSON Schema of the session's parameters.
@@ -276,7 +277,9 @@ pub fn resolve_among(
         Selector::Version(version) => {
             named.iter().copied().filter(|plugin| &plugin.version == version).collect()
         }
-        Selector::Digest(digest) => named.iter().copied().filter(|plugin| &plugin.digest == digest).collect(),
+        Selector::Digest(digest) => {
+            named.iter().copied().filter(|plugin| plugin.digest == digest.as_str()).collect()
+        }
     };
     let Some(first) = matching.first() else {
         let mut versions: Vec<String> = named.iter().map(|plugin| plugin.version.clone()).collect();
@@ -313,7 +316,7 @@ mod tests {
         Arc::new(PluginInfo {
             name: name.into(),
             version: version.into(),
-            digest: digest.repeat(64),
+            digest: Digest::from_hex(digest.repeat(64)),
             aliases: aliases.iter().map(|alias| (*alias).to_owned()).collect(),
             parameters_schema: serde_json::Value::Bool(true).into(),
             step_parameters_schema: serde_json::Value::Bool(true).into(),

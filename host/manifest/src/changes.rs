@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use inquisitor_values::TimeSpan;
 use serde_json::{Value, json};
 
 use crate::plan::Plan;
@@ -84,7 +85,7 @@ fn compare<'v>(path: &mut Vec<&'v str>, before: &'v Value, after: &'v Value, lin
 fn quoted(path: &[&str], value: &Value) -> Option<String> {
     match path {
         ["requirements", .., "max_gap" | "max_loss" | "delay"] | ["instruments", _, "probe_interval"] => {
-            value.as_u64().map(crate::units::show_duration)
+            value.as_u64().map(TimeSpan::from_nanos).map(crate::units::show_duration)
         }
         ["requirements", _, "instruments"] => {
             Some(value.to_string().replace('"', "")).filter(|_| value.is_array())

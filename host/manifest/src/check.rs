@@ -1,6 +1,8 @@
 //! Checks a tree against the description of the format. Finds every formal mistake: unknown and missing fields, wrong
 //! types, numbers out of range, unknown words. [`crate::rules`] checks whether values fit together.
 
+use inquisitor_values::TimeSpan;
+
 use crate::diagnostic::{Code, Diagnostic, Diagnostics, list, quote};
 use crate::path::Path;
 use crate::secret;
@@ -231,7 +233,7 @@ impl Checker<'_> {
         }
     }
 
-    fn duration(&mut self, at: At<'_>, path: &Path<'_>, min: u64) {
+    fn duration(&mut self, at: At<'_>, path: &Path<'_>, min: TimeSpan) {
         match at.duration() {
             Some(duration) if duration >= min => {}
             Some(_) => {
@@ -258,7 +260,7 @@ impl Checker<'_> {
             return;
         }
         if at.duration().is_none() && at.number().is_none() {
-            return self.duration(at, path, 1);
+            return self.duration(at, path, TimeSpan::NANOSECOND);
         }
         let message =
             format!("{} is not a whole number of seconds, at least 1", at.written().unwrap_or_default());
@@ -482,8 +484,8 @@ fn entries(count: usize) -> String {
 }
 
 /// A length of time in words.
-fn say_duration(nanoseconds: u64) -> String {
-    match nanoseconds {
+fn say_duration(span: TimeSpan) -> String {
+    match span.as_nanos() {
         n if n % 1_000_000_000 == 0 => format!("{}s", n / 1_000_000_000),
         n if n % 1_000_000 == 0 => format!("{}ms", n / 1_000_000),
         n => format!("{n}ns"),

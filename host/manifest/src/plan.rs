@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use inquisitor_values::{Digest, TimeSpan};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -125,7 +126,7 @@ impl Plan {
 
     /// SHA-256 of each blob that must be there to run the plan, ascending: its components, and the files that came
     /// with the manifest.
-    pub fn blobs(&self) -> BTreeSet<&String> {
+    pub fn blobs(&self) -> BTreeSet<&Digest> {
         let components = self.instruments.values().map(|instrument| &instrument.digest);
         components.chain(self.sources().flat_map(Substrate::blobs)).collect()
     }
@@ -196,18 +197,18 @@ impl Plan {
         self.monitoring.as_ref().map_or(&[], |monitoring| &monitoring.receivers)
     }
 
-    /// The longest probe interval in nanoseconds, or 0 if there is none.
-    pub fn longest_interval(&self) -> u64 {
-        self.instruments.values().filter_map(|planned| planned.probe_interval).max().unwrap_or(0)
+    /// The longest probe interval, or zero if there is none.
+    pub fn longest_interval(&self) -> TimeSpan {
+        self.instruments.values().filter_map(|planned| planned.probe_interval).max().unwrap_or(TimeSpan::ZERO)
     }
 
-    /// Nanoseconds after which a reading has arrived, and no axiom can exclude it any more.
-    pub fn settling(&self) -> u64 {
+    /// The time after which a reading has arrived, and no axiom can exclude it any more.
+    pub fn settling(&self) -> TimeSpan {
         let frozen = self.falsification.axioms.iter().filter_map(|axiom| match axiom {
             Axiom::Frozen { longest, .. } => Some(*longest),
             _ => None,
         });
-        frozen.fold(self.longest_interval().saturating_mul(SETTLING_ROUNDS.into()), u64::max)
+        frozen.fold(self.longest_interval() * u64::from(SETTLING_ROUNDS), TimeSpan::max)
     }
 
     /// Whether a requirement speaks of a quantity.
@@ -221,9 +222,9 @@ impl Plan {
     }
 
     /// The interval in nanoseconds at which a step is observed again; `None` if it is observed once.
-    pub fn probe_interval(&self, step: &PlannedStep) -> Option<u64> {
+    pub fn probe_interval(&self, step: &PlannedStep) -> Option<TimeSpan> {
         let Action::Observe { instrument, .. } = &step.action else { return None };
-        self.instruments.get(instrument)?.probe_interval.filter(|interval| *interval > 0)
+        self.instruments.get(instrument)?.probe_interval.filter(|interval| *interval > TimeSpan::ZERO)
     }
 
     /// Whether an instrument may reach a device or a service, and so can measure something itself.
@@ -308,7 +309,7 @@ pub struct PlannedInstrument {
     /// The plugin's version.
     pub version: String,
     /// SHA-256 of the component, lower-case hex.
-    pub digest: String,
+    pub digest: Digest,
     /// The signer whose key the host found on the plugin, if the tenant's policy asks for one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signer: Option<String>,
@@ -321,7 +322,7 @@ pub struct PlannedInstrument {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub script_line: Option<usize>,
     /// Interval in nanoseconds at which a continuous inquiry observes it.
-    pub probe_interval: Option<u64>,
+    pub probe_interval: Option<TimeSpan>,
     /// What is known of its errors.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub calibrations: Vec<Calibration>,

@@ -102,7 +102,7 @@ impl Writer {
             Shape::Duration { min } => json!({
                 "anyOf": [
                     { "type": "string", "pattern": DURATION_PATTERN },
-                    { "type": "number", "minimum": *min as f64 / 1e9 },
+                    { "type": "number", "minimum": min.as_nanos_f64() / 1e9 },
                 ],
             }),
             Shape::Seconds => json!({

@@ -2,6 +2,8 @@
 //! [`crate::check`] judges a tree by it, and [`crate::schema`] writes it as JSON Schema. So the parser and the schema
 //! cannot differ.
 
+use inquisitor_values::TimeSpan;
+
 use crate::path::Key;
 
 /// What a value may be.
@@ -20,7 +22,7 @@ pub(crate) enum Shape {
     /// A size of at least one byte, as `64MiB` or in bytes.
     Size,
     /// A length of time of at least `min` nanoseconds, as `10s` or in seconds.
-    Duration { min: u64 },
+    Duration { min: TimeSpan },
     /// A length of time in whole seconds, at least one.
     Seconds,
     /// An object whose fields are defined by its consumer. Secret references are resolved in it.

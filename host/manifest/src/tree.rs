@@ -3,6 +3,7 @@
 //! Nodes lie in one vector and refer to each other by number. Scalars without escapes are not copied from the text.
 //! So a manifest of a few megabytes takes only a few times its size. An alias is a second reference to a node.
 
+use inquisitor_values::TimeSpan;
 use serde_json::{Map, Number, Value};
 
 use crate::path::Key;
@@ -292,7 +293,7 @@ impl<'a> At<'a> {
     }
 
     /// Nanoseconds of a length of time; a plain number counts seconds.
-    pub(crate) fn duration(self) -> Option<u64> {
+    pub(crate) fn duration(self) -> Option<TimeSpan> {
         match self.text() {
             Some(text) => units::duration(text),
             None => self.number().and_then(units::seconds),
@@ -301,9 +302,9 @@ impl<'a> At<'a> {
 
     /// Seconds of a length of time that is one or more whole seconds.
     pub(crate) fn whole_seconds(self) -> Option<u64> {
-        const SECOND: u64 = 1_000_000_000;
         let duration = self.duration()?;
-        if duration >= SECOND && duration.is_multiple_of(SECOND) { Some(duration / SECOND) } else { None }
+        let is_whole = duration.round_down(TimeSpan::SECOND) == duration;
+        if is_whole && !duration.is_zero() { Some(duration.as_secs()) } else { None }
     }
 
     /// Bytes of a size; a plain number counts bytes.

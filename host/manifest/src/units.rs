@@ -1,5 +1,7 @@
 //! Numbers with units: sizes in bytes and lengths of time.
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 /// Units of sizes, with their bytes. Includes those of Kubernetes (`Mi`).
 const SIZES: &[(&str, f64)] = &[
     ("B", 1.0),
@@ -43,8 +45,8 @@ pub fn size(text: &str) -> Option<u64> {
     if rest.is_empty() { whole(amount) } else { None }
 }
 
-/// Nanoseconds of a length of time such as `10s` or `1h30min`; `None` if the text is not one.
-pub fn duration(text: &str) -> Option<u64> {
+/// Parses a length of time such as `10s` or `1h30min`; `None` if the text is not one.
+pub fn duration(text: &str) -> Option<TimeSpan> {
     let mut rest = text;
     let mut total = 0.0;
     // Runs at least once, because an empty text is not a length of time.
@@ -52,7 +54,7 @@ pub fn duration(text: &str) -> Option<u64> {
         let (amount, after) = amount_with_unit(rest, DURATIONS)?;
         total += amount;
         if after.is_empty() {
-            return whole(total);
+            return whole(total).map(TimeSpan::from_nanos);
         }
         rest = after;
     }
@@ -63,12 +65,12 @@ pub fn show_size(bytes: u64) -> String {
     in_units(bytes, &[("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("B", 1)])
 }
 
-/// Nanoseconds in the largest unit that gives a whole number, as [`duration`] reads them.
-pub fn show_duration(nanoseconds: u64) -> String {
-    const SECOND: u64 = 1_000_000_000;
+/// A length of time in the largest unit that gives a whole number, as [`duration`] reads them.
+pub fn show_duration(span: TimeSpan) -> String {
+    const SECOND: u64 = TimeSpan::SECOND.as_nanos();
     let long = [("d", 86_400 * SECOND), ("h", 3600 * SECOND), ("min", 60 * SECOND), ("s", SECOND)];
     let short = [("ms", 1_000_000), ("us", 1000), ("ns", 1)];
-    if nanoseconds == 0 { "0s".to_owned() } else { in_units(nanoseconds, &[&long[..], &short].concat()) }
+    if span.is_zero() { "0s".to_owned() } else { in_units(span.as_nanos(), &[&long[..], &short].concat()) }
 }
 
 fn in_units(amount: u64, units: &[(&str, u64)]) -> String {
@@ -77,18 +79,18 @@ fn in_units(amount: u64, units: &[(&str, u64)]) -> String {
     format!("{}{name}", amount / factor)
 }
 
-/// Nanoseconds of a number of seconds.
-pub(crate) fn seconds(seconds: f64) -> Option<u64> {
-    whole((seconds * 1e9).round())
+/// A number of seconds as a length of time; `None` if it is negative or too large.
+pub(crate) fn seconds(seconds: f64) -> Option<TimeSpan> {
+    whole((seconds * 1e9).round()).map(TimeSpan::from_nanos)
 }
 
-/// Nanoseconds since the Unix epoch of an RFC 3339 time, or of the beginning of a date in UTC.
-pub(crate) fn instant(text: &str) -> Option<i64> {
+/// Parses an RFC 3339 time. A date alone stands for its beginning in UTC.
+pub(crate) fn instant(text: &str) -> Option<Timestamp> {
     let time = text.parse::<jiff::Timestamp>().ok().or_else(|| {
         let date = text.parse::<jiff::civil::Date>().ok().filter(|_| text.len() == DATE_BYTES)?;
         jiff::tz::TimeZone::UTC.to_timestamp(date.at(0, 0, 0, 0)).ok()
     })?;
-    i64::try_from(time.as_nanosecond()).ok()
+    Timestamp::from_jiff(time)
 }
 
 /// Length of `2026-02-16`. A longer text that begins with a date is a local time, which does not name one moment.
@@ -143,14 +145,16 @@ mod tests {
     #[test]
     fn sizes_and_durations_are_shown_in_the_largest_unit_that_fits() {
         assert_eq!([64 << 20, 1000, 0].map(show_size), ["64MiB", "1000B", "0B"]);
-        let shown = [0, 1, 1_500_000_000, 90_000_000_000, 90 * 86_400_000_000_000].map(show_duration);
+        let shown = [0, 1, 1_500_000_000, 90_000_000_000, 90 * 86_400_000_000_000]
+            .map(TimeSpan::from_nanos)
+            .map(show_duration);
         assert_eq!(shown, ["0s", "1ns", "1500ms", "90s", "90d"]);
     }
 
     #[test]
     fn instants_and_drifts() {
-        assert_eq!(instant("1970-01-02"), Some(86_400_000_000_000));
-        assert_eq!(instant("1970-01-01T01:00:00+01:00"), Some(0));
+        assert_eq!(instant("1970-01-02"), Some(Timestamp::from_nanos(86_400_000_000_000)));
+        assert_eq!(instant("1970-01-01T01:00:00+01:00"), Some(Timestamp::EPOCH));
         for wrong in ["", "2026-13-01", "2026-02-16T06:00:00", "16.2.2026"] {
             assert_eq!(instant(wrong), None, "{wrong:?}");
         }
@@ -163,12 +167,12 @@ mod tests {
 
     #[test]
     fn durations() {
-        assert_eq!(duration("10s"), Some(10_000_000_000));
-        assert_eq!(duration("1min"), Some(60_000_000_000));
-        assert_eq!(duration("500ms"), Some(500_000_000));
-        assert_eq!(duration("1h30min"), Some(5_400_000_000_000));
-        assert_eq!(duration("1m30s"), Some(90_000_000_000));
-        assert_eq!(duration("20µs"), Some(20_000));
+        assert_eq!(duration("10s"), Some(TimeSpan::from_secs(10)));
+        assert_eq!(duration("1min"), Some(TimeSpan::from_mins(1)));
+        assert_eq!(duration("500ms"), Some(TimeSpan::from_millis(500)));
+        assert_eq!(duration("1h30min"), Some(TimeSpan::from_mins(90)));
+        assert_eq!(duration("1m30s"), Some(TimeSpan::from_secs(90)));
+        assert_eq!(duration("20µs"), Some(TimeSpan::from_nanos(20_000)));
         for wrong in ["", "10", "s", "10sec", "10s ", "-1s", "1e3s", "999999999999d"] {
             assert_eq!(duration(wrong), None, "{wrong:?}");
         }

@@ -6,9 +6,9 @@ use inquisitor_journal::lineage::{Delivery, LineageChange, Notice, Receipt};
 use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::{Command, Journal as _, JournalError};
 use inquisitor_manifest::spec::ReceiverKind;
+use inquisitor_values::Timestamp;
 use serde_json::Value;
 
-use crate::clock::now;
 use crate::message::{Item, Message};
 use crate::recipient::{Recipient, Sender};
 use crate::services::{self, Channel, SendResult, alertmanager, pagerduty, webhook};
@@ -82,7 +82,7 @@ impl Batch {
         };
         match channel.receiver.kind {
             _ if channel.receiver.is_person() => {
-                services::tell(channel, &Message::of(items, &channel.pages, now())).await?;
+                services::tell(channel, &Message::of(items, &channel.pages, Timestamp::now())).await?;
             }
             ReceiverKind::Alertmanager => alertmanager::post(channel, items, &self.to.key).await?,
             _ => return self.send_singly(sender, channel, items).await,
@@ -117,7 +117,7 @@ impl Batch {
 
     /// Notes the notices of these items, or `only` one of them.
     async fn note(&self, sender: &Sender, items: &[Item], only: Option<Notice>) -> SendResult {
-        let at = now();
+        let at = Timestamp::now();
         let mut proposals = Vec::new();
         for item in items.iter().filter(|item| !item.notices.is_empty()) {
             let alarm = item.alarm();
@@ -126,7 +126,7 @@ impl Batch {
             // For PagerDuty, the time tells whether it knows of the acknowledgement.
             let last = match (self.to.receiver.kind, &alarm.acknowledgement) {
                 (ReceiverKind::Pagerduty, Some(signed)) if notices == [Notice::Acknowledged] => signed.at,
-                (ReceiverKind::Pagerduty, _) => 0,
+                (ReceiverKind::Pagerduty, _) => Timestamp::EPOCH,
                 _ => at,
             };
             let delivery = Delivery { last, is_closed: was_closed || notices.contains(&Notice::Closed) };

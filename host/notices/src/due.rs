@@ -4,22 +4,22 @@ use inquisitor_conductor::Unsettled;
 use inquisitor_findings::alarm::{AlarmCause, Pause};
 use inquisitor_journal::lineage::Notice;
 use inquisitor_manifest::spec::ReceiverKind;
+use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::clock::DAY;
 use crate::recipient::Recipient;
 
 /// The notices of a closed alarm are given up after this time.
-const GIVE_UP: i64 = 7 * DAY;
+const GIVE_UP: TimeSpan = TimeSpan::from_days(7);
 
 /// What the alarms of one lineage have in common. Times are in nanoseconds.
 #[derive(Clone, Copy)]
 pub(super) struct Situation<'a> {
     /// The time between two reminders.
-    pub(super) remind: u64,
+    pub(super) remind: TimeSpan,
     /// Whether the lineage's newest inquiry runs.
     pub(super) is_running: bool,
     pub(super) pauses: &'a [Pause],
-    pub(super) now: i64,
+    pub(super) now: Timestamp,
 }
 
 impl Situation<'_> {
@@ -31,7 +31,7 @@ impl Situation<'_> {
             .pauses
             .iter()
             .any(|pause| pause.lasts_at(self.now) && pause.covers(&alarm.incident.topic.subject));
-        let is_time = |since: i64, wait: u64| since.saturating_add_unsigned(wait) <= self.now && !is_paused;
+        let is_time = |since: Timestamp, wait: TimeSpan| since + wait <= self.now && !is_paused;
         let Some(delivery) = one.deliveries.get(&to.key) else {
             let is_its_turn =
                 to.after.is_none_or(|after| self.may_escalate(one, to) && is_time(alarm.opened, after));
@@ -79,7 +79,7 @@ impl Situation<'_> {
     /// Whether an alarm will send no more notices.
     pub(super) fn is_settled(&self, one: &Unsettled, recipients: &[Recipient]) -> bool {
         let Some(closing) = one.stored.alarm.closing else { return false };
-        let is_old = self.now.saturating_sub(closing.until.max(one.stored.alarm.opened)) > GIVE_UP;
+        let is_old = self.now.since(closing.until.max(one.stored.alarm.opened)) > GIVE_UP;
         let waits = |to| self.may_escalate(one, to) || !self.due(one, to).is_empty();
         recipients.iter().all(|to| !self.reminds(one, to) && (is_old || !waits(to)))
     }
@@ -96,7 +96,7 @@ mod tests {
     use crate::saved::NamedReceiver;
 
     fn signature() -> Signature {
-        Signature { key: "k".into(), name: "Ada".into(), reason: "cleaning".into(), at: 0 }
+        Signature { key: "k".into(), name: "Ada".into(), reason: "cleaning".into(), at: Timestamp::EPOCH }
     }
 
     fn recipient(kind: ReceiverKind) -> Recipient {
@@ -118,15 +118,15 @@ mod tests {
             unit: "K".into(),
             limit: None,
             value: None,
-            since: 0,
-            raised: 1,
+            since: Timestamp::EPOCH,
+            raised: Timestamp::from_nanos(1),
         };
-        let closing = is_closed.then_some(Closing { until: 5, value: Some(4.0) });
+        let closing = is_closed.then_some(Closing { until: Timestamp::from_nanos(5), value: Some(4.0) });
         let alarm = Alarm {
             progress: None,
             id: 7,
             inquiry: "q".into(),
-            opened: 1,
+            opened: Timestamp::from_nanos(1),
             incident,
             closing,
             acknowledgement: None,
@@ -135,76 +135,100 @@ mod tests {
         Unsettled {
             stored: StoredAlarm { tenant: "t".into(), lineage: "q".into(), manifest_id: "m".into(), alarm },
             deliveries: told_closed
-                .map(|is_closed| (key, Delivery { last: 10, is_closed }))
+                .map(|is_closed| (key, Delivery { last: Timestamp::from_nanos(10), is_closed }))
                 .into_iter()
                 .collect(),
             is_latest: true,
         }
     }
 
-    fn at(now: i64, kind: ReceiverKind, pauses: &[Pause], one: &Unsettled) -> (Vec<Notice>, bool) {
+    fn at(now: Timestamp, kind: ReceiverKind, pauses: &[Pause], one: &Unsettled) -> (Vec<Notice>, bool) {
         to(now, recipient(kind), pauses, one)
     }
 
-    fn to(now: i64, to: Recipient, pauses: &[Pause], one: &Unsettled) -> (Vec<Notice>, bool) {
-        let situation = Situation { remind: 100, is_running: true, pauses, now };
+    fn to(now: Timestamp, to: Recipient, pauses: &[Pause], one: &Unsettled) -> (Vec<Notice>, bool) {
+        let situation = Situation { remind: TimeSpan::from_nanos(100), is_running: true, pauses, now };
         (situation.due(one, &to), situation.is_settled(one, &[to]))
     }
 
     #[test]
     fn a_person_is_reminded_only_while_the_alarm_is_open() {
-        assert_eq!(at(110, ReceiverKind::Email, &[], &alarm(false, Some(false))), (vec![Reminder], false));
-        assert_eq!(at(110, ReceiverKind::Email, &[], &alarm(true, Some(true))), (vec![], true));
+        assert_eq!(
+            at(Timestamp::from_nanos(110), ReceiverKind::Email, &[], &alarm(false, Some(false))),
+            (vec![Reminder], false)
+        );
+        assert_eq!(
+            at(Timestamp::from_nanos(110), ReceiverKind::Email, &[], &alarm(true, Some(true))),
+            (vec![], true)
+        );
     }
 
     #[test]
     fn the_next_receiver_is_told_if_nobody_acknowledges_in_time() {
         let mut next = recipient(ReceiverKind::Email);
-        next.after = Some(50);
+        next.after = Some(TimeSpan::from_nanos(50));
         let next = |now, one: &Unsettled| to(now, next.clone(), &[], one);
-        assert_eq!([50, 51].map(|now| next(now, &alarm(false, None)).0), [vec![], vec![Opened]]);
+        assert_eq!(
+            [50, 51].map(|now| next(Timestamp::from_nanos(now), &alarm(false, None)).0),
+            [vec![], vec![Opened]]
+        );
         let mut over = alarm(true, None);
-        assert_eq!(next(51, &over), (vec![], true), "a silence that is over");
+        assert_eq!(next(Timestamp::from_nanos(51), &over), (vec![], true), "a silence that is over");
         over.stored.alarm.incident.topic.cause = AlarmCause::Above;
-        assert_eq!([50, 51].map(|now| next(now, &over)), [(vec![], false), (vec![Opened, Closed], false)]);
+        assert_eq!(
+            [50, 51].map(|now| next(Timestamp::from_nanos(now), &over)),
+            [(vec![], false), (vec![Opened, Closed], false)]
+        );
         over.stored.alarm.acknowledgement = Some(signature());
-        assert_eq!(next(51, &over), (vec![], true));
+        assert_eq!(next(Timestamp::from_nanos(51), &over), (vec![], true));
     }
 
     #[test]
     fn a_webhook_gets_the_opening_then_the_closing_and_reminders_until_the_acknowledgement() {
         let hook = |now, one: &Unsettled| at(now, ReceiverKind::Webhook, &[], one);
-        assert_eq!(hook(20, &alarm(true, None)), (vec![Opened, Closed], false));
-        assert_eq!(hook(109, &alarm(false, Some(false))), (vec![], false));
-        assert_eq!(hook(110, &alarm(false, Some(false))), (vec![Reminder], false));
-        assert_eq!(hook(110, &alarm(true, Some(false))), (vec![Closed], false));
+        assert_eq!(hook(Timestamp::from_nanos(20), &alarm(true, None)), (vec![Opened, Closed], false));
+        assert_eq!(hook(Timestamp::from_nanos(109), &alarm(false, Some(false))), (vec![], false));
+        assert_eq!(hook(Timestamp::from_nanos(110), &alarm(false, Some(false))), (vec![Reminder], false));
+        assert_eq!(hook(Timestamp::from_nanos(110), &alarm(true, Some(false))), (vec![Closed], false));
         let mut over = alarm(true, Some(true));
-        assert_eq!(hook(110, &over), (vec![Reminder], false));
-        assert_eq!(hook(110, &Unsettled { is_latest: false, ..over.clone() }), (vec![], true));
+        assert_eq!(hook(Timestamp::from_nanos(110), &over), (vec![Reminder], false));
+        assert_eq!(
+            hook(Timestamp::from_nanos(110), &Unsettled { is_latest: false, ..over.clone() }),
+            (vec![], true)
+        );
         over.stored.alarm.acknowledgement = Some(signature());
-        assert_eq!(hook(110, &over), (vec![], true));
+        assert_eq!(hook(Timestamp::from_nanos(110), &over), (vec![], true));
     }
 
     #[test]
     fn there_is_no_reminder_during_a_pause_or_for_alertmanager() {
         let pause = |subject: &str| Pause {
             id: 1,
-            from: 100,
-            until: 200,
+            from: Timestamp::from_nanos(100),
+            until: Timestamp::from_nanos(200),
             subjects: vec![subject.into()],
             signature: signature(),
         };
         let open = alarm(false, Some(false));
-        assert_eq!(at(110, ReceiverKind::Webhook, &[pause("shelf")], &open).0, []);
-        assert_eq!(at(110, ReceiverKind::Webhook, &[pause("door")], &open).0, [Reminder]);
-        assert_eq!(at(110, ReceiverKind::Alertmanager, &[], &open).0, []);
+        assert_eq!(at(Timestamp::from_nanos(110), ReceiverKind::Webhook, &[pause("shelf")], &open).0, []);
+        assert_eq!(
+            at(Timestamp::from_nanos(110), ReceiverKind::Webhook, &[pause("door")], &open).0,
+            [Reminder]
+        );
+        assert_eq!(at(Timestamp::from_nanos(110), ReceiverKind::Alertmanager, &[], &open).0, []);
     }
 
     #[test]
     fn a_receiver_that_is_gone_is_given_up_a_week_after_the_closing() {
-        let is_settled = |now, is_closed| at(now, ReceiverKind::Alertmanager, &[], &alarm(is_closed, None)).1;
+        let is_settled = |after, is_closed| {
+            at(Timestamp::EPOCH + after, ReceiverKind::Alertmanager, &[], &alarm(is_closed, None)).1
+        };
         assert_eq!(
-            [is_settled(GIVE_UP, true), is_settled(GIVE_UP + 6, true), is_settled(GIVE_UP + 6, false)],
+            [
+                is_settled(GIVE_UP, true),
+                is_settled(GIVE_UP + TimeSpan::from_nanos(6), true),
+                is_settled(GIVE_UP + TimeSpan::from_nanos(6), false)
+            ],
             [false, true, false]
         );
     }

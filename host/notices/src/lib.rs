@@ -7,7 +7,6 @@
 //! gives it to one of the `services`.
 
 mod batch;
-mod clock;
 mod due;
 mod message;
 mod outbox;

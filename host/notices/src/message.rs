@@ -10,7 +10,7 @@ use inquisitor_journal::lineage::Notice;
 use inquisitor_manifest::spec::Requirement;
 use inquisitor_report::printable;
 use inquisitor_report::wording;
-use jiff::Timestamp;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::saved::Outage;
 
@@ -62,7 +62,7 @@ impl Message {
     }
 
     /// One message about at least one alarm. Bad news comes first: open alarms, and among them the new ones.
-    pub(super) fn of(items: &[Item], pages: &str, now: i64) -> Self {
+    pub(super) fn of(items: &[Item], pages: &str, now: Timestamp) -> Self {
         let mut items = Vec::from_iter(items);
         items.sort_by_key(|item| {
             (
@@ -90,7 +90,7 @@ impl Message {
     }
 }
 
-fn subject(items: &[&Item], now: i64) -> String {
+fn subject(items: &[&Item], now: Timestamp) -> String {
     let first = items[0];
     let alike = Vec::from_iter(items.iter().filter(|item| item.is_bad_news() == first.is_bad_news()));
     let names = |skipped: usize| {
@@ -145,17 +145,15 @@ impl Item {
     }
 
     /// A time in the zone of the periods. It has a date unless it is of today.
-    fn clock(&self, time: i64, now: i64) -> String {
+    fn clock(&self, time: Timestamp, now: Timestamp) -> String {
         let plan = &self.inquiry.plan;
-        let [time, now] = [time, now].map(|time| {
-            plan.time_zone().to_datetime(Timestamp::from_nanosecond(time.into()).unwrap_or_default())
-        });
+        let [time, now] = [time, now].map(|time| plan.time_zone().to_datetime(time.to_jiff()));
         let zone =
             if plan.calendar().is_none_or(|calendar| calendar.time_zone == "UTC") { " UTC" } else { "" };
         format!("{}{zone}", time.strftime(if time.date() == now.date() { "%H:%M" } else { "%-d %b %H:%M" }))
     }
 
-    fn headline(&self, now: i64) -> String {
+    fn headline(&self, now: Timestamp) -> String {
         let alarm = self.alarm();
         let incident = &self.alarm().incident;
         let cause = incident.topic.cause;
@@ -186,7 +184,7 @@ impl Item {
                 let peak = seen
                     .map(|seen| format!(", peak {}", wording::alarm::value(incident, seen.peak)))
                     .unwrap_or_default();
-                let length = elapsed(closing.until.abs_diff(incident.since).next_multiple_of(1_000_000_000));
+                let length = elapsed(closing.until.abs_diff(incident.since).round_up(TimeSpan::SECOND));
                 let past = format!("{state} for {length} from {since}{peak}");
                 if self.is_bad_news() { format!("was {past}; {end}") } else { format!("{end}; {past}") }
             }
@@ -227,7 +225,7 @@ impl Item {
         Some(with_unit(&range, asked.unit.as_ref().unwrap_or(&incident.unit)))
     }
 
-    fn paragraph(&self, pages: &str, now: i64) -> String {
+    fn paragraph(&self, pages: &str, now: Timestamp) -> String {
         let alarm = self.alarm();
         let incident = &self.alarm().incident;
         let peak = alarm

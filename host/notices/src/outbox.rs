@@ -7,14 +7,14 @@ use inquisitor_conductor::{SummaryStage, Unsettled};
 use inquisitor_journal::lineage::{LineageChange, Notice};
 use inquisitor_journal::saved::{Saved, VerdictNotice};
 use inquisitor_journal::{
-    AttemptStore as _, Command, Inquiry, InquiryId, Journal as _, JournalError, LineageStore as _,
+    AttemptStore as _, Command, Inquiry, Journal as _, JournalError, LineageStore as _,
 };
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use serde_json::json;
 
 use crate::batch::{Batch, Content, discard_verdict};
-use crate::clock::{DAY, now};
 use crate::due::Situation;
 use crate::message::Item;
 use crate::recipient::{Recipient, Sender};
@@ -35,7 +35,7 @@ impl Outbox {
     pub(super) fn new(sender: Sender) -> Self {
         Self {
             sender: Arc::new(sender),
-            before_start: Outage { until: now() },
+            before_start: Outage { until: Timestamp::now() },
             inquiries: Default::default(),
         }
     }
@@ -52,7 +52,7 @@ impl Outbox {
         Ok(batches)
     }
 
-    async fn inquiry(&mut self, id: &str) -> Result<Option<Arc<Inquiry>>, JournalError> {
+    async fn inquiry(&mut self, id: &InquiryId) -> Result<Option<Arc<Inquiry>>, JournalError> {
         let found = match self.inquiries.iter().find_map(|known| known.get(id)) {
             Some(known) => Some(known.clone()),
             None => self.sender.conductor.definition(id).await?.map(Arc::new),
@@ -74,7 +74,7 @@ impl Outbox {
                 Some(SummaryStage::Concluded { verdict, at }) => interim.or(Some((verdict, at))),
                 _ => interim,
             };
-            if let Some((verdict, at)) = news.filter(|(_, at)| now() - at < DAY)
+            if let Some((verdict, at)) = news.filter(|(_, at)| Timestamp::now().since(*at) < TimeSpan::DAY)
                 && let Some(inquiry) = self.inquiry(&id).await?
                 && let Some(hook) = inquiry.plan.notify.get(webhook)
                 && (hook.verdicts.is_empty() || hook.verdicts.contains(&verdict.to_string()))
@@ -94,7 +94,7 @@ impl Outbox {
                 let receiver =
                     Receiver { url: hook.url.clone(), secret: hook.secret.clone(), ..Receiver::default() };
                 let to = Recipient::inline(&inquiry, &receiver).remove(0);
-                let content = Content::Verdict { name, id: format!("{id}_{at}"), body };
+                let content = Content::Verdict { name, id: format!("{id}_{}", at.as_nanos()), body };
                 batches.entry(to.queue_name(&format!("verdicts of {id}"))).or_insert(Batch { to, content });
             } else {
                 discard_verdict(&sender, &tenant, &name).await?;
@@ -106,7 +106,7 @@ impl Outbox {
     /// The outage of each alarm that one explains, and whether all alarms of that outage have closed.
     async fn outages(&self, alarms: &[Unsettled]) -> Result<HashMap<u64, (Outage, bool)>, JournalError> {
         let conductor = &self.sender.conductor;
-        let name = self.before_start.until.to_string();
+        let name = self.before_start.until.as_nanos().to_string();
         for one in alarms
             .iter()
             .filter(|one| conductor.keeps_series() && self.before_start.explains(&one.stored.alarm))
@@ -148,8 +148,8 @@ impl Outbox {
                     .as_ref()
                     .map_or(DEFAULT_REMIND, |monitoring| monitoring.remind),
                 is_running: conductor.outline(&newest).await?.is_some_and(|outline| outline.running),
-                pauses: &conductor.pauses(&newest, now()).await?,
-                now: now(),
+                pauses: &conductor.pauses(&newest, Timestamp::now()).await?,
+                now: Timestamp::now(),
             };
             let recipients = Recipient::of_alarms(&conductor, &inquiry)?;
             settled.extend(alarms.iter().filter(|one| situation.is_settled(one, &recipients)));
@@ -170,7 +170,11 @@ impl Outbox {
         batches.retain(|_, batch| batch.tidy());
         let settle = |one: &Unsettled| {
             let change = LineageChange::Settled { alarm: one.stored.alarm.id };
-            conductor.propose(Command::Lineage { inquiry: one.stored.lineage.clone(), change, at: now() })
+            conductor.propose(Command::Lineage {
+                inquiry: one.stored.lineage.clone(),
+                change,
+                at: Timestamp::now(),
+            })
         };
         futures::future::try_join_all(Vec::from_iter(settled.into_iter().map(settle))).await?;
         Ok(())

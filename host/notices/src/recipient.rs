@@ -10,6 +10,7 @@ use inquisitor_manifest::spec::{Receiver, Target};
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::MIN_SECRET_BYTES;
 use inquisitor_net::{Egress, Trust, policy};
+use inquisitor_values::TimeSpan;
 use serde_json::json;
 
 use crate::saved::NamedReceiver;
@@ -54,7 +55,7 @@ pub struct Recipient {
     pub(super) key: String,
     pub(super) receiver: Receiver,
     /// See [`inquisitor_manifest::spec::Route::after`].
-    pub(super) after: Option<u64>,
+    pub(super) after: Option<TimeSpan>,
     source: Source,
 }
 

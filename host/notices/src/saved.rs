@@ -5,9 +5,8 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_findings::alarm::{Alarm, AlarmCause};
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_manifest::spec::Receiver;
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
-
-use crate::clock::MINUTE;
 
 /// A receiver that manifests refer to by its name. Its texts are literal, and may be secret.
 #[derive(Serialize, Deserialize)]
@@ -26,7 +25,7 @@ pub struct Failure {
     /// Why the latest attempt has failed.
     pub why: String,
     /// When the attempts began to fail.
-    pub since: i64,
+    pub since: Timestamp,
     /// The alarms whose notices wait for it.
     pub alarms: Vec<u64>,
 }
@@ -35,7 +34,7 @@ pub struct Failure {
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outage {
     /// When a host began to watch again.
-    pub until: i64,
+    pub until: Timestamp,
 }
 
 impl Outage {
@@ -43,17 +42,13 @@ impl Outage {
     pub fn explains(self, alarm: &Alarm) -> bool {
         alarm.incident.topic.cause == AlarmCause::NoData
             && alarm.incident.raised <= self.until
-            && (self.until..self.until + 10 * MINUTE).contains(&alarm.opened)
+            && (self.until..self.until + 10 * TimeSpan::MINUTE).contains(&alarm.opened)
     }
 }
 
 impl From<&Failure> for FailingReceiver {
     fn from(failure: &Failure) -> Self {
-        Self {
-            receiver: failure.receiver.clone(),
-            why: failure.why.clone(),
-            since: Rfc3339::from_nanos(failure.since),
-        }
+        Self { receiver: failure.receiver.clone(), why: failure.why.clone(), since: Rfc3339(failure.since) }
     }
 }
 

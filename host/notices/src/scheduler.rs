@@ -10,12 +10,12 @@ use inquisitor_engine::Engine;
 use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::{Command, Journal as _, JournalError};
 use inquisitor_resources::shares::Shares;
+use inquisitor_values::Timestamp;
 use prometheus::IntGauge;
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::batch::Batch;
-use crate::clock::now;
 use crate::outbox::{Batches, Outbox};
 use crate::recipient::{PagesAddress, Sender};
 use crate::saved::Failure;
@@ -205,7 +205,7 @@ impl Scheduler {
                     let failure = Failure {
                         receiver: batch.to.label.clone(),
                         why: error.why.clone(),
-                        since: before.as_ref().map_or_else(now, |before| before.since),
+                        since: before.as_ref().map_or_else(Timestamp::now, |before| before.since),
                         alarms: batch.due_items().take(MAX_LISTED).map(|item| item.alarm().id).collect(),
                     };
                     if before.as_ref() != Some(&failure) {

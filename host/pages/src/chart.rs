@@ -9,6 +9,7 @@ use inquisitor_report::Plot;
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::api::extract::Query;
 use inquisitor_server::problem::Result;
+use inquisitor_values::Timestamp;
 use serde::Deserialize;
 
 use crate::frame::Frame;
@@ -31,9 +32,8 @@ pub(super) async fn json(
     Query(query): Query<ChartQuery>,
 ) -> Result<Json<Plot>> {
     let ChartQuery { quantity, period, from, until } = query;
-    let nanoseconds =
-        |time: Option<i64>, default| time.map_or(default, |time| time.saturating_mul(1_000_000));
-    let part = nanoseconds(from, i64::MIN)..=nanoseconds(until, i64::MAX);
+    let time = |milliseconds: i64| Timestamp::from_nanos(milliseconds.saturating_mul(1_000_000));
+    let part = from.map_or(Timestamp::MIN, time)..=until.map_or(Timestamp::MAX, time);
     let plot = chart::draw(&app, &principal, &id, period.as_deref(), move |finding, numbers| {
         Plot::of(&quantity, part, finding, numbers)
     });

@@ -8,7 +8,6 @@ use axum::response::{Html, IntoResponse as _, Response};
 use http::request::Parts;
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_app::App;
-use inquisitor_app::clock::now;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_findings::finding::State;
 use inquisitor_findings::format;
@@ -16,13 +15,13 @@ use inquisitor_manifest::spec::time_zone_named;
 use inquisitor_report::{StepOutcome, Times};
 use inquisitor_server::credentials::cookie;
 use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_values::{TimeSpan, Timestamp};
 use jiff::tz::TimeZone;
 
 use crate::assets::VERSION;
 
 /// The cookie in which a script notes the browser's time zone.
 const ZONE_COOKIE: &str = "inquisitor-zone";
-const SECOND: i64 = 1_000_000_000;
 
 /// Each page of the navigation: its path, its name, and the action that a key needs for it.
 const SECTIONS: [(&str, &str, Action); 10] = [
@@ -55,7 +54,7 @@ pub(super) struct Frame {
     zone: Option<TimeZone>,
     pub(super) times: Times,
     /// When the page was asked for, in nanoseconds since the Unix epoch.
-    pub(super) now: i64,
+    pub(super) now: Timestamp,
 }
 
 /// An entry of the navigation.
@@ -98,7 +97,7 @@ impl Frame {
             origin: app.config.link(""),
             times: Times::of(&[], zone.clone()),
             zone,
-            now: now(),
+            now: Timestamp::now(),
         }
     }
 
@@ -145,18 +144,18 @@ impl Frame {
     }
 
     /// A time in the reader's zone, to the second.
-    pub(super) fn at(&self, time: i64) -> String {
+    pub(super) fn at(&self, time: Timestamp) -> String {
         self.times.at(format::whole_second(time))
     }
 
     /// The same for a time that a query has returned.
     pub(super) fn time(&self, time: &Rfc3339) -> String {
-        self.at(time.0.as_nanos())
+        self.at(time.0)
     }
 
     /// The time that has passed since `time`.
-    pub(super) fn age(&self, time: i64) -> Age {
-        Age { seconds: (self.now.saturating_sub(time) / SECOND).max(0).unsigned_abs() }
+    pub(super) fn age(&self, time: Timestamp) -> Age {
+        Age { seconds: self.now.since(time).as_secs() }
     }
 }
 
@@ -173,7 +172,7 @@ impl Age {
     /// `live.js` has the same rule.
     fn in_words(&self) -> String {
         let shown = if self.seconds < 60 { self.seconds } else { self.seconds - self.seconds % 60 };
-        format::elapsed(shown.saturating_mul(SECOND.unsigned_abs()))
+        format::elapsed(TimeSpan::from_secs(shown))
     }
 }
 
@@ -184,15 +183,15 @@ pub(super) fn size(bytes: u64) -> String {
     format!("{} {unit}", format::significant(bytes as f64 / (1_u64 << (10 * power)) as f64, 3))
 }
 
-/// A length of time in nanoseconds. One below a minute has three digits.
-pub(super) fn duration(nanoseconds: u64) -> String {
-    let (size, unit) = match nanoseconds {
+/// A length of time. One below a minute has three digits.
+pub(super) fn duration(span: TimeSpan) -> String {
+    let (size, unit) = match span.as_nanos() {
         ..1_000_000 => (1e3, "µs"),
         1_000_000..1_000_000_000 => (1e6, "ms"),
         1_000_000_000..60_000_000_000 => (1e9, "s"),
-        _ => return format::elapsed(nanoseconds),
+        _ => return format::elapsed(span),
     };
-    format!("{} {unit}", format::significant(nanoseconds as f64 / size, 3))
+    format!("{} {unit}", format::significant(span.as_nanos_f64() / size, 3))
 }
 
 /// A path with those parts of a query that have a value.
@@ -230,7 +229,10 @@ mod tests {
     #[test]
     fn sizes_durations_and_ages_are_short() {
         assert_eq!([0, 512, 1536, 5 << 30].map(size), ["0 bytes", "512 bytes", "1.5 KiB", "5 GiB"]);
-        assert_eq!([41_234, 1_500_000, 90_000_000_000].map(duration), ["41.2 µs", "1.5 ms", "1 min 30 s"]);
+        assert_eq!(
+            [41_234, 1_500_000, 90_000_000_000].map(TimeSpan::from_nanos).map(duration),
+            ["41.2 µs", "1.5 ms", "1 min 30 s"]
+        );
         assert_eq!(
             [0, 59, 119, 3720].map(|seconds| Age { seconds }.in_words()),
             ["0 s", "59 s", "1 min", "1 h 2 min"]

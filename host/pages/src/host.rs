@@ -13,6 +13,7 @@ use inquisitor_app::queries::status::{self, Storage};
 use inquisitor_conductor::Volume;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::badge::Badge;
 use crate::frame::{Age, Frame, duration, render, size};
@@ -31,8 +32,8 @@ struct Host {
 pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
     let (status, Storage { volume, last_backup: backup }) = status::host(&app, &principal).await?;
     let backup = backup
-        .and_then(|seconds| i64::try_from(seconds).ok()?.checked_mul(1_000_000_000))
-        .map(|time| frame.age(time));
+        .and_then(|seconds| i64::try_from(seconds).ok())
+        .map(|seconds| frame.age(Timestamp::from_secs(seconds)));
     let broken = inquisitor_api_types::manifests::ListQuery {
         state: Some(ManifestState::Broken),
         ..Default::default()
@@ -81,7 +82,7 @@ impl Host {
     }
 
     fn uptime(&self) -> String {
-        inquisitor_findings::format::elapsed(self.status.uptime_seconds.saturating_mul(1_000_000_000))
+        inquisitor_findings::format::elapsed(TimeSpan::from_secs(self.status.uptime_seconds))
     }
 
     fn used(&self) -> u64 {

@@ -1,5 +1,6 @@
 //! The origin of an inquiry, and the access decisions that the ledger records.
 
+use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -46,5 +47,5 @@ pub struct Access {
     /// How many decisions this entry stands for: 1, except for refusals of callers without a key, which are counted together.
     pub count: u32,
     /// Nanoseconds since the Unix epoch.
-    pub at: i64,
+    pub at: Timestamp,
 }

@@ -1,5 +1,6 @@
 //! Keys and their roles.
 
+use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -56,11 +57,11 @@ pub struct KeyRecord {
     /// Its tenant; `None` for a key that stands above tenants.
     pub tenant: Option<String>,
     /// When it was created, in nanoseconds since the Unix epoch.
-    pub created: i64,
+    pub created: Timestamp,
     /// When it stops working by itself.
-    pub expires: Option<i64>,
+    pub expires: Option<Timestamp>,
     /// When it was revoked.
-    pub revoked: Option<i64>,
+    pub revoked: Option<Timestamp>,
     /// The id of a manifest of its tenant. If there is one, the key may push rows to that manifest, and do nothing else.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub push_to: Option<String>,

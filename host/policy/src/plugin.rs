@@ -1,5 +1,6 @@
 //! The records of uploaded plugins.
 
+use inquisitor_values::{Digest, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of uploaded plugins.
@@ -9,7 +10,7 @@ pub const MAX_PLUGINS: usize = 10_000;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PluginRecord {
     /// SHA-256 of the component, lower-case hex.
-    pub digest: String,
+    pub digest: Digest,
     /// The plugin's own name.
     pub name: String,
     /// The plugin's own version.
@@ -21,7 +22,7 @@ pub struct PluginRecord {
     /// Id of the key that uploaded it.
     pub uploaded_by: String,
     /// When, in nanoseconds since the Unix epoch.
-    pub uploaded: i64,
+    pub uploaded: Timestamp,
     /// Since data format 9. The log and the state store it after their older fields.
     #[serde(skip)]
     pub pulled: Option<Pulled>,

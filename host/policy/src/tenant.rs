@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::spec::{Capabilities, Limits};
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -23,7 +24,7 @@ pub struct Tenant {
     /// What it may do.
     pub policy: Policy,
     /// When it was created, in nanoseconds since the Unix epoch.
-    pub created: i64,
+    pub created: Timestamp,
 }
 
 /// What the inquiries of a tenant may do. The default allows what harms nobody: every kind of inquiry with every plugin that
@@ -91,10 +92,10 @@ pub struct Quota {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Retention {
-    /// Nanoseconds since their end.
-    pub inquiries: Option<u64>,
-    /// Nanoseconds since their end for which their readings and logs are kept.
-    pub readings: Option<u64>,
+    /// How long they are kept after their end.
+    pub inquiries: Option<TimeSpan>,
+    /// How long their readings and logs are kept after their end.
+    pub readings: Option<TimeSpan>,
     /// How many are kept: the newest.
     pub keep: Option<u64>,
 }
@@ -103,13 +104,17 @@ impl Retention {
     /// Both rules together: the stricter value of each field.
     #[must_use]
     pub fn and(self, other: Self) -> Self {
-        let least = |a: Option<u64>, b: Option<u64>| a.into_iter().chain(b).min();
         Self {
-            inquiries: least(self.inquiries, other.inquiries),
-            readings: least(self.readings, other.readings),
-            keep: least(self.keep, other.keep),
+            inquiries: stricter(self.inquiries, other.inquiries),
+            readings: stricter(self.readings, other.readings),
+            keep: stricter(self.keep, other.keep),
         }
     }
+}
+
+/// The lower of two limits, where `None` is no limit.
+fn stricter<T: Ord>(one: Option<T>, other: Option<T>) -> Option<T> {
+    one.into_iter().chain(other).min()
 }
 
 /// Rate limits, and limits of what may run at once. null means as much as the host allows, 0 nothing at all. Each member of a

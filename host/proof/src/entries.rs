@@ -1,6 +1,7 @@
 //! The ledger entries that a bundle holds, with the fields that a proof needs.
 
 use inquisitor_ledger::Entry;
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -34,7 +35,7 @@ impl Said {
 pub(crate) struct Submitted {
     pub(crate) manifest: String,
     pub(crate) plan: String,
-    pub(crate) predecessor: Option<String>,
+    pub(crate) predecessor: Option<InquiryId>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -75,15 +76,15 @@ pub(crate) struct Closed {
 #[derive(Debug, Deserialize)]
 pub(crate) struct Artifact {
     pub(crate) name: String,
-    pub(crate) digest: String,
+    pub(crate) digest: Digest,
 }
 
 /// When an entry was made, in nanoseconds since the Unix epoch.
-pub(crate) fn time(entry: &Entry) -> i64 {
-    nanoseconds(&entry.time)
+pub(crate) fn time(entry: &Entry) -> Timestamp {
+    parse_time(&entry.time)
 }
 
-pub(crate) fn nanoseconds(rfc3339: &str) -> i64 {
+pub(crate) fn parse_time(rfc3339: &str) -> Timestamp {
     let time = rfc3339.parse::<jiff::Timestamp>().ok();
-    time.and_then(|time| time.as_nanosecond().try_into().ok()).unwrap_or(i64::MAX)
+    time.and_then(Timestamp::from_jiff).unwrap_or(Timestamp::MAX)
 }

@@ -2,6 +2,7 @@
 
 use inquisitor_journal::recording::Recording;
 use inquisitor_journal::{Attached, BASIS, StepRecord, StepResult};
+use inquisitor_values::InquiryId;
 
 /// The first line of [`CONTENTS`]. It has spaces, so that this note cannot pass for a checkpoint.
 pub(crate) const HEADER: &str = "inquisitor bundle 1";
@@ -77,7 +78,7 @@ impl Attempt {
 }
 
 /// The plan of an inquiry that was replaced during the period.
-pub(crate) fn earlier_plan(inquiry: &str) -> String {
+pub(crate) fn earlier_plan(inquiry: &InquiryId) -> String {
     format!("plans/{inquiry}.json")
 }
 

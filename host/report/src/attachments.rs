@@ -10,7 +10,6 @@ use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::units::Converter;
-use jiff::Timestamp;
 use jiff::fmt::StdIoWrite;
 use jiff::fmt::temporal::DateTimePrinter;
 use jiff::tz::Offset;
@@ -148,8 +147,8 @@ fn write_readings(
                 current = (Some(number.instrument), names, !untimed.contains(&(number.instrument, quantity)));
             }
             to.write_all(current.1.as_bytes())?;
-            let time = Timestamp::from_nanosecond(number.time.into()).ok().filter(|_| current.2);
-            if let Some(time) = time {
+            if current.2 {
+                let time = number.time.to_jiff();
                 PRINTER
                     .print_datetime(&Offset::UTC.to_datetime(time), StdIoWrite(&mut to))
                     .map_err(io::Error::other)?;
@@ -164,7 +163,7 @@ fn write_readings(
             write!(to, ",{value},{unit},{uncertainty},{}", number.is_excluded)?;
             if is_local {
                 to.write_all(b",")?;
-                if time.is_some() {
+                if current.2 {
                     let local = times.zoned(number.time).datetime();
                     PRINTER.print_datetime(&local, StdIoWrite(&mut to)).map_err(io::Error::other)?;
                 }

@@ -9,6 +9,7 @@ use inquisitor_findings::format;
 use inquisitor_findings::loss::InstrumentLoss;
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::{ArtifactKind, Axiom, Belief, Calibration, Requirement};
+use inquisitor_values::InquiryId;
 use serde::Serialize;
 
 use crate::times::Times;
@@ -83,7 +84,7 @@ struct Details<'a> {
 /// What ran, and how to check it.
 #[derive(Serialize)]
 struct Provenance<'a> {
-    inquiry: &'a str,
+    inquiry: &'a InquiryId,
     submitted: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     author: Option<&'a str>,

@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 
 use inquisitor_findings::finding::{ACTIVATION_ENERGY, RequirementFinding, SubjectFinding};
 use inquisitor_findings::format;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::times::Times;
 use crate::wording::Scale;
@@ -17,7 +18,7 @@ pub(crate) fn has_times(asked: &RequirementFinding) -> bool {
 
 /// The period of a requirement; `None` if it has none.
 pub(crate) fn period(asked: &RequirementFinding, times: &Times) -> Option<String> {
-    (asked.until != 0 && has_times(asked)).then(|| times.span(asked.from, asked.until))
+    (asked.until != Timestamp::EPOCH && has_times(asked)).then(|| times.span(asked.from, asked.until))
 }
 
 /// What is to be said about the means of these subjects: their method, and the time that they cover.
@@ -83,14 +84,14 @@ impl<'a> KeyFigures<'a> {
     pub(crate) fn out_of_range(&self) -> Option<String> {
         let SubjectFinding { out_of_range, readings_out_of_range, excursion_count, .. } = *self.subject;
         match (out_of_range, readings_out_of_range.unwrap_or(0).max(excursion_count as u64)) {
-            (0, 0) => None,
-            (0, readings) => Some(format::counted(readings, "reading")),
+            (TimeSpan::ZERO, 0) => None,
+            (TimeSpan::ZERO, readings) => Some(format::counted(readings, "reading")),
             (time, _) => Some(format::elapsed(time)),
         }
     }
 
     /// The time without usable readings; `None` if there is none.
     pub(crate) fn unseen(&self) -> Option<String> {
-        Some(self.subject.unassessed).filter(|unseen| *unseen > 0).map(format::elapsed)
+        Some(self.subject.unassessed).filter(|unseen| *unseen > TimeSpan::ZERO).map(format::elapsed)
     }
 }

@@ -48,6 +48,7 @@ use inquisitor_findings::revisions::Edits;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Belief, ChartKind};
+use inquisitor_values::{InquiryId, Timestamp};
 use serde::Serialize;
 
 use crate::attachments::Attachments;
@@ -85,7 +86,7 @@ pub enum ReportError {
 #[derive(Debug, Clone, Copy)]
 pub struct ReportInput<'a> {
     /// Id of the inquiry.
-    pub inquiry: &'a str,
+    pub inquiry: &'a InquiryId,
     /// The plan that was run.
     pub plan: &'a Plan,
     /// The edits of the manifest within a period or a range.
@@ -93,7 +94,7 @@ pub struct ReportInput<'a> {
     /// The answer.
     pub finding: &'a Finding,
     /// When the inquiry was submitted, nanoseconds since the Unix epoch.
-    pub submitted: i64,
+    pub submitted: Timestamp,
     /// Number of entries and root (lower-case hex) of the ledger, if there is one.
     pub checkpoint: Option<(u64, &'a str)>,
     /// The verifier key of the key that signs the ledger.
@@ -120,7 +121,7 @@ pub struct AlarmLog {
 #[derive(Debug, Clone, Copy)]
 pub struct Summary<'a> {
     /// Id of the inquiry.
-    pub inquiry: &'a str,
+    pub inquiry: &'a InquiryId,
     /// The manifest's name.
     pub name: &'a str,
     /// The manifest's belief, if it is known. The summary shows its unit and threshold.

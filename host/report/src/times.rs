@@ -4,17 +4,14 @@ use std::collections::BTreeSet;
 
 use inquisitor_findings::files::Zone;
 use inquisitor_manifest::spec::time_zone_named;
+use inquisitor_values::{TimeSpan, Timestamp};
+use jiff::ZonedDateTime;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, ZonedDateTime};
 
 use crate::ReportInput;
 use crate::step_outcome::StepOutcome;
 
-const MILLISECOND: i64 = 1_000_000;
-const SECOND: i64 = 1000 * MILLISECOND;
-const MINUTE: i64 = 60 * SECOND;
-
-/// Writes times, which are given in nanoseconds since the Unix epoch.
+/// Writes times in one zone.
 #[derive(Debug, Clone)]
 pub struct Times {
     zone: TimeZone,
@@ -80,7 +77,7 @@ impl Times {
         match self.zone.iana_name() {
             _ if self.is_as_written() => "as written".to_owned(),
             Some(name) => name.to_owned(),
-            None => abbreviation(&self.zoned(0)),
+            None => abbreviation(&self.zoned(Timestamp::EPOCH)),
         }
     }
 
@@ -93,20 +90,23 @@ impl Times {
         }
     }
 
-    pub(crate) fn zoned(&self, time: i64) -> ZonedDateTime {
-        // Every i64 is within the range of a timestamp.
-        Timestamp::from_nanosecond(time.into()).unwrap_or_default().to_zoned_datetime(self.zone.clone())
+    pub(crate) fn zoned(&self, time: Timestamp) -> ZonedDateTime {
+        time.to_jiff().to_zoned_datetime(self.zone.clone())
     }
 
     /// `2 Mar 2026 14:05 CET`. Seconds and milliseconds are shown unless they are zero.
-    pub fn at(&self, time: i64) -> String {
+    pub fn at(&self, time: Timestamp) -> String {
         self.to_step(time, step_of(time))
     }
 
     /// The beginning and the end of each stretch, all with the same precision. The moment at which a line between two
     /// readings crosses a limit has meaningless digits, so the precision is a tenth of the shortest stretch or better.
-    pub(crate) fn ends(&self, stretches: &[(i64, i64)]) -> Vec<(String, String)> {
-        let step = stretches.iter().map(|(from, until)| step_between(*from, *until)).min().unwrap_or(MINUTE);
+    pub(crate) fn ends(&self, stretches: &[(Timestamp, Timestamp)]) -> Vec<(String, String)> {
+        let step = stretches
+            .iter()
+            .map(|(from, until)| step_between(*from, *until))
+            .min()
+            .unwrap_or(TimeSpan::MINUTE);
         stretches
             .iter()
             .map(|(from, until)| (self.to_step(*from, step), self.to_step(*until, step)))
@@ -114,7 +114,7 @@ impl Times {
     }
 
     /// `2 Mar 2026 08:00 to 5 Mar 2026 08:00 CET`. The day and the zone are not repeated.
-    pub fn span(&self, from: i64, until: i64) -> String {
+    pub fn span(&self, from: Timestamp, until: Timestamp) -> String {
         if from == until {
             return self.at(from);
         }
@@ -126,7 +126,7 @@ impl Times {
         format!("{} {first}{own_zone} to {own_day}{last}{}", day(&begin), self.suffix(&end))
     }
 
-    fn to_step(&self, time: i64, step: i64) -> String {
+    fn to_step(&self, time: Timestamp, step: TimeSpan) -> String {
         let zoned = self.zoned(time);
         format!("{} {}{}", day(&zoned), clock(&zoned, step), self.suffix(&zoned))
     }
@@ -141,10 +141,10 @@ pub(crate) fn day(zoned: &ZonedDateTime) -> String {
     zoned.strftime("%-d %b %Y").to_string()
 }
 
-fn clock(zoned: &ZonedDateTime, step: i64) -> String {
+fn clock(zoned: &ZonedDateTime, step: TimeSpan) -> String {
     let pattern = match step {
-        MINUTE => "%H:%M",
-        SECOND => "%H:%M:%S",
+        TimeSpan::MINUTE => "%H:%M",
+        TimeSpan::SECOND => "%H:%M:%S",
         _ => "%H:%M:%S%.3f",
     };
     zoned.strftime(pattern).to_string()
@@ -161,13 +161,17 @@ fn abbreviation(zoned: &ZonedDateTime) -> String {
 }
 
 /// The largest unit that shows a time to the millisecond.
-fn step_of(time: i64) -> i64 {
-    [MINUTE, SECOND].into_iter().find(|step| time.rem_euclid(*step) < MILLISECOND).unwrap_or(MILLISECOND)
+fn step_of(time: Timestamp) -> TimeSpan {
+    [TimeSpan::MINUTE, TimeSpan::SECOND]
+        .into_iter()
+        .find(|step| time.since(time.round_down(*step)) < TimeSpan::MILLISECOND)
+        .unwrap_or(TimeSpan::MILLISECOND)
 }
 
-fn step_between(from: i64, until: i64) -> i64 {
-    let is_fine = |step: &i64| from.abs_diff(until) >= 10 * step.unsigned_abs();
-    let needed = [MINUTE, SECOND].into_iter().find(is_fine).unwrap_or(MILLISECOND);
+fn step_between(from: Timestamp, until: Timestamp) -> TimeSpan {
+    let is_fine = |step: &TimeSpan| from.abs_diff(until) >= 10 * *step;
+    let needed =
+        [TimeSpan::MINUTE, TimeSpan::SECOND].into_iter().find(is_fine).unwrap_or(TimeSpan::MILLISECOND);
     needed.max(step_of(from).min(step_of(until)))
 }
 
@@ -178,7 +182,7 @@ mod tests {
     use crate::wording::Reader;
 
     /// 2026-03-29T00:00:00Z, an hour before the clocks of Berlin go forward.
-    const START: i64 = 1_774_742_400 * SECOND;
+    const START: Timestamp = Timestamp::from_secs(1_774_742_400);
 
     fn in_zone(name: &str) -> Times {
         Times::of(&[], time_zone_named(name))
@@ -187,8 +191,8 @@ mod tests {
     #[test]
     fn a_time_names_its_zone() {
         assert_eq!(Times::utc().at(START), "29 Mar 2026 00:00 UTC");
-        assert_eq!(in_zone("Europe/Berlin").at(START + 5 * SECOND), "29 Mar 2026 01:00:05 CET");
-        assert_eq!(in_zone("-04:00").at(START + SECOND / 4), "28 Mar 2026 20:00:00.250 UTC-04:00");
+        assert_eq!(in_zone("Europe/Berlin").at(START + 5 * TimeSpan::SECOND), "29 Mar 2026 01:00:05 CET");
+        assert_eq!(in_zone("-04:00").at(START + TimeSpan::SECOND / 4), "28 Mar 2026 20:00:00.250 UTC-04:00");
         assert_eq!(in_zone("Asia/Dubai").at(START), "29 Mar 2026 04:00 UTC+04:00");
         assert_eq!(in_zone("+05:30").name(), "UTC+05:30");
     }
@@ -196,13 +200,16 @@ mod tests {
     #[test]
     fn a_stretch_has_the_digits_that_its_length_needs() {
         let berlin = in_zone("Europe/Berlin");
-        assert_eq!(berlin.span(START + 1_714_285_714, START + 30 * MINUTE), "29 Mar 2026 01:00 to 01:30 CET");
         assert_eq!(
-            berlin.span(START + 1_714_285_714, START + MINUTE),
+            berlin.span(START + TimeSpan::from_nanos(1_714_285_714), START + 30 * TimeSpan::MINUTE),
+            "29 Mar 2026 01:00 to 01:30 CET"
+        );
+        assert_eq!(
+            berlin.span(START + TimeSpan::from_nanos(1_714_285_714), START + TimeSpan::MINUTE),
             "29 Mar 2026 01:00:01 to 01:01:00 CET"
         );
         assert_eq!(
-            berlin.span(START, START + 1440 * MINUTE),
+            berlin.span(START, START + 1440 * TimeSpan::MINUTE),
             "29 Mar 2026 01:00 CET to 30 Mar 2026 02:00 CEST"
         );
     }

@@ -263,6 +263,7 @@ fn check_quantity_name(name: &str) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::Timestamp;
     use std::collections::BTreeMap;
 
     use super::*;
@@ -305,7 +306,7 @@ mod tests {
         Series {
             quantity: "temperature".to_owned(),
             unit: "Cel".to_owned(),
-            times: vec![1, 2],
+            times: vec![Timestamp::from_nanos(1), Timestamp::from_nanos(2)],
             values: vec![4.0, 5.0],
             uncertainties: vec![0.1],
             confidence: 0.5,
@@ -352,7 +353,7 @@ mod tests {
             change(&mut series);
             check_series(&series, &description()).unwrap_err()
         };
-        assert!(complaint(|s| s.times.push(3)).contains("3 times for 2 values"));
+        assert!(complaint(|s| s.times.push(Timestamp::from_nanos(3))).contains("3 times for 2 values"));
         assert!(complaint(|s| s.uncertainties = vec![0.1; 3]).contains("3 uncertainties for 2 values"));
         assert!(complaint(|s| s.values[1] = f64::INFINITY).contains("value 1 is inf"));
         assert!(complaint(|s| s.uncertainties = vec![-0.1]).contains("uncertainty is -0.1"));

@@ -8,7 +8,7 @@ use inquisitor_journal::{LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::Grants;
 use inquisitor_substrate::batch::Source;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
@@ -66,15 +66,15 @@ impl SessionRequest {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Facts {
     /// Identifier of the inquiry.
-    pub inquiry: String,
+    pub inquiry: InquiryId,
     /// Name of the step.
     pub step: String,
     /// Identifier of the instrument.
     pub instrument: String,
     /// Attempt, from 1.
     pub attempt: u32,
-    /// When the step was started, nanoseconds since the Unix epoch.
-    pub started: i64,
+    /// When the step was started.
+    pub started: Timestamp,
 }
 
 /// Bytes that every guest may return.

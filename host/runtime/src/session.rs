@@ -6,7 +6,7 @@ use inquisitor_codec::packed::{unpack_times, unpack_values};
 use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_journal::{LogLevel, LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TimeSpan};
 use tokio::sync::OwnedSemaphorePermit;
 use wasmtime::Store;
 use wasmtime::component::ResourceAny;
@@ -48,7 +48,7 @@ pub struct Session {
     instance: Option<world_v1::Instance>,
     session: Option<ResourceAny>,
     plugin: Arc<Loaded>,
-    wall: u64,
+    wall: TimeSpan,
     fuel: u64,
     /// Why no call can be made any more.
     dead: Option<Failure>,
@@ -75,7 +75,7 @@ impl Session {
             instance: None,
             session: None,
             plugin,
-            wall: 0,
+            wall: TimeSpan::ZERO,
             fuel: 0,
             dead: None,
             in_call: false,
@@ -229,7 +229,8 @@ impl Session {
     /// Take what the session gives back, and leave it open. It goes on with [`Session::resume`].
     pub(crate) fn pause(&mut self) -> SessionEnd {
         let end = brought(self.store.data_mut(), self.wall, self.fuel);
-        (self.wall, self.fuel) = (0, 0);
+        self.wall = TimeSpan::ZERO;
+        self.fuel = 0;
         end
     }
 
@@ -278,7 +279,7 @@ impl Session {
     fn end<T>(&mut self, call: Call, outcome: CallEnd<Result<T, Failure>>) -> Result<T, Failure> {
         self.in_call = false;
         let used = call.end(&self.store);
-        self.wall += u64::try_from(used.wall.as_nanos()).unwrap_or(u64::MAX);
+        self.wall += used.wall.into();
         self.fuel = self.fuel.saturating_add(used.fuel);
         let ended = match outcome {
             CallEnd::Returned(answer) => {
@@ -298,8 +299,8 @@ impl Session {
     }
 }
 
-/// What a session gives back for the time since it was opened or resumed. `wall` is in nanoseconds.
-fn brought(guest: &mut Guest, wall: u64, fuel: u64) -> SessionEnd {
+/// What a session gives back for the time since it was opened or resumed.
+fn brought(guest: &mut Guest, wall: TimeSpan, fuel: u64) -> SessionEnd {
     let transcript = Transcript {
         seed: guest.seed.filter(|_| guest.random.is_some()).unwrap_or_default(),
         substrate_digest: guest

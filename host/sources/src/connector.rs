@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use inquisitor_findings::loss::Loss;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_values::InquiryId;
 
 use crate::context::{Context, Leaving};
 use crate::data::Data;
@@ -35,21 +36,21 @@ pub(crate) trait Connector: Send + Sync {
     }
 
     /// Frees the buffered rows of a round that is recorded and needs no retry.
-    fn acknowledge(&self, _inquiry: &str, _step: usize) {}
+    fn acknowledge(&self, _inquiry: &InquiryId, _step: usize) {}
 
     /// The steps of an inquiry with rows that a round failed to read.
-    fn behind(&self, _inquiry: &str) -> Vec<usize> {
+    fn behind(&self, _inquiry: &InquiryId) -> Vec<usize> {
         Vec::new()
     }
 
     /// Announces that the next round of each step is the last one on this host.
-    fn leave(&self, _inquiry: &str, _leaving: Leaving) {}
+    fn leave(&self, _inquiry: &InquiryId, _leaving: Leaving) {}
 
     /// Gives the subscription of a step to a step of the inquiry's successor. Each is named by its inquiry and its position.
-    fn pass_on(&self, _from: (&str, usize), _to: (&str, usize)) {}
+    fn pass_on(&self, _from: (&InquiryId, usize), _to: (&InquiryId, usize)) {}
 
     /// Drops everything that is kept for an inquiry.
-    fn forget(&self, _inquiry: &str) {}
+    fn forget(&self, _inquiry: &InquiryId) {}
 }
 
 /// The result of [`Connector::read`].

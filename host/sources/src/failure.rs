@@ -5,10 +5,9 @@ use std::fmt::Display;
 use inquisitor_findings::legacy::losses::{SOURCE_FAILED, of_failure, sentence};
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_folder::confine::Refusal;
-use inquisitor_journal::now;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_net::redact::Redactor;
-use inquisitor_values::{Denial, Failure};
+use inquisitor_values::{Denial, Failure, Timestamp};
 
 /// Why a source gave no rows, with the data that it knows to exist and could not read.
 #[derive(Debug)]
@@ -22,13 +21,16 @@ pub struct ReadError {
 impl ReadError {
     /// The answer had begun, and its rest did not arrive. A retry or the next round asks for all of it again.
     pub(crate) fn cut_short(failure: Failure) -> Self {
-        let loss = Loss::new(Part::Page, now(), now(), of_failure(&failure));
+        let loss = Loss::new(Part::Page, Timestamp::now(), Timestamp::now(), of_failure(&failure));
         Self { failure, losses: vec![Loss { is_recoverable: true, ..loss }] }
     }
 
     /// The rows arrived, and the host cannot parse one of them.
     pub(crate) fn unreadable(failure: Failure) -> Self {
-        Self { losses: vec![Loss::new(Part::Round, now(), now(), of_failure(&failure))], failure }
+        Self {
+            losses: vec![Loss::new(Part::Round, Timestamp::now(), Timestamp::now(), of_failure(&failure))],
+            failure,
+        }
     }
 }
 

@@ -10,7 +10,7 @@ use inquisitor_net::secrets::Resolver;
 use inquisitor_resources::shares::Shares;
 use inquisitor_substrate::file::Origin;
 use inquisitor_substrate::table::Table;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, InquiryId};
 
 use crate::connector::{Connector, Kind, Output, Registration, unknown_scheme};
 use crate::context::{Context, Host, Leaving, Pools, Request};
@@ -95,27 +95,27 @@ impl Sources {
     }
 
     /// Frees the buffered rows of a round that is recorded and needs no retry.
-    pub fn acknowledge(&self, inquiry: &str, step: usize) {
+    pub fn acknowledge(&self, inquiry: &InquiryId, step: usize) {
         self.connectors.iter().for_each(|(_, connector)| connector.acknowledge(inquiry, step));
     }
 
     /// The steps of an inquiry with rows that a round failed to read.
-    pub fn behind(&self, inquiry: &str) -> Vec<usize> {
+    pub fn behind(&self, inquiry: &InquiryId) -> Vec<usize> {
         self.connectors.iter().flat_map(|(_, connector)| connector.behind(inquiry)).collect()
     }
 
     /// Announces that the next round of each step is the last one on this host. A listener disconnects in that round.
-    pub fn leave(&self, inquiry: &str, leaving: Leaving) {
+    pub fn leave(&self, inquiry: &InquiryId, leaving: Leaving) {
         self.connectors.iter().for_each(|(_, connector)| connector.leave(inquiry, leaving));
     }
 
     /// Gives the subscription of a step to a step of the inquiry's successor. Each is named by its inquiry and its position.
-    pub fn pass_on(&self, from: (&str, usize), to: (&str, usize)) {
+    pub fn pass_on(&self, from: (&InquiryId, usize), to: (&InquiryId, usize)) {
         self.connectors.iter().for_each(|(_, connector)| connector.pass_on(from, to));
     }
 
     /// Drops everything that is kept for the next rounds of an inquiry.
-    pub fn forget(&self, inquiry: &str) {
+    pub fn forget(&self, inquiry: &InquiryId) {
         self.connectors.iter().for_each(|(_, connector)| connector.forget(inquiry));
     }
 }

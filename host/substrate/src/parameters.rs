@@ -310,7 +310,7 @@ fn describe(range: &RangeInclusive<f64>) -> String {
 fn nanoseconds(value: &Value) -> Option<i64> {
     let total = match value {
         Value::Number(seconds) => (seconds.as_f64()? * 1e9).round(),
-        Value::String(text) => return i64::try_from(inquisitor_manifest::duration(text)?).ok(),
+        Value::String(text) => return i64::try_from(inquisitor_manifest::duration(text)?.as_nanos()).ok(),
         _ => return None,
     };
     // Below 2^63, where the cast is exact in range.

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::{PluginInfo, PluginReference, ResolveError};
+use inquisitor_values::{Digest, InquiryId};
 
 /// The component `plain` of the tests' guests, with this mark, which changes its digest and nothing else.
 pub fn component(mark: u8) -> Vec<u8> {
@@ -27,7 +28,7 @@ pub fn plan(instrument: &str, more: &str) -> Plan {
             Ok(Arc::new(PluginInfo {
                 name: reference.name.clone(),
                 version: "1.0.0".to_owned(),
-                digest: "0".repeat(64),
+                digest: Digest::from_hex("0".repeat(64)),
                 aliases: Vec::new(),
                 parameters_schema: serde_json::Value::Bool(true).into(),
                 step_parameters_schema: serde_json::Value::Bool(true).into(),
@@ -71,7 +72,7 @@ pub fn thermometer(digest: &str) -> PlannedInstrument {
 pub struct Heard(pub Mutex<Vec<Event>>);
 
 impl Observer for Heard {
-    fn event(&self, _: &str, event: Event) {
+    fn event(&self, _: &InquiryId, event: Event) {
         self.0.lock().unwrap().push(event);
     }
 }

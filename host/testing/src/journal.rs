@@ -6,20 +6,20 @@ use std::sync::{Mutex, MutexGuard};
 
 use async_trait::async_trait;
 use inquisitor_journal::{
-    Applied, AttemptStore, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Interim, Journal,
-    JournalError, Refusal, Status, StepState, Token,
+    Applied, AttemptStore, Checkpoint, Command, Inquiry, Interim, Journal, JournalError, Refusal, Status,
+    StepState, Token,
 };
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Bounds, Origin};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 
 /// When the tests' inquiries are submitted.
-pub const EPOCH: i64 = 1_800_000_000_000_000_000;
+pub const EPOCH: Timestamp = Timestamp::from_secs(1_800_000_000);
 
 #[derive(Default)]
 pub struct MemoryJournal {
     inquiries: Mutex<BTreeMap<InquiryId, Inquiry>>,
-    blobs: Mutex<BTreeMap<BlobDigest, Vec<u8>>>,
+    blobs: Mutex<BTreeMap<Digest, Vec<u8>>>,
     /// The commands that were applied, by name, with step and round.
     pub log: Mutex<Vec<String>>,
     /// How many of the next proposals fail with "no leader".
@@ -37,9 +37,9 @@ impl MemoryJournal {
 
     pub fn submit(&self, id: &str, tenant: &str, plan: Plan) {
         let inquiry = Inquiry {
-            id: id.to_owned(),
+            id: InquiryId::new(id.to_owned()),
             plan,
-            manifest: String::new(),
+            manifest: Digest::from_hex(String::new()),
             base_dir: None,
             bounds: Bounds { tenant: tenant.to_owned(), ..Bounds::of_host() },
             origin: Origin::Key { key: "k".to_owned() },
@@ -49,7 +49,7 @@ impl MemoryJournal {
             interim: None,
             steps: BTreeMap::new(),
         };
-        self.inquiries().insert(id.to_owned(), inquiry);
+        self.inquiries().insert(InquiryId::new(id.to_owned()), inquiry);
     }
 
     pub fn get(&self, id: &str) -> Inquiry {
@@ -177,17 +177,17 @@ impl AttemptStore for MemoryJournal {
         if self.old_member.lock().unwrap().is_some() { DataFormat::V2 } else { DataFormat::NEWEST }
     }
 
-    async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
+    async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
         Ok(self.inquiries().get(id).cloned())
     }
 
-    async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError> {
+    async fn put_blob(&self, bytes: Vec<u8>) -> Result<Digest, JournalError> {
         let digest = inquisitor_manifest::digest(&bytes);
-        self.blobs.lock().unwrap().insert(digest.clone(), bytes);
-        Ok(digest)
+        self.blobs.lock().unwrap().insert(Digest::from_hex(digest.clone()), bytes);
+        Ok(Digest::from_hex(digest))
     }
 
-    async fn blob(&self, digest: &str) -> Result<Vec<u8>, JournalError> {
+    async fn blob(&self, digest: &Digest) -> Result<Vec<u8>, JournalError> {
         self.blobs.lock().unwrap().get(digest).cloned().ok_or_else(|| JournalError::Blob {
             digest: digest.to_owned(),
             message: "is not there".to_owned(),

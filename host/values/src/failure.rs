@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::denial::Denial;
+use crate::time_span::TimeSpan;
 
 /// Why a call gave no result.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, thiserror::Error)]
@@ -21,8 +22,8 @@ pub enum Failure {
     Unavailable {
         /// What is not there.
         message: String,
-        /// Nanoseconds to wait before it is worth another try.
-        retry_after: Option<u64>,
+        /// How long to wait before it is worth another try.
+        retry_after: Option<TimeSpan>,
     },
     /// The instrument gave up.
     #[error("failed: {message}")]

@@ -37,6 +37,18 @@ impl Borrow<str> for InquiryId {
     }
 }
 
+impl PartialEq<&str> for InquiryId {
+    fn eq(&self, text: &&str) -> bool {
+        self.0 == *text
+    }
+}
+
+impl From<&str> for InquiryId {
+    fn from(text: &str) -> Self {
+        Self(text.to_owned())
+    }
+}
+
 impl From<InquiryId> for String {
     fn from(id: InquiryId) -> Self {
         id.0

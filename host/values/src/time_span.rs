@@ -76,6 +76,11 @@ impl TimeSpan {
         self.0 as f64
     }
 
+    /// The number of whole milliseconds.
+    pub const fn as_millis(self) -> u64 {
+        self.0 / Self::MILLISECOND.0
+    }
+
     /// The number of whole seconds.
     pub const fn as_secs(self) -> u64 {
         self.0 / Self::SECOND.0

@@ -6,7 +6,8 @@ use inquisitor_codec::archive::{Archive, Provenance};
 use inquisitor_conductor::{Conductor, ConductorConfig};
 use inquisitor_findings::reading::{Observation, Observed, Series};
 use inquisitor_journal::lineage::{Chunk, ChunkData, LineageChange};
-use inquisitor_journal::{Applied, AttemptStore as _, Command, Inquiry, Journal as _, now};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Inquiry, Journal as _};
+use inquisitor_values::Timestamp;
 
 const MINUTE: i64 = 60_000_000_000;
 /// The id of the inquiry that has the readings.
@@ -21,7 +22,8 @@ pub(crate) async fn fill(data: &Path, like: &str) {
     // Otherwise the host would first close a year of periods.
     plan.monitoring = None;
     let text = String::from_utf8(conductor.blob(&manifest).await.unwrap()).ok();
-    let (at, instruments) = (now() - 365 * 1440 * MINUTE, Vec::from_iter(plan.instruments.keys().cloned()));
+    let (at, instruments) =
+        (Timestamp::now() - 365 * 1440 * MINUTE, Vec::from_iter(plan.instruments.keys().cloned()));
     let (plan, bounds) = (Box::new(plan), Box::new(bounds));
     let submit = Command::Submit {
         inquiry: ID.into(),
@@ -52,7 +54,10 @@ pub(crate) async fn fill(data: &Path, like: &str) {
             LineageChange::Seal { numbers: vec![batch], chunk },
         ] {
             assert_eq!(
-                conductor.propose(Command::Lineage { inquiry: ID.into(), change, at: now() }).await.unwrap(),
+                conductor
+                    .propose(Command::Lineage { inquiry: ID.into(), change, at: Timestamp::now() })
+                    .await
+                    .unwrap(),
                 Applied::Done
             );
         }

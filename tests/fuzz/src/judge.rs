@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use inquisitor_findings::conclude;
 use inquisitor_findings::reading::{Observation, Observed, Reading, Series, Value};
 use inquisitor_manifest::validate;
+use inquisitor_values::Timestamp;
 use serde_json::json;
 
 use crate::one_plugin::OnePlugin;
@@ -54,7 +55,15 @@ fn observed() -> [Observed; 1] {
     let series = Series {
         quantity: "x".to_owned(),
         unit: "1".to_owned(),
-        times: vec![i64::MIN, -1, 0, 1, 2, 3, i64::MAX],
+        times: vec![
+            Timestamp::MIN,
+            Timestamp::from_nanos(-1),
+            Timestamp::EPOCH,
+            Timestamp::from_nanos(1),
+            Timestamp::from_nanos(2),
+            Timestamp::from_nanos(3),
+            i64::MAX,
+        ],
         values: numbers.to_vec(),
         uncertainties: Vec::new(),
         confidence: 1.0,
@@ -68,5 +77,5 @@ fn observed() -> [Observed; 1] {
         reading("value", Value::Number(2.0)),
     ];
     let observation = Observation { readings: readings.to_vec(), series: vec![series] };
-    [Observed { instrument: "one".to_owned(), step: "s".to_owned(), time: 0, observation }]
+    [Observed { instrument: "one".to_owned(), step: "s".to_owned(), time: Timestamp::EPOCH, observation }]
 }

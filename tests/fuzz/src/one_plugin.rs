@@ -6,6 +6,7 @@ use inquisitor_manifest::spec::Manifest;
 use inquisitor_manifest::{
     Catalogue, ParameterOwner, ParameterProblem, PluginInfo, PluginReference, ResolveError, resolve_among,
 };
+use inquisitor_values::Digest;
 
 pub(crate) struct OnePlugin(Arc<PluginInfo>);
 
@@ -14,7 +15,7 @@ impl Default for OnePlugin {
         Self(Arc::new(PluginInfo {
             name: "echo".into(),
             version: "1.0.0".into(),
-            digest: "00".repeat(32),
+            digest: Digest::from_hex("00".repeat(32)),
             aliases: vec!["thermal".into()],
             parameters_schema: serde_json::json!({}).into(),
             step_parameters_schema: serde_json::json!({}).into(),

@@ -7,6 +7,7 @@ mod report;
 
 use inquisitor_tests::server::{API_KEY, Server, ended};
 use inquisitor_tests::{Ended, inquisitor};
+use inquisitor_values::Timestamp;
 use serde_json::Value;
 
 const FRIDGE: &str = "--min 2 --max 8 --unit °C --accuracy 0.5";
@@ -235,7 +236,10 @@ fn dates_that_fit_two_orders_are_a_question() {
         asked.stderr
     );
     let answered = desk.requirement(&format!("check a.csv {FRIDGE} --date-order mdy --time-zone -05:00"));
-    assert_eq!(inquisitor_findings::format::time(answered["from"].as_i64().unwrap()), "2026-03-02T13:00:00Z");
+    assert_eq!(
+        inquisitor_findings::format::time(Timestamp::from_nanos(answered["from"].as_i64().unwrap())),
+        "2026-03-02T13:00:00Z"
+    );
 }
 
 #[test]

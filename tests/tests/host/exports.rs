@@ -2,6 +2,7 @@
 
 use inquisitor_tests::server::Server;
 use inquisitor_tests::{fixture, run, run_manifest};
+use inquisitor_values::Timestamp;
 use serde_json::{Value, json};
 
 /// The verdict, the least and greatest value, and the number of readings.
@@ -46,7 +47,7 @@ fn every_shape_of_export_gives_its_finding() {
         let document = case(name);
         assert_eq!(outcome(&document), expected, "{name}: {:#}", document["finding"]["reasons"]);
         let from = document["finding"]["requirements"][0]["from"].as_i64().unwrap();
-        assert_eq!(inquisitor_findings::format::time(from), first, "{name}");
+        assert_eq!(inquisitor_findings::format::time(Timestamp::from_nanos(from)), first, "{name}");
     }
 }
 

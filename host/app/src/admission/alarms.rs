@@ -6,8 +6,8 @@ use inquisitor_findings::alarm::{self, Signature};
 use inquisitor_journal::lineage::{LineageChange, StoredAlarm};
 use inquisitor_journal::{Command, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
-use crate::clock::now;
 use crate::error::{AppError, Result, shortened};
 use crate::gate::{Action, Principal};
 use crate::queries::plan::from_plan;
@@ -19,7 +19,7 @@ const MAX_REASON: usize = 1000;
 /// The most subjects that a pause lists.
 const MAX_SUBJECTS: usize = 100;
 /// A client's clock may be this far behind, in nanoseconds.
-const CLOCKS_DIFFER: i64 = 60_000_000_000;
+const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;
 
 fn sign(app: &App, principal: &Principal, reason: &str) -> Result<Signature> {
     let reason = reason.trim().replace("\r\n", "\n");
@@ -29,7 +29,12 @@ fn sign(app: &App, principal: &Principal, reason: &str) -> Result<Signature> {
             "`reason` must have 1 to {MAX_REASON} characters, and no control characters"
         )));
     }
-    Ok(Signature { key: principal.key.clone(), name: app.gate.key_name(principal), reason, at: now() })
+    Ok(Signature {
+        key: principal.key.clone(),
+        name: app.gate.key_name(principal),
+        reason,
+        at: Timestamp::now(),
+    })
 }
 
 /// Records an acknowledgement, and returns the alarm with it.
@@ -50,7 +55,7 @@ pub async fn acknowledge(
 }
 
 /// Plans a pause of the alarms of an inquiry.
-pub async fn pause(app: &App, principal: &Principal, id: &str, new: NewPause) -> Result<Pause> {
+pub async fn pause(app: &App, principal: &Principal, id: &InquiryId, new: NewPause) -> Result<Pause> {
     let (_, permit) = inquiries::look_up(app, principal, Action::AlarmPause, id).await?;
     let signature = sign(app, principal, &new.reason)?;
     let at = signature.at;
@@ -78,15 +83,19 @@ pub async fn pause(app: &App, principal: &Principal, id: &str, new: NewPause) ->
         signature: signature.clone(),
     });
     app.gate.commit(permit, Command::Lineage { inquiry, change, at }).await?;
-    let planned =
-        app.conductor.pauses(id, until - 1).await?.into_iter().find(|pause| pause.signature == signature);
+    let planned = app
+        .conductor
+        .pauses(id, until - TimeSpan::NANOSECOND)
+        .await?
+        .into_iter()
+        .find(|pause| pause.signature == signature);
     planned
         .map(Into::into)
         .ok_or_else(|| AppError::conflict("the pause was planned, and somebody has already ended it"))
 }
 
-fn instant(field: &str, text: &str) -> Result<i64> {
-    let time = text.parse::<jiff::Timestamp>().ok().and_then(|time| i64::try_from(time.as_nanosecond()).ok());
+fn instant(field: &str, text: &str) -> Result<Timestamp> {
+    let time = text.parse::<jiff::Timestamp>().ok().and_then(Timestamp::from_jiff);
     time.ok_or_else(|| {
         AppError::invalid(format!(
             "`{field}` is `{}`; write a time with its offset, as `2030-01-01T10:00:00+01:00`",
@@ -122,11 +131,14 @@ fn check_subjects(plan: &Plan, subjects: &[String]) -> Result<()> {
 }
 
 /// Ends a pause now, or withdraws one that has not begun.
-pub async fn end_pause(app: &App, principal: &Principal, id: &str, pause: u64) -> Result<()> {
+pub async fn end_pause(app: &App, principal: &Principal, id: &InquiryId, pause: u64) -> Result<()> {
     let (_, permit) = inquiries::look_up(app, principal, Action::AlarmPause, id).await?;
     let inquiry = app.conductor.lineage(id).await?.1.newest;
     app.gate
-        .commit(permit, Command::Lineage { inquiry, change: LineageChange::EndPause { pause }, at: now() })
+        .commit(
+            permit,
+            Command::Lineage { inquiry, change: LineageChange::EndPause { pause }, at: Timestamp::now() },
+        )
         .await
         .map(drop)
 }

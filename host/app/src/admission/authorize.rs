@@ -9,8 +9,8 @@ use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{ReceiverKind, Route};
 use inquisitor_notices::NamedReceiver;
 use inquisitor_policy::{Bounds, Origin, Tenant};
+use inquisitor_values::Timestamp;
 
-use crate::clock::now;
 use crate::error::Result;
 use crate::gate::policy::{self, Address};
 use crate::gate::{Action, Permit, Principal, find_tenant, signers};
@@ -126,7 +126,9 @@ pub async fn admit_addresses(
             let allowed = &mut found.policy.capabilities;
             if is_of_http { &mut allowed.http } else { &mut allowed.tcp }.push(authority);
         }
-        app.gate.commit(permit, Command::UpdateTenant { tenant: Box::new(found.clone()), at: now() }).await?;
+        app.gate
+            .commit(permit, Command::UpdateTenant { tenant: Box::new(found.clone()), at: Timestamp::now() })
+            .await?;
     }
     Ok(inquisitor_net::policy::bounds(tenant, &found.policy))
 }
@@ -169,7 +171,7 @@ fn is_borrowed(installed: &[Installed], instrument: &PlannedInstrument) -> bool 
     let of_all = |one: &&Installed| !matches!(one.source, Source::Uploaded { tenant: Some(_), .. });
     let mut by_name = false;
     for one in installed.iter().filter(of_all) {
-        if one.plugin.digest() == instrument.digest {
+        if one.plugin.digest() == instrument.digest.as_str() {
             return false;
         }
         by_name |= one.info.name == instrument.plugin || one.info.aliases.contains(&instrument.plugin);

@@ -8,6 +8,7 @@ use inquisitor_manifest::pattern::{folder_of, name_of};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{SentContent, Substrate};
 use inquisitor_sources::blob_of_tenant;
+use inquisitor_values::Digest;
 use sha2::{Digest as _, Sha256};
 
 use crate::error::{AppError, Result, shortened};
@@ -46,7 +47,7 @@ impl SentFiles {
         for (path, content) in self.0 {
             let kept = blob_of_tenant(tenant, &content);
             let sha256 = hex::encode(Sha256::digest(&content));
-            let blob = inquisitor_manifest::digest(&kept);
+            let blob = Digest::of(&kept);
             sent.insert(path.clone(), SentContent { sha256: sha256.clone(), blob });
             brought.push((kept, BroughtFile { path, sha256, size: content.len() }));
         }

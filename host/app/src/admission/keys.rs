@@ -4,15 +4,15 @@ use inquisitor_api_types::keys::{CreatedKey, NewKey};
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_policy::{Access, DEFAULT_TENANT, KeyRecord, Role};
+use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::clock::{DAY, now};
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Permit, Principal, draw_secret, hash_secret};
 use crate::queries::keys::{self, MAX_NAME};
 use crate::saved::Invitation;
 use crate::state::App;
 
-pub(crate) const INVITATION_LASTS: i64 = 3 * DAY;
+pub(crate) const INVITATION_LASTS: TimeSpan = TimeSpan::from_days(3);
 /// A tenant has at most this many keys, so that some are left for others.
 const MAX_OF_TENANT: usize = 25_000;
 
@@ -35,7 +35,7 @@ async fn permitted(app: &App, principal: &Principal, new: NewKey) -> Result<(Per
         let detail = format!("a tenant has {MAX_OF_TENANT} keys at most, revoked ones among them");
         return Err(AppError::LimitReached { detail, retry_after_seconds: None });
     }
-    let created = now();
+    let created = Timestamp::now();
     let name = checked_name(&new.name)?;
     let role = checked_role(new.role, new.push_to.is_some())?;
     let push_to = new.push_to.map(checked_manifest_id).transpose()?;
@@ -79,9 +79,10 @@ pub async fn revoke(app: &App, principal: &Principal, id: String) -> Result<()> 
     let (key, change) =
         match keys::invitations(app, principal)?.into_iter().find(|one| one.value.key.id == id) {
             Some(one) => (one.value.key, Command::discard(SavedKind::Invitation, &one.tenant, &one.name)),
-            None => {
-                (keys::find(&app.conductor.registry(), principal, &id)?, Command::RevokeKey { id, at: now() })
-            }
+            None => (
+                keys::find(&app.conductor.registry(), principal, &id)?,
+                Command::RevokeKey { id, at: Timestamp::now() },
+            ),
         };
     let permit = app.gate.permit(principal, Action::KeyManage, &key.id, key.tenant.as_deref()).await?;
     app.gate.commit(permit, change).await.map(drop)
@@ -114,7 +115,7 @@ pub fn invitation(app: &App, code: &str) -> Result<Saved<Invitation>> {
 pub async fn accept(app: &App, code: &str) -> Result<String> {
     let Invitation { key, access, .. } = invitation(app, code)?.value;
     let secret = draw_secret();
-    let at = now();
+    let at = Timestamp::now();
     let change = Command::CreateKey {
         key: Box::new(KeyRecord { secret_hash: hash_secret(&secret), created: at, ..key }),
         at,
@@ -159,11 +160,11 @@ fn checked_manifest_id(id: String) -> Result<String> {
     Ok(id)
 }
 
-fn checked_expiry(text: &str, now: i64) -> Result<i64> {
+fn checked_expiry(text: &str, now: Timestamp) -> Result<Timestamp> {
     let expires: jiff::Timestamp = text.parse().map_err(|_| {
         AppError::invalid("`expires` is no time as in RFC 3339; write it as `2030-01-01T00:00:00Z`")
     })?;
-    let expires = i64::try_from(expires.as_nanosecond()).map_err(|_| {
+    let expires = Timestamp::from_jiff(expires).ok_or_else(|| {
         AppError::invalid("`expires` is later than the year 2262; leave it out for a key that never does")
     })?;
     if expires <= now {
@@ -178,9 +179,15 @@ mod tests {
 
     #[test]
     fn expiry_is_in_the_future_and_of_this_era() {
-        assert_eq!(checked_expiry("1970-01-01T00:00:02Z", 1).unwrap(), 2_000_000_000);
+        assert_eq!(
+            checked_expiry("1970-01-01T00:00:02Z", Timestamp::from_nanos(1)).unwrap(),
+            Timestamp::from_nanos(2_000_000_000)
+        );
         for bad in ["1970-01-01T00:00:00Z", "tomorrow", "9000-01-01T00:00:00Z", ""] {
-            assert!(matches!(checked_expiry(bad, 1), Err(AppError::Invalid { .. })), "{bad}");
+            assert!(
+                matches!(checked_expiry(bad, Timestamp::from_nanos(1)), Err(AppError::Invalid { .. })),
+                "{bad}"
+            );
         }
     }
 

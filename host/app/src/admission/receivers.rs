@@ -8,6 +8,7 @@ use inquisitor_journal::{Command, LineageStore as _};
 use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_net::Trust;
 use inquisitor_notices::{NamedReceiver, Recipient, send_test};
+use inquisitor_values::InquiryId;
 
 use super::authorize::admit_addresses;
 use super::keys::checked_name;
@@ -73,7 +74,7 @@ pub async fn test_named(app: &App, principal: &Principal, tenant: &str, name: &s
 }
 
 /// Tests all receivers of an inquiry's alarms.
-pub async fn test_inquiry(app: &App, principal: &Principal, id: &str) -> Result<TestResults> {
+pub async fn test_inquiry(app: &App, principal: &Principal, id: &InquiryId) -> Result<TestResults> {
     let (_, permit) = inquiries::look_up(app, principal, Action::ReceiverTest, id).await?;
     let inquiry = app.conductor.definition(&app.conductor.lineage(id).await?.1.newest).await?;
     // The bounds of an inquiry end with it.

@@ -8,14 +8,14 @@ use inquisitor_api_types::inquiries::{BroughtFile, InquirySummary, Predecessor, 
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::SummaryStage;
 use inquisitor_engine::Submission;
-use inquisitor_journal::{AttemptStore as _, Command, InquiryId};
+use inquisitor_journal::{AttemptStore as _, Command};
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
 use inquisitor_policy::Origin;
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::authorize::{admit, review};
 use super::takeover::{Replaces, takeover};
 use super::validate::Validation;
-use crate::clock::now;
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Permit, Principal};
 use crate::obstacle::Obstacles;
@@ -35,14 +35,14 @@ impl Submitted {
     /// The id of the inquiry, whether it is new or not.
     pub fn id(self) -> InquiryId {
         match self {
-            Self::Created(inquiry, _) => inquiry.id,
+            Self::Created(inquiry, _) => InquiryId::new(inquiry.id),
             Self::Earlier(id) => id,
         }
     }
 }
 
 /// Waits for the end of an inquiry that was just submitted, at most for `patience`.
-pub async fn until_ended(app: &App, id: &str, patience: Duration) {
+pub async fn until_ended(app: &App, id: &InquiryId, patience: Duration) {
     let mut ledger = app.conductor.subscribe();
     let has_ended = async || matches!(app.conductor.summary(id).await, Ok(Some(one)) if one.stage != SummaryStage::Running);
     let _ = tokio::time::timeout(patience, async {
@@ -93,8 +93,8 @@ pub fn submit<'a>(
         if submitted.earlier {
             return repeat(app, submitted.inquiry, &files).await;
         }
-        inquiry.id = submitted.inquiry;
-        inquiry.submitted = Rfc3339::from_nanos(submitted.at);
+        inquiry.id = submitted.inquiry.to_string();
+        inquiry.submitted = Rfc3339(submitted.at);
         Ok(Submitted::Created(Box::new(inquiry), predecessor))
     })
 }
@@ -112,8 +112,8 @@ async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile]) -> Result<Submi
 }
 
 /// Ask for an inquiry to end.
-pub async fn cancel(app: &App, permit: Permit, id: &str) -> Result<()> {
-    app.gate.commit(permit, Command::Cancel { inquiry: id.to_owned(), at: now() }).await?;
+pub async fn cancel(app: &App, permit: Permit, id: &InquiryId) -> Result<()> {
+    app.gate.commit(permit, Command::Cancel { inquiry: id.to_owned(), at: Timestamp::now() }).await?;
     Ok(())
 }
 

@@ -1,9 +1,9 @@
 //! Finds the inquiry that a submission takes over from.
 
-use inquisitor_journal::InquiryId;
 use inquisitor_journal::lineage::Takeover;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
+use inquisitor_values::InquiryId;
 
 use crate::error::{AppError, Result};
 use crate::queries::inquiries::missing;

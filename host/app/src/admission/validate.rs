@@ -139,7 +139,7 @@ fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<Stri
     let mut lacking = registry.plugins().filter(|record| {
         record.tenant.as_deref().is_none_or(|owner| owner == tenant)
             && instruments.iter().any(|one| one.kind.split('@').next() == Some(record.name.as_str()))
-            && !installed.iter().any(|one| one.plugin.digest() == record.digest)
+            && !installed.iter().any(|one| one.plugin.digest() == record.digest.as_str())
     });
     lacking.next().map(|record| record.name.clone())
 }

@@ -4,9 +4,9 @@ use std::collections::{BTreeSet, HashMap};
 
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::{Command, Journal as _};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::admission::keys::INVITATION_LASTS;
-use crate::clock::{DAY, MINUTE, now};
 use crate::error::Result;
 use crate::gate::policy::saved_secrets_of;
 use crate::queries::inquiries;
@@ -14,12 +14,12 @@ use crate::queries::plan::from_plan;
 use crate::state::App;
 
 /// How long values are kept. A secret is also kept while an inquiry runs with it.
-const LIFETIMES: [(SavedKind, i64); 5] = [
-    (SavedKind::Draft, 120 * MINUTE),
-    (SavedKind::Sample, 120 * MINUTE),
-    (SavedKind::Secret, DAY),
+const LIFETIMES: [(SavedKind, TimeSpan); 5] = [
+    (SavedKind::Draft, TimeSpan::from_hours(2)),
+    (SavedKind::Sample, TimeSpan::from_hours(2)),
+    (SavedKind::Secret, TimeSpan::DAY),
     (SavedKind::Invitation, INVITATION_LASTS),
-    (SavedKind::Outage, 30 * DAY),
+    (SavedKind::Outage, TimeSpan::from_days(30)),
 ];
 
 pub(crate) async fn run(app: &App) {
@@ -39,7 +39,7 @@ async fn remove_expired(app: &App) -> Result<()> {
             }
             let is_used =
                 kind == SavedKind::Secret && used[&tenant].as_ref().is_none_or(|used| used.contains(&name));
-            if now() - at > lifetime && !is_used {
+            if Timestamp::now().since(at) > lifetime && !is_used {
                 app.conductor.propose(Command::discard(kind, &tenant, &name)).await?;
             }
         }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
 use crate::state::App;
@@ -51,7 +52,7 @@ async fn send_notices(app: &App) {
 struct Entry<'a> {
     #[serde(borrow)]
     kind: &'a str,
-    inquiry: &'a str,
+    inquiry: InquiryId,
 }
 
 /// Tells the dispatcher of the submissions and cancellations from the ledger entry `next` on. No handler of a request does that: it
@@ -82,8 +83,8 @@ fn dispatch(app: &App, entry: &[u8]) {
     // The leader acts on no entry that this version cannot read.
     let Ok(entry) = serde_json::from_slice::<Entry<'_>>(entry) else { return };
     match entry.kind {
-        "inquiry-submitted" => app.execution.dispatcher.wake(entry.inquiry),
-        "inquiry-cancel-requested" => app.execution.dispatcher.cancel(entry.inquiry),
+        "inquiry-submitted" => app.execution.dispatcher.wake(&entry.inquiry),
+        "inquiry-cancel-requested" => app.execution.dispatcher.cancel(&entry.inquiry),
         _ => {}
     }
 }

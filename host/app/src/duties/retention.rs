@@ -8,8 +8,8 @@ use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_manifest::show_duration as duration;
 use inquisitor_policy::Retention;
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
-use crate::clock::now;
 use crate::error::Result;
 use crate::state::App;
 
@@ -24,12 +24,12 @@ const AT_ONCE: usize = 10_000;
 const TOGETHER: usize = 128;
 
 /// The largest step of the system's clock that is trusted, in nanoseconds.
-const SET_BY: u64 = 60_000_000_000;
+const SET_BY: TimeSpan = TimeSpan::MINUTE;
 /// After a larger step, nothing is removed for its age for this long. What a wrong clock removes does not come back.
 const DISTRUST: Duration = Duration::from_secs(3600);
 
 /// How long readings outside periods are kept if no policy says, in nanoseconds: a year, and the time to audit it.
-const SERIES: u64 = 400 * 86_400_000_000_000;
+const SERIES: TimeSpan = TimeSpan::from_days(400);
 
 /// Notices when the system's clock is set.
 #[derive(Default)]
@@ -37,20 +37,20 @@ struct ClockWatch(Option<Clock>);
 
 #[derive(Clone, Copy)]
 struct Clock {
-    time: i64,
+    time: Timestamp,
     at: Instant,
     was_set: Option<Instant>,
 }
 
 impl ClockWatch {
     /// Whether the clock has made no large step lately. It shows `time` at the moment `at`.
-    fn is_trusted(&mut self, time: i64, at: Instant) -> bool {
+    fn is_trusted(&mut self, time: Timestamp, at: Instant) -> bool {
         let Clock { time: before, at: then, mut was_set } =
             self.0.unwrap_or(Clock { time, at, was_set: None });
-        let passed = u64::try_from(at.duration_since(then).as_nanos()).unwrap_or(u64::MAX);
-        let set_by = before.saturating_add_unsigned(passed).abs_diff(time);
+        let passed = TimeSpan::from(at.duration_since(then));
+        let set_by = (before + passed).abs_diff(time);
         if set_by > SET_BY {
-            let seconds = set_by / 1_000_000_000;
+            let seconds = set_by.as_secs();
             tracing::warn!(
                 seconds,
                 "the clock of this host was set; for an hour nothing is removed for its age"
@@ -66,7 +66,7 @@ impl ClockWatch {
 pub(crate) async fn follow(app: Arc<App>) {
     let mut clock = ClockWatch::default();
     loop {
-        let is_trusted = clock.is_trusted(now(), Instant::now());
+        let is_trusted = clock.is_trusted(Timestamp::now(), Instant::now());
         let mut run = Run::default();
         if *app.conductor.leads().borrow() {
             remove_expired(&app, is_trusted, &mut run).await;
@@ -87,8 +87,8 @@ struct Run {
 impl Run {
     async fn search<E>(
         &mut self,
-        search: impl Future<Output = std::result::Result<Vec<String>, E>>,
-    ) -> std::result::Result<Vec<String>, E> {
+        search: impl Future<Output = std::result::Result<Vec<InquiryId>, E>>,
+    ) -> std::result::Result<Vec<InquiryId>, E> {
         let began = Instant::now();
         let found = search.await?;
         self.searched += began.elapsed();
@@ -119,17 +119,17 @@ async fn remove_expired(app: &App, is_trusted: bool, run: &mut Run) {
 /// Removes the old readings that belong to no period.
 async fn remove_series(app: &App) -> Result<u64> {
     let registry = app.conductor.registry();
-    let expired = |(inquiry, tenant, oldest): (String, String, i64)| {
+    let expired = |(inquiry, tenant, oldest): (InquiryId, String, Timestamp)| {
         let retention = registry
             .tenant(&tenant)
             .map(|own| own.policy.retention)
             .unwrap_or_default()
             .and(app.config.retention);
-        let period = retention.readings.unwrap_or(SERIES).min(retention.inquiries.unwrap_or(u64::MAX));
-        let before = now().saturating_sub_unsigned(period);
+        let period = retention.readings.unwrap_or(SERIES).min(retention.inquiries.unwrap_or(TimeSpan::MAX));
+        let before = Timestamp::now() - period;
         let change =
             LineageChange::ExpireSeries { before, rule: format!("retention: readings {}", duration(period)) };
-        (oldest < before).then(|| Command::Lineage { inquiry, change, at: now() })
+        (oldest < before).then(|| Command::Lineage { inquiry, change, at: Timestamp::now() })
     };
     let commands = Vec::from_iter(app.conductor.oldest_series().await?.into_iter().filter_map(expired));
     propose_all(app, commands.into_iter()).await
@@ -139,11 +139,11 @@ async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run)
     if retention == Retention::default() {
         return Ok(());
     }
-    let before = |period: u64| now().saturating_sub(i64::try_from(period).unwrap_or(i64::MAX));
+    let before = |period: TimeSpan| Timestamp::now() - period;
     let keep = retention.keep.map(|keep| usize::try_from(keep).unwrap_or(usize::MAX));
     let expired =
         run.search(app.conductor.expired(tenant, keep, retention.inquiries.map(before), AT_ONCE)).await?;
-    let command = |inquiry| Command::RemoveInquiry { inquiry, rule: rule(retention), at: now() };
+    let command = |inquiry| Command::RemoveInquiry { inquiry, rule: rule(retention), at: Timestamp::now() };
     let removed = propose_all(app, expired.into_iter().map(command)).await?;
     if removed > 0 {
         tracing::info!(tenant, removed, rule = rule(retention), "old inquiries were removed");
@@ -160,14 +160,18 @@ async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run)
         };
         propose_all(
             app,
-            old.into_iter().map(|inquiry| Command::Lineage { inquiry, change: change.clone(), at: now() }),
+            old.into_iter().map(|inquiry| Command::Lineage {
+                inquiry,
+                change: change.clone(),
+                at: Timestamp::now(),
+            }),
         )
         .await?;
     }
     let Some(period) = retention.readings else { return Ok(()) };
     let rule = format!("retention: readings {}", duration(period));
     let old = run.search(app.conductor.with_old_readings(tenant, before(period), AT_ONCE)).await?;
-    let command = |inquiry| Command::RemoveReadings { inquiry, rule: rule.clone(), at: now() };
+    let command = |inquiry| Command::RemoveReadings { inquiry, rule: rule.clone(), at: Timestamp::now() };
     let removed = propose_all(app, old.into_iter().map(command)).await?;
     if removed > 0 {
         tracing::info!(tenant, removed, rule, "readings of old inquiries were removed");
@@ -204,7 +208,7 @@ mod tests {
         let start = Instant::now();
         let mut shows = |seconds: u64, ahead: i64| {
             let time = 1_000 + seconds as i64 + ahead;
-            watch.is_trusted(time * 1_000_000_000, start + Duration::from_secs(seconds))
+            watch.is_trusted(Timestamp::from_secs(time), start + Duration::from_secs(seconds))
         };
         assert!(shows(0, 0) && shows(20, 0) && shows(40, 30));
         assert!(!shows(60, 7200) && !shows(80, 7200));
@@ -214,8 +218,8 @@ mod tests {
 
     #[test]
     fn the_shorter_rule_counts_and_is_named() {
-        let host = Retention { inquiries: Some(3_600_000_000_000), ..Retention::default() };
-        let tenant = Retention { inquiries: Some(60_000_000_000), keep: Some(5), readings: None };
+        let host = Retention { inquiries: Some(TimeSpan::from_hours(1)), ..Retention::default() };
+        let tenant = Retention { inquiries: Some(TimeSpan::from_mins(1)), keep: Some(5), readings: None };
         assert_eq!(rule(tenant.and(host)), "retention: inquiries 1min, keep 5");
         assert_eq!(rule(Retention::default().and(host)), "retention: inquiries 1h");
     }

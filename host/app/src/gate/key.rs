@@ -2,6 +2,7 @@
 
 use inquisitor_conductor::Registry;
 use inquisitor_policy::{KeyRecord, Role};
+use inquisitor_values::Timestamp;
 use rand::Rng as _;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq as _;
@@ -64,7 +65,7 @@ pub(super) fn authenticate(
     sent: SentCredentials<'_>,
     bootstrap: &[SecretHash],
     registry: &Registry,
-    now: i64,
+    now: Timestamp,
     request: &str,
 ) -> Result<Principal, AuthError> {
     let administrator = |key: &str| Principal {
@@ -108,8 +109,8 @@ pub(super) fn sign_in(
     key: &str,
     bootstrap: &[SecretHash],
     registry: &Registry,
-    now: i64,
-    expires: i64,
+    now: Timestamp,
+    expires: Timestamp,
 ) -> Option<String> {
     let secret = SecretHash::of(key);
     if bootstrap.iter().any(|bootstrap| bootstrap.is(&secret)) {
@@ -119,24 +120,24 @@ pub(super) fn sign_in(
     Session { key: &record.id, expires }.signed(&bootstrap.first()?.0)
 }
 
-fn good_record<'r>(secret: &SecretHash, registry: &'r Registry, now: i64) -> Option<&'r KeyRecord> {
+fn good_record<'r>(secret: &SecretHash, registry: &'r Registry, now: Timestamp) -> Option<&'r KeyRecord> {
     let hash = secret.hex();
     registry.key_by_hash(&hash).filter(|record| is_good(record, &hash, now))
 }
 
 /// Whether the record has this hash, and is neither revoked nor expired.
-fn is_good(record: &KeyRecord, hash: &str, now: i64) -> bool {
+fn is_good(record: &KeyRecord, hash: &str, now: Timestamp) -> bool {
     let same: bool = record.secret_hash.as_bytes().ct_eq(hash.as_bytes()).into();
     same && still_good(record, now)
 }
 
 /// Whether a key is neither revoked nor expired.
-pub(crate) fn still_good(record: &KeyRecord, now: i64) -> bool {
+pub(crate) fn still_good(record: &KeyRecord, now: Timestamp) -> bool {
     record.revoked.is_none() && record.expires.is_none_or(|expires| now < expires)
 }
 
 /// Whether the key of this id still works.
-pub(super) fn still_holds(id: &str, registry: &Registry, now: i64) -> bool {
+pub(super) fn still_holds(id: &str, registry: &Registry, now: Timestamp) -> bool {
     id == BOOTSTRAP || id == LOCAL || registry.key(id).is_some_and(|record| still_good(record, now))
 }
 
@@ -166,14 +167,18 @@ mod tests {
             secret_hash: hash.clone(),
             role: Role::Admin,
             tenant: None,
-            created: 0,
-            expires: Some(10),
+            created: Timestamp::EPOCH,
+            expires: Some(Timestamp::from_nanos(10)),
             revoked: None,
             push_to: None,
         };
-        assert!(is_good(&record, &hash, 9));
-        assert!(!is_good(&record, &hash, 10));
-        assert!(!is_good(&record, &hash_secret("b"), 9));
-        assert!(!is_good(&KeyRecord { revoked: Some(1), ..record }, &hash, 9));
+        assert!(is_good(&record, &hash, Timestamp::from_nanos(9)));
+        assert!(!is_good(&record, &hash, Timestamp::from_nanos(10)));
+        assert!(!is_good(&record, &hash_secret("b"), Timestamp::from_nanos(9)));
+        assert!(!is_good(
+            &KeyRecord { revoked: Some(Timestamp::from_nanos(1)), ..record },
+            &hash,
+            Timestamp::from_nanos(9)
+        ));
     }
 }

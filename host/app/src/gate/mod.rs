@@ -23,9 +23,9 @@ use std::time::{Duration, Instant};
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_policy::{Access, DEFAULT_TENANT, Role, Tenant};
+use inquisitor_values::Timestamp;
 use parking_lot::Mutex;
 
-use crate::clock::now;
 use crate::config::ServerConfig;
 use crate::error::{AppError, Result};
 use crate::metrics::{Denied, Metrics};
@@ -111,7 +111,7 @@ impl Gate {
     /// Record the refusals that were only counted so far. To be called every [`WINDOW`] and before stopping.
     pub async fn flush(&self) {
         self.rates.forget_all_but(&self.conductor.registry());
-        for access in self.refusals.flush(now()) {
+        for access in self.refusals.flush(Timestamp::now()) {
             refusals::record(&self.conductor, access).await;
         }
     }
@@ -123,7 +123,8 @@ impl Gate {
         request_id: &str,
     ) -> Result<(Principal, rates::Slot)> {
         let registry = self.conductor.registry();
-        let principal = key::authenticate(credentials, &self.bootstrap, &registry, now(), request_id);
+        let principal =
+            key::authenticate(credentials, &self.bootstrap, &registry, Timestamp::now(), request_id);
         if matches!(principal, Err(AuthError::NoGoodKey)) {
             self.count_stranger();
         }
@@ -177,8 +178,9 @@ impl Gate {
 
     /// The value of a cookie that stands for this key for some time; `None` if the key is not good.
     pub fn sign_in(&self, key: &str, lasts: Duration) -> Option<String> {
-        let expires = now().saturating_add(i64::try_from(lasts.as_nanos()).ok()?);
-        let cookie = key::sign_in(key, &self.bootstrap, &self.conductor.registry(), now(), expires);
+        let expires = Timestamp::now() + lasts.into();
+        let cookie =
+            key::sign_in(key, &self.bootstrap, &self.conductor.registry(), Timestamp::now(), expires);
         if cookie.is_none() {
             self.count_stranger();
         }
@@ -213,7 +215,7 @@ impl Gate {
     /// Whether the key still works. Long answers check this while they are sent.
     pub fn still_holds(&self, principal: &Principal) -> bool {
         let registry = self.conductor.registry();
-        key::still_holds(&principal.key, &registry, now())
+        key::still_holds(&principal.key, &registry, Timestamp::now())
             && (registry.key(&principal.key).is_none() || self.knows_keys())
     }
 
@@ -229,7 +231,7 @@ impl Gate {
     /// How long until the key expires; `None` if it never does.
     pub fn expires_in(&self, principal: &Principal) -> Option<Duration> {
         let expires = self.conductor.registry().key(&principal.key)?.expires?;
-        Some(Duration::from_nanos(u64::try_from(expires.saturating_sub(now())).unwrap_or(0)))
+        Some(expires.since(Timestamp::now()).into())
     }
 
     /// Decide whether the principal may do `action` to `resource` of `tenant` (`None`: what is above tenants). Uploads count

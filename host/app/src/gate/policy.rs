@@ -10,6 +10,7 @@ use inquisitor_manifest::{secret, show_duration as duration, show_size as size};
 use inquisitor_net::networks::is_reserved;
 use inquisitor_net::policy::{allows_address, authority_matches, secret_entry};
 use inquisitor_policy::{Policy, SECRET_PREFIX};
+use inquisitor_values::TimeSpan;
 use serde_json::Value;
 
 use crate::obstacle::Obstacle;
@@ -388,10 +389,17 @@ fn names_in_text(text: &str) -> BTreeSet<String> {
 
 /// A limit in the manifest must not exceed the policy's. Without one, the policy's applies.
 fn limits(asked: &Limits, allowed: &Limits, found: &mut Found) {
+    let wall = |nanoseconds| duration(TimeSpan::from_nanos(nanoseconds));
     let checks: [(&str, _, _, _, &dyn Fn(u64) -> String); 3] = [
         ("limits.memory", "--memory", asked.memory, allowed.memory, &size),
         ("limits.fuel", "--fuel", asked.fuel, allowed.fuel, &|fuel| fuel.to_string()),
-        ("limits.wall", "--wall", asked.wall, allowed.wall, &duration),
+        (
+            "limits.wall",
+            "--wall",
+            asked.wall.map(TimeSpan::as_nanos),
+            allowed.wall.map(TimeSpan::as_nanos),
+            &wall,
+        ),
     ];
     for (rule, option, asked, allowed, words) in checks {
         if let (Some(asked), Some(allowed)) = (asked, allowed)

@@ -2,9 +2,9 @@
 
 use inquisitor_conductor::Registry;
 use inquisitor_policy::{Access, Role, Tenant};
+use inquisitor_values::Timestamp;
 
 use super::action::Action;
-use crate::clock::now;
 use crate::error::{AppError, Result};
 
 /// Bytes of a resource's name or of a reason in a decision; what is longer is cut.
@@ -103,7 +103,7 @@ impl Principal {
             allowed: reason.is_none(),
             reason: reason.map(cut),
             count: 1,
-            at: now(),
+            at: Timestamp::now(),
         }
     }
 }

@@ -137,12 +137,13 @@ fn check(
 #[cfg(test)]
 mod tests {
     use inquisitor_policy::Policy;
+    use inquisitor_values::Timestamp;
 
     use super::*;
 
     fn tenant(rates: Rates) -> Tenant {
         let policy = Policy { rates, ..Policy::default() };
-        Tenant { name: "acme".into(), description: String::new(), policy, created: 0 }
+        Tenant { name: "acme".into(), description: String::new(), policy, created: Timestamp::EPOCH }
     }
 
     #[test]

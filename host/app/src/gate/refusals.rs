@@ -7,6 +7,7 @@ use std::time::Duration;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::{Command, Journal as _};
 use inquisitor_policy::Access;
+use inquisitor_values::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 
 /// How long refusals are counted together.
@@ -56,7 +57,7 @@ impl Refusals {
     }
 
     /// End the window. Returns the refusals that were only counted, with their totals.
-    pub(super) fn flush(&self, at: i64) -> Vec<Access> {
+    pub(super) fn flush(&self, at: Timestamp) -> Vec<Access> {
         let window = std::mem::take(&mut *self.lock());
         let mut counted: Vec<Access> = window.keys.into_values().filter_map(|counted| counted.rest).collect();
         if window.anonymous > 0 {
@@ -70,7 +71,7 @@ impl Refusals {
     }
 }
 
-fn anonymous(count: u32, at: i64) -> Access {
+fn anonymous(count: u32, at: Timestamp) -> Access {
     Access {
         action: "authenticate".to_owned(),
         reason: Some("no key, or none that is good".to_owned()),
@@ -99,7 +100,7 @@ mod tests {
     use super::*;
 
     fn access(key: &str, request: u32) -> Access {
-        Access { key: Some(key.into()), request: request.to_string(), ..anonymous(1, 0) }
+        Access { key: Some(key.into()), request: request.to_string(), ..anonymous(1, Timestamp::EPOCH) }
     }
 
     #[test]
@@ -108,10 +109,10 @@ mod tests {
         let recorded = (0..25).filter(|&n| refusals.refused(access("a", n)).is_some()).count();
         assert_eq!(recorded, 10);
         assert!(refusals.refused(access("b", 0)).is_some());
-        let rest = refusals.flush(7);
+        let rest = refusals.flush(Timestamp::from_nanos(7));
         assert_eq!(rest.len(), 1);
         assert_eq!((rest[0].count, rest[0].request.as_str()), (15, "24"));
-        assert!(refusals.flush(8).is_empty());
+        assert!(refusals.flush(Timestamp::from_nanos(8)).is_empty());
         assert!(refusals.refused(access("a", 0)).is_some());
     }
 
@@ -121,7 +122,7 @@ mod tests {
         for _ in 0..1000 {
             refusals.count_anonymous();
         }
-        let [entry] = refusals.flush(7).try_into().unwrap();
-        assert_eq!((entry.count, entry.key, entry.at), (1000, None, 7));
+        let [entry] = refusals.flush(Timestamp::from_nanos(7)).try_into().unwrap();
+        assert_eq!((entry.count, entry.key, entry.at), (1000, None, Timestamp::from_nanos(7)));
     }
 }

@@ -4,6 +4,7 @@
 //! HMAC's key is the hash of `API_KEY`, which is in no log and no backup.
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
+use inquisitor_values::Timestamp;
 use sha2::Sha256;
 
 /// The name of the cookie.
@@ -15,27 +16,27 @@ pub(super) struct Session<'a> {
     /// The id of the key.
     pub(super) key: &'a str,
     /// In nanoseconds since the Unix epoch.
-    pub(super) expires: i64,
+    pub(super) expires: Timestamp,
 }
 
 impl<'a> Session<'a> {
     /// The value of the cookie.
     pub(super) fn signed(&self, secret: &[u8]) -> Option<String> {
         let signature = hex::encode(self.mac(secret)?.finalize().into_bytes());
-        Some(format!("{}.{}.{signature}", self.key, self.expires))
+        Some(format!("{}.{}.{signature}", self.key, self.expires.as_nanos()))
     }
 
     /// The session of a cookie, if it was signed with `secret` and has not expired.
-    pub(super) fn verified(cookie: &'a str, secret: &[u8], now: i64) -> Option<Self> {
+    pub(super) fn verified(cookie: &'a str, secret: &[u8], now: Timestamp) -> Option<Self> {
         let (claim, signature) = cookie.rsplit_once('.')?;
         let (key, expires) = claim.rsplit_once('.')?;
-        let session = Self { key, expires: expires.parse().ok()? };
+        let session = Self { key, expires: Timestamp::from_nanos(expires.parse().ok()?) };
         session.mac(secret)?.verify_slice(&hex::decode(signature).ok()?).ok()?;
         if now < session.expires { Some(session) } else { None }
     }
 
     fn mac(&self, secret: &[u8]) -> Option<Hmac<Sha256>> {
-        let claim = format!("{SESSION_COOKIE} {} {}", self.expires, self.key);
+        let claim = format!("{SESSION_COOKIE} {} {}", self.expires.as_nanos(), self.key);
         Some(Hmac::new_from_slice(secret).ok()?.chain_update(claim))
     }
 }
@@ -46,16 +47,16 @@ mod tests {
 
     #[test]
     fn a_cookie_holds_until_it_expires_and_only_as_it_was_signed() {
-        let session = Session { key: "key_1", expires: 100 };
+        let session = Session { key: "key_1", expires: Timestamp::from_nanos(100) };
         let cookie = session.signed(b"secret").unwrap();
-        assert_eq!(Session::verified(&cookie, b"secret", 99), Some(session));
-        assert_eq!(Session::verified(&cookie, b"secret", 100), None);
-        assert_eq!(Session::verified(&cookie, b"other", 99), None);
+        assert_eq!(Session::verified(&cookie, b"secret", Timestamp::from_nanos(99)), Some(session));
+        assert_eq!(Session::verified(&cookie, b"secret", Timestamp::from_nanos(100)), None);
+        assert_eq!(Session::verified(&cookie, b"other", Timestamp::from_nanos(99)), None);
         let cut = cookie[..cookie.len() - 2].to_owned();
         for changed in
             [cookie.replace("key_1", "bootstrap"), cookie.replace(".100.", ".999."), cut, "key_1.100.".into()]
         {
-            assert_eq!(Session::verified(&changed, b"secret", 99), None, "{changed}");
+            assert_eq!(Session::verified(&changed, b"secret", Timestamp::from_nanos(99)), None, "{changed}");
         }
     }
 }

@@ -20,6 +20,7 @@ use std::time::Duration;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_journal::Usage;
 use inquisitor_journal::events::{Event, Observer};
+use inquisitor_values::InquiryId;
 use prometheus::{
     Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry, TextEncoder,
 };
@@ -268,10 +269,10 @@ impl Metrics {
 
 /// Counts the events of inquiries that run here.
 impl Observer for Metrics {
-    fn event(&self, _: &str, event: Event) {
+    fn event(&self, _: &InquiryId, event: Event) {
         match event {
             Event::Called { plugin, version, outcome, took_ns, usage, .. } => {
-                let took = Duration::from_nanos(took_ns);
+                let took = Duration::from(took_ns);
                 self.instruments.called(&Call { plugin: &plugin, version: &version, outcome, usage, took });
             }
             Event::StepStarted { executor, .. } => self.leases.given(&executor),

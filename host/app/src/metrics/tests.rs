@@ -3,6 +3,7 @@ use std::process::{Command, Stdio};
 use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::Abort;
 use inquisitor_journal::events::Ending;
+use inquisitor_values::{InquiryId, TimeSpan};
 
 use super::*;
 
@@ -17,7 +18,7 @@ fn called(plugin: &str, outcome: &'static str, fuel: Option<u64>) -> Event {
         plugin: plugin.into(),
         version: "1.2.3".into(),
         outcome,
-        took_ns: 3_000_000,
+        took_ns: TimeSpan::from_millis(3),
         usage: Usage { fuel, peak_memory: 1 << 20, ..Usage::default() },
         round: 0,
         attempt: 1,
@@ -47,8 +48,8 @@ fn events_are_counted() {
     metrics.instruments.know("thermal-probe", "1.2.3");
     metrics.validation(true);
     metrics.validation(false);
-    metrics.event("i", called("thermal-probe", "completed", Some(500)));
-    metrics.event("i", called("thermal-probe", "memory-limit", None));
+    metrics.event(&InquiryId::new("i"), called("thermal-probe", "completed", Some(500)));
+    metrics.event(&InquiryId::new("i"), called("thermal-probe", "memory-limit", None));
     let started = |executor: &str| Event::StepStarted {
         step: "measure".into(),
         instrument: Some("probe".into()),
@@ -56,20 +57,23 @@ fn events_are_counted() {
         round: 0,
         attempt: 1,
     };
-    metrics.event("i", started("host-1"));
-    metrics.event("i", started("host-2"));
+    metrics.event(&InquiryId::new("i"), started("host-1"));
+    metrics.event(&InquiryId::new("i"), started("host-2"));
     let reason = "it stops".to_owned();
     metrics.event(
-        "i",
+        &InquiryId::new("i"),
         Event::StepLost { step: "measure".into(), executor: "host-1".into(), round: 0, attempt: 1, reason },
     );
     for number in 0..inquisitor_conductor::MAX_PEERS {
-        metrics.event("i", started(&format!("new-{number}")));
+        metrics.event(&InquiryId::new("i"), started(&format!("new-{number}")));
     }
-    metrics.event("i", Event::Missed { step: "measure".into(), rounds: 3 });
+    metrics.event(&InquiryId::new("i"), Event::Missed { step: "measure".into(), rounds: 3 });
     let ending = Ending::Concluded { verdict: Verdict::Verified };
-    metrics.event("i", Event::Ended { ending, took_ms: 70 });
-    metrics.event("i", Event::Ended { ending: Ending::Aborted { reason: Abort::TimedOut }, took_ms: 70 });
+    metrics.event(&InquiryId::new("i"), Event::Ended { ending, took_ms: 70 });
+    metrics.event(
+        &InquiryId::new("i"),
+        Event::Ended { ending: Ending::Aborted { reason: Abort::TimedOut }, took_ms: 70 },
+    );
     let text = text(&metrics);
     for line in [
         "inquisitor_manifest_validations_total 2",
@@ -96,7 +100,7 @@ fn events_are_counted() {
 #[test]
 fn promtool_has_nothing_to_say() {
     let metrics = Metrics::new().unwrap();
-    metrics.event("i", called("thermal-probe", "completed", Some(500)));
+    metrics.event(&InquiryId::new("i"), called("thermal-probe", "completed", Some(500)));
     let promtool = Command::new("promtool")
         .args(["check", "metrics"])
         .stdin(Stdio::piped())

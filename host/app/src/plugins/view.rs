@@ -21,7 +21,7 @@ pub fn describe(installed: &Installed, registry: &Registry, sees: Option<&str>) 
             (PluginSource::Shipped, None, size, None, None)
         }
         Source::Uploaded { tenant, uploaded, uploaded_by, size } => {
-            let uploaded = Rfc3339::from_nanos(*uploaded);
+            let uploaded = Rfc3339(*uploaded);
             let by = uploaded_by.clone();
             (PluginSource::Uploaded, tenant.clone(), Some(*size), Some(uploaded), Some(by))
         }

@@ -20,7 +20,7 @@ pub fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) 
     let failures = app.conductor.all_saved::<Failure>(principal.sees())?;
     let outages = app.conductor.all_saved::<Outage>(principal.sees())?;
     let one = |stored: StoredAlarm| {
-        let told = |Receipt { receiver, notice, at }| Told { receiver, notice, at: Rfc3339::from_nanos(at) };
+        let told = |Receipt { receiver, notice, at }| Told { receiver, notice, at: Rfc3339(at) };
         let failing =
             failures.iter().map(|one| &one.value).filter(|one| one.alarms.contains(&stored.alarm.id));
         Ok(Alarm {
@@ -29,7 +29,7 @@ pub fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) 
             outage: outages
                 .iter()
                 .rfind(|one| one.value.explains(&stored.alarm))
-                .map(|one| Rfc3339::from_nanos(one.value.until)),
+                .map(|one| Rfc3339(one.value.until)),
             ..stored.into()
         })
     };
@@ -43,19 +43,21 @@ pub async fn show(app: &App, principal: &Principal, id: &str) -> Result<Alarm> {
 }
 
 /// A page of alarms, newest first.
-pub async fn list(app: &App, principal: &Principal, mut query: ListQuery) -> Result<Page<Alarm>> {
+pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<Page<Alarm>> {
     app.gate.require(principal, Action::InquiryRead).await?;
     let limit = page::limit(query.limit)?;
     let before = query.cursor.map_or(Ok(u64::MAX), |text| text.parse().map_err(|_| page::bad_cursor()))?;
-    if let Some(inquiry) = &mut query.inquiry {
-        *inquiry = inquiries::resolve(app, principal, inquiry.clone()).await?;
-        inquiries::readable(app, principal, inquiry).await?;
+    let mut inquiry = None;
+    if let Some(name) = query.inquiry {
+        let id = inquiries::resolve(app, principal, name).await?;
+        inquiries::readable(app, principal, &id).await?;
+        inquiry = Some(id);
     }
     if query.tenant.as_deref().is_some_and(|asked| !principal.sees_tenant(asked)) {
         return Ok(Page { items: Vec::new(), next: None });
     }
     let tenant = query.tenant.or_else(|| principal.tenant.clone());
-    let filter = AlarmFilter { tenant, inquiry: query.inquiry, all: query.all == Some(true) };
+    let filter = AlarmFilter { tenant, inquiry, all: query.all == Some(true) };
     let page = app.conductor.alarms(filter, before, limit).await?;
     Ok(Page { items: with_notices(app, principal, page.items)?, next: page.next.map(|id| id.to_string()) })
 }

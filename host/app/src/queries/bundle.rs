@@ -7,6 +7,7 @@ use inquisitor_net::Guarded;
 use inquisitor_policy::Bounds;
 use inquisitor_proof::timestamp::Authority;
 use inquisitor_proof::{ArchiveError, ExportError, Wanted};
+use inquisitor_values::InquiryId;
 
 use super::{inquiries, periods};
 use crate::error::{AppError, Result};
@@ -22,7 +23,7 @@ const BUFFER: usize = 1 << 20;
 pub async fn export(
     app: &App,
     principal: &Principal,
-    id: &str,
+    id: &InquiryId,
     period: Option<&str>,
     as_pdf: bool,
 ) -> Result<File> {

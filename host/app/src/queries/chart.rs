@@ -2,6 +2,7 @@
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
+use inquisitor_values::InquiryId;
 
 use super::recent::{self, Depth};
 use super::{inquiries, periods};
@@ -16,7 +17,7 @@ const DEPTH: Depth = Depth { rounds: 100_000, readings: 1_000_000 };
 pub async fn draw<T: Send + 'static>(
     app: &App,
     principal: &Principal,
-    id: &str,
+    id: &InquiryId,
     period: Option<&str>,
     draw: impl FnOnce(&Finding, &Numbers<'_>) -> T + Send + 'static,
 ) -> Result<T> {

@@ -1,5 +1,6 @@
 //! The ledger entries of an inquiry, parsed.
 
+use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
 pub(crate) const CONCLUDED: &str = "inquiry-concluded";
@@ -66,7 +67,7 @@ pub struct Body {
     /// The name of the period that was closed.
     pub period: Option<String>,
     /// The inquiry that this one takes over from.
-    pub predecessor: Option<String>,
+    pub predecessor: Option<InquiryId>,
     /// The inquiry that takes over from this one.
-    pub successor: Option<String>,
+    pub successor: Option<InquiryId>,
 }

@@ -6,9 +6,9 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::Registry;
 use inquisitor_journal::saved::Saved;
 use inquisitor_policy::KeyRecord;
+use inquisitor_values::Timestamp;
 
 use super::page;
-use crate::clock::now;
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal, still_good};
 use crate::saved::Invitation;
@@ -17,16 +17,16 @@ use crate::state::App;
 pub(crate) const MAX_NAME: usize = 100;
 
 /// A key as clients see it.
-pub(crate) fn view(record: &KeyRecord, now: i64) -> Key {
+pub(crate) fn view(record: &KeyRecord, now: Timestamp) -> Key {
     Key {
         id: record.id.clone(),
         name: record.name.clone(),
         role: record.role,
         tenant: record.tenant.clone(),
         push_to: record.push_to.clone(),
-        created: Rfc3339::from_nanos(record.created),
-        expires: record.expires.map(Rfc3339::from_nanos),
-        revoked: record.revoked.map(Rfc3339::from_nanos),
+        created: Rfc3339(record.created),
+        expires: record.expires.map(Rfc3339),
+        revoked: record.revoked.map(Rfc3339),
         works: still_good(record, now),
     }
 }
@@ -43,7 +43,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     let after = query.cursor.unwrap_or_default();
     let of_wanted = |key: &&KeyRecord| wanted.is_none() || key.tenant.as_deref() == wanted;
     let found: Vec<&KeyRecord> = registry.keys().filter(|key| key.id > after).filter(of_wanted).collect();
-    let now = now();
+    let now = Timestamp::now();
     Ok(page::of(&found, limit, |key| view(key, now), |key| key.id.clone()))
 }
 
@@ -51,7 +51,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
 pub async fn show(app: &App, principal: &Principal, id: &str) -> Result<Key> {
     let key = find(&app.conductor.registry(), principal, id)?;
     let _permit = app.gate.permit(principal, Action::KeyRead, id, key.tenant.as_deref()).await?;
-    Ok(view(&key, now()))
+    Ok(view(&key, Timestamp::now()))
 }
 
 /// The key, if the principal sees it. A principal with a tenant sees only keys of its tenant.
@@ -67,7 +67,7 @@ pub(crate) fn find(registry: &Registry, principal: &Principal, id: &str) -> Resu
 pub(crate) fn open_invitations(app: &App) -> Result<Vec<Saved<Invitation>>> {
     let mut all = app.conductor.all_saved::<Invitation>(None)?;
     let registry = app.conductor.registry();
-    all.retain(|one| now() < one.value.expires && registry.key(&one.value.key.id).is_none());
+    all.retain(|one| Timestamp::now() < one.value.expires && registry.key(&one.value.key.id).is_none());
     Ok(all)
 }
 

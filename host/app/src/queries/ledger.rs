@@ -7,6 +7,7 @@ use inquisitor_api_types::page::Page;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::JournalError;
 use inquisitor_ledger::{Checkpoint, Hash, TlogProof, leaf_hash};
+use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
 use super::page;
@@ -115,9 +116,10 @@ impl<'a> Owners<'a> {
         if let Some(known) = self.known.get(&whose.inquiry) {
             return Ok(*known);
         }
-        let tenant = match self.app.conductor.summary(&whose.inquiry).await? {
+        let id = InquiryId::new(&whose.inquiry);
+        let tenant = match self.app.conductor.summary(&id).await? {
             Some(summary) => Some(summary.tenant),
-            None => self.app.conductor.removed(&whose.inquiry).await?.map(|removed| removed.tenant),
+            None => self.app.conductor.removed(&id).await?.map(|removed| removed.tenant),
         };
         let is_own = tenant.as_deref() == Some(own);
         self.known.insert(whose.inquiry, is_own);

@@ -28,7 +28,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         next,
         configured: app.config.manifest_dir.is_some(),
         leader: directory.leads,
-        read: directory.read_at.map(Rfc3339::from_nanos),
+        read: directory.read_at.map(Rfc3339),
         problem: directory.problem.clone(),
     })
 }

@@ -1,6 +1,7 @@
 //! Lists the planned pauses of an inquiry.
 
 use inquisitor_api_types::pauses::Pauses;
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::inquiries;
 use crate::error::Result;
@@ -11,9 +12,9 @@ use crate::state::App;
 const MAX_LISTED: usize = 500;
 
 /// The pauses of an inquiry, its predecessors and its successors.
-pub async fn list(app: &App, principal: &Principal, id: &str) -> Result<Pauses> {
+pub async fn list(app: &App, principal: &Principal, id: &InquiryId) -> Result<Pauses> {
     inquiries::readable(app, principal, id).await?;
-    let pauses = app.conductor.pauses(id, i64::MIN).await?;
+    let pauses = app.conductor.pauses(id, Timestamp::MIN).await?;
     let older = pauses.len().saturating_sub(MAX_LISTED);
     Ok(Pauses { items: pauses.into_iter().skip(older).map(Into::into).collect() })
 }

@@ -12,6 +12,7 @@ use inquisitor_findings::revisions::Combined;
 use inquisitor_journal::lineage::{self, Chunk, Chunks};
 use inquisitor_journal::{AttemptStore as _, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::range::{self, is_range};
 use super::readings::Stored;
@@ -24,12 +25,19 @@ use crate::state::{App, off_thread};
 pub const RUNNING: &str = "current";
 
 /// A page of closed periods, newest first.
-pub async fn list(app: &App, principal: &Principal, id: &str, query: ListQuery) -> Result<Page<Period>> {
+pub async fn list(
+    app: &App,
+    principal: &Principal,
+    id: &InquiryId,
+    query: ListQuery,
+) -> Result<Page<Period>> {
     inquiries::readable(app, principal, id).await?;
     let limit = page::limit(query.limit)?;
-    let before = query.cursor.map_or(Ok(i64::MAX), |text| text.parse().map_err(|_| page::bad_cursor()))?;
-    let found = app.conductor.periods(id, 0..before.max(0), limit + 1).await?;
-    Ok(page::of(&found, limit, |period| period.clone().into(), |period| period.until.to_string()))
+    let before = query.cursor.map_or(Ok(Timestamp::MAX), |text| {
+        text.parse().map(Timestamp::from_nanos).map_err(|_| page::bad_cursor())
+    })?;
+    let found = app.conductor.periods(id, Timestamp::EPOCH..before.max(Timestamp::EPOCH), limit + 1).await?;
+    Ok(page::of(&found, limit, |period| period.clone().into(), |period| period.until.as_nanos().to_string()))
 }
 
 enum Found {
@@ -38,10 +46,10 @@ enum Found {
     Drawn(Box<Answer>),
 }
 
-pub(super) async fn closed(app: &App, id: &str, name: &str) -> Result<Option<lineage::Period>> {
+pub(super) async fn closed(app: &App, id: &InquiryId, name: &str) -> Result<Option<lineage::Period>> {
     Ok(app
         .conductor
-        .periods(id, 0..i64::MAX, usize::MAX)
+        .periods(id, Timestamp::EPOCH..Timestamp::MAX, usize::MAX)
         .await?
         .into_iter()
         .find(|period| period.name == name))
@@ -55,7 +63,13 @@ pub(super) fn not_closed(id: &str, name: &str) -> AppError {
 }
 
 /// Finds a closed period by its name. The name `current` draws the running period, and the name of a range draws that.
-async fn find(app: &App, principal: &Principal, id: &str, name: &str, purpose: Purpose) -> Result<Found> {
+async fn find(
+    app: &App,
+    principal: &Principal,
+    id: &InquiryId,
+    name: &str,
+    purpose: Purpose,
+) -> Result<Found> {
     inquiries::readable(app, principal, id).await?;
     if is_range(name) {
         let (revisions, range) = range::find(app, id, name).await?;
@@ -87,7 +101,7 @@ fn removed(period: &lineage::Period, what: &str) -> AppError {
 pub fn details<'a>(
     app: &'a App,
     principal: &'a Principal,
-    id: &'a str,
+    id: &'a InquiryId,
     name: &'a str,
 ) -> BoxFuture<'a, Result<PeriodDetails>> {
     Box::pin(async move {
@@ -102,13 +116,13 @@ pub fn details<'a>(
     })
 }
 
-async fn finding(app: &App, id: &str, period: &lineage::Period) -> Result<Finding> {
+async fn finding(app: &App, id: &InquiryId, period: &lineage::Period) -> Result<Finding> {
     let stored =
         app.conductor.period_finding(id, period.until).await?.ok_or_else(|| removed(period, "finding"))?;
     off_thread(move || serde_json::from_str(&stored.json)).await?.map_err(|error| AppError::internal(&error))
 }
 
-async fn chunk(app: &App, id: &str, period: &lineage::Period) -> Result<Chunk> {
+async fn chunk(app: &App, id: &InquiryId, period: &lineage::Period) -> Result<Chunk> {
     app.conductor.period_readings(id, period.until).await?.ok_or_else(|| removed(period, "readings"))
 }
 
@@ -120,7 +134,7 @@ async fn revisions(app: &App, period: &lineage::Period) -> Result<Revisions> {
 pub async fn report(
     app: &App,
     principal: &Principal,
-    id: &str,
+    id: &InquiryId,
     name: &str,
     report: &str,
 ) -> Result<(String, Vec<u8>)> {
@@ -153,7 +167,7 @@ pub async fn report(
 pub(super) async fn charted(
     app: &App,
     principal: &Principal,
-    id: &str,
+    id: &InquiryId,
     name: &str,
 ) -> Result<(Finding, Plan, Vec<Observed>)> {
     let period = match find(app, principal, id, name, Purpose::Chart).await? {
@@ -172,7 +186,12 @@ pub(super) async fn charted(
 }
 
 /// All readings of a period or a range, and its name.
-pub async fn readings(app: &App, principal: &Principal, id: &str, name: &str) -> Result<(String, Stored)> {
+pub async fn readings(
+    app: &App,
+    principal: &Principal,
+    id: &InquiryId,
+    name: &str,
+) -> Result<(String, Stored)> {
     inquiries::readable(app, principal, id).await?;
     if is_range(name) {
         let (revisions, range) = range::find(app, id, name).await?;
@@ -189,5 +208,5 @@ pub async fn readings(app: &App, principal: &Principal, id: &str, name: &str) ->
         }
     };
     let revisions = revisions(app, &period).await?;
-    Ok((period.name, Stored { reader, revisions, times: i64::MIN..i64::MAX }))
+    Ok((period.name, Stored { reader, revisions, times: Timestamp::MIN..Timestamp::MAX }))
 }

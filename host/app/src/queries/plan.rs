@@ -3,12 +3,13 @@
 use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_resources::shares::Share;
+use inquisitor_values::InquiryId;
 
 use crate::error::Result;
 use crate::state::App;
 
 /// Wait for the memory that reading the plan of an inquiry takes, and for `more` MiB. `None` if that is less than one MiB.
-pub(super) async fn room_for_plan(app: &App, id: &str, more: usize) -> Result<Option<Share>> {
+pub(super) async fn room_for_plan(app: &App, id: &InquiryId, more: usize) -> Result<Option<Share>> {
     let Some(outline) = app.conductor.outline(id).await? else { return Ok(None) };
     // Twice, because serde reads a tagged enum into a buffer first.
     Ok(match ((2 * outline.plan_memory) >> 20) + more {
@@ -20,7 +21,7 @@ pub(super) async fn room_for_plan(app: &App, id: &str, more: usize) -> Result<Op
 /// Take something small from the plan of an inquiry. `None` if there is no such inquiry.
 pub async fn from_plan<T: Send + 'static>(
     app: &App,
-    id: &str,
+    id: &InquiryId,
     take: impl FnOnce(Plan) -> T + Send + 'static,
 ) -> Result<Option<T>> {
     let room = room_for_plan(app, id, 0).await?;

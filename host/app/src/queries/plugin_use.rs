@@ -6,6 +6,7 @@ use std::sync::Arc;
 use inquisitor_api_types::plugins::{Outdated, Plugin};
 use inquisitor_conductor::{InquiryFilter, Summary, SummaryStage};
 use inquisitor_manifest::plan::{Action as StepAction, Plan};
+use inquisitor_values::TimeSpan;
 use semver::Version;
 
 use super::plan::from_plan;
@@ -30,7 +31,7 @@ pub struct PluginUse {
     /// How many of its latest calls had each outcome.
     pub outcomes: BTreeMap<&'static str, usize>,
     /// How long each of them took in nanoseconds, in ascending order.
-    durations: Vec<u64>,
+    durations: Vec<TimeSpan>,
 }
 
 impl PluginUse {
@@ -45,7 +46,7 @@ impl PluginUse {
     }
 
     /// The time within which this percentage of the calls ended, in nanoseconds.
-    pub fn percentile(&self, percent: usize) -> Option<u64> {
+    pub fn percentile(&self, percent: usize) -> Option<TimeSpan> {
         self.durations.get((self.durations.len() * percent).div_ceil(100).checked_sub(1)?).copied()
     }
 }
@@ -77,7 +78,8 @@ async fn read(app: &App, principal: &Principal) -> Result<BTreeMap<String, Plugi
                     app.conductor.attempts(&inquiry.id, step, 0..=u32::MAX, CALLS_OF_A_STEP, true).await?
                 {
                     *used.outcomes.entry(inquiries::outcome(&attempt.record)).or_default() += 1;
-                    used.durations.extend(Some(attempt.record.usage.wall).filter(|wall| *wall > 0));
+                    used.durations
+                        .extend(Some(attempt.record.usage.wall).filter(|wall| *wall > TimeSpan::ZERO));
                 }
             }
         }
@@ -93,7 +95,7 @@ fn steps_by_plugin(Plan { instruments, steps, .. }: Plan) -> BTreeMap<String, Ve
         if let StepAction::Observe { instrument, .. } = &step.action
             && let Some(instrument) = instruments.get(instrument)
         {
-            by_plugin.entry(instrument.digest.clone()).or_default().push(position);
+            by_plugin.entry(instrument.digest.to_string()).or_default().push(position);
         }
     }
     by_plugin
@@ -114,7 +116,7 @@ pub async fn outdated(app: &App, principal: &Principal, plugin: &Plugin) -> Resu
                 && Version::parse(&one.version).ok() < Version::parse(&plugin.version).ok()
         });
         found.extend(older.map(|one| Outdated {
-            inquiry: id,
+            inquiry: id.to_string(),
             name,
             version: one.version,
             successor: None,

@@ -155,7 +155,7 @@ pub fn find(app: &App, reference: &str, sees: Option<&str>) -> Result<Installed>
                 Some(tenant) => app.plugins.loaded()?.visible_to(tenant).resolve(&parsed),
                 None => app.plugins.loaded()?.everything().resolve(&parsed),
             };
-            resolved.map_err(|error| missing(error.to_string()))?.digest.clone()
+            resolved.map_err(|error| missing(error.to_string()))?.digest.to_string()
         }
     };
     let mut installed = app.plugins.loaded()?.installed().into_iter();

@@ -2,12 +2,11 @@
 
 use inquisitor_engine::{Revisions, SeriesRange};
 use inquisitor_journal::LineageStore as _;
-use jiff::Timestamp;
+use inquisitor_values::{InquiryId, Timestamp};
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
 use super::recent;
-use crate::clock::now;
 use crate::error::{AppError, Result, shortened};
 use crate::state::App;
 
@@ -17,7 +16,7 @@ pub fn is_range(name: &str) -> bool {
 }
 
 /// The range, and the inquiries of the lineage that cover it.
-pub async fn find(app: &App, id: &str, name: &str) -> Result<(Revisions, SeriesRange)> {
+pub async fn find(app: &App, id: &InquiryId, name: &str) -> Result<(Revisions, SeriesRange)> {
     let newest = app.conductor.lineage(id).await?.1.newest;
     let plan = recent::plan(app, &newest).await?;
     if !plan.is_continuous() {
@@ -25,7 +24,7 @@ pub async fn find(app: &App, id: &str, name: &str) -> Result<(Revisions, SeriesR
             "only a continuous inquiry has ranges; `inquisitor inquiry artifacts` fetches the reports of this one",
         ));
     }
-    let range = parse(name, &plan.time_zone(), now()).map_err(AppError::invalid)?;
+    let range = parse(name, &plan.time_zone(), Timestamp::now()).map_err(AppError::invalid)?;
     let revisions = Revisions::of(app.conductor.as_ref(), &newest, &range.times).await?;
     if let Some(id) = &range.instrument
         && revisions.iter().all(|one| !one.plan.instruments.contains_key(id))
@@ -40,39 +39,39 @@ pub async fn find(app: &App, id: &str, name: &str) -> Result<(Revisions, SeriesR
     Ok((revisions, range))
 }
 
-fn parse(name: &str, zone: &TimeZone, now: i64) -> std::result::Result<SeriesRange, String> {
+fn parse(name: &str, zone: &TimeZone, now: Timestamp) -> std::result::Result<SeriesRange, String> {
     let (times, instrument) =
         name.split_once('@').map_or((name, None), |(times, id)| (times, Some(id.to_owned())));
     let (from, until) =
         times.split_once("..").ok_or("write a range as FROM..UNTIL or FROM..UNTIL@INSTRUMENT")?;
-    let from = if from.is_empty() { i64::MIN } else { moment(from, zone, now)? };
-    let until = if until.is_empty() { i64::MAX } else { moment(until, zone, now)? };
+    let from = if from.is_empty() { Timestamp::MIN } else { moment(from, zone, now)? };
+    let until = if until.is_empty() { Timestamp::MAX } else { moment(until, zone, now)? };
     let times = from..until;
     if times.is_empty() {
         return Err("the range must begin before it ends; a date without a time means the start of that day"
             .to_owned());
     }
-    let shown = |time: i64| {
-        let local = zone.to_datetime(Timestamp::from_nanosecond(time.into()).unwrap_or_default());
+    let shown = |time: Timestamp| {
+        let local = zone.to_datetime(time.to_jiff());
         local.strftime("%Y-%m-%d %H:%M").to_string()
     };
-    let from = if times.start == i64::MIN { "from the start".to_owned() } else { shown(times.start) };
+    let from = if times.start == Timestamp::MIN { "from the start".to_owned() } else { shown(times.start) };
     let of = instrument.as_ref().map(|id| format!("{id}, ")).unwrap_or_default();
     Ok(SeriesRange {
         name: format!(
             "{of}{from} to {} {}",
             shown(times.end.min(now)),
             zone.iana_name()
-                .map_or_else(|| format!("UTC{}", zone.to_offset(Timestamp::UNIX_EPOCH)), str::to_owned)
+                .map_or_else(|| format!("UTC{}", zone.to_offset(jiff::Timestamp::UNIX_EPOCH)), str::to_owned)
         ),
         times,
         instrument,
     })
 }
 
-fn moment(text: &str, zone: &TimeZone, now: i64) -> std::result::Result<i64, String> {
+fn moment(text: &str, zone: &TimeZone, now: Timestamp) -> std::result::Result<Timestamp, String> {
     let text = text.trim();
-    let moment = match (text.parse::<Timestamp>(), text.parse::<DateTime>()) {
+    let moment = match (text.parse::<jiff::Timestamp>(), text.parse::<DateTime>()) {
         (Ok(moment), _) => moment,
         (_, Ok(local)) => zone.to_ambiguous_timestamp(local).unambiguous().map_err(|_| {
             format!("the clocks skipped or repeated {local}; add the offset from UTC, as in {local}+01:00")
@@ -80,32 +79,40 @@ fn moment(text: &str, zone: &TimeZone, now: i64) -> std::result::Result<i64, Str
         _ => {
             let ago =
                 if text.ends_with(char::is_alphabetic) { inquisitor_manifest::duration(text) } else { None };
-            return ago.map(|ago| now.saturating_sub_unsigned(ago)).ok_or_else(|| {
+            return ago.map(|ago| now - ago).ok_or_else(|| {
                 format!("`{}` is no time; write 2026-03-02, 2026-03-02T08:00, 2026-03-02T08:00+01:00, or 7d for a week ago", shortened(text))
             });
         }
     };
-    Ok(moment.as_nanosecond().clamp(i64::MIN.into(), i64::MAX.into()) as i64)
+    let nearest = if moment < jiff::Timestamp::UNIX_EPOCH { Timestamp::MIN } else { Timestamp::MAX };
+    Ok(Timestamp::from_jiff(moment).unwrap_or(nearest))
 }
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::TimeSpan;
+
     use super::*;
 
-    const HOUR: i64 = 3_600_000_000_000;
     /// Midnight in Berlin on the day on which summer time began in 2026.
-    const DAY: i64 = 1_774_738_800_000_000_000;
+    const DAY: Timestamp = Timestamp::from_secs(1_774_738_800);
 
     fn range(name: &str) -> std::result::Result<SeriesRange, String> {
-        parse(name, &TimeZone::get("Europe/Berlin").unwrap(), DAY + 100 * HOUR)
+        parse(name, &TimeZone::get("Europe/Berlin").unwrap(), DAY + 100 * TimeSpan::HOUR)
     }
 
     #[test]
     fn times_are_local_unless_they_have_an_offset() {
-        assert_eq!(range("2026-03-29..2026-03-30").unwrap().times, DAY..DAY + 23 * HOUR);
-        assert_eq!(range("2026-03-29T00:00:00.0Z..2d").unwrap().times, DAY + HOUR..DAY + 52 * HOUR);
+        assert_eq!(range("2026-03-29..2026-03-30").unwrap().times, DAY..DAY + 23 * TimeSpan::HOUR);
+        assert_eq!(
+            range("2026-03-29T00:00:00.0Z..2d").unwrap().times,
+            DAY + TimeSpan::HOUR..DAY + 52 * TimeSpan::HOUR
+        );
         let whole = range("..@a@b..c").unwrap();
-        assert_eq!((whole.times, whole.instrument.as_deref()), (i64::MIN..i64::MAX, Some("a@b..c")));
+        assert_eq!(
+            (whole.times, whole.instrument.as_deref()),
+            (Timestamp::MIN..Timestamp::MAX, Some("a@b..c"))
+        );
     }
 
     #[test]

@@ -9,10 +9,10 @@ use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Link;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_resources::shares::Share;
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::inquiries::missing;
 use super::plan::from_plan;
-use crate::clock::now;
 use crate::error::Result;
 use crate::gate::Principal;
 use crate::state::{App, off_thread};
@@ -33,7 +33,7 @@ pub(super) struct Depth {
 pub(super) async fn latest<T: Send + 'static>(
     app: &App,
     principal: &Principal,
-    id: &str,
+    id: &InquiryId,
     is_wanted: impl Fn(&str) -> bool,
     depth: Depth,
     take: impl FnOnce(&Numbers<'_>) -> T + Send + 'static,
@@ -83,17 +83,16 @@ pub(super) async fn latest<T: Send + 'static>(
 }
 
 /// The predecessors that ran within the time of a running inquiry's history, newest first. Their rounds fill that history up.
-async fn predecessors(app: &App, id: &str, plan: &Plan) -> Result<Vec<(String, Plan)>> {
+async fn predecessors(app: &App, id: &InquiryId, plan: &Plan) -> Result<Vec<(InquiryId, Plan)>> {
     if !matches!(app.conductor.lineage(id).await?.0, Link { takeover: Some(_), successor: None, .. }) {
         return Ok(Vec::new());
     }
-    let from =
-        now().saturating_sub_unsigned(plan.longest_interval().saturating_mul(plan.execution.history.into()));
-    let earlier = Revisions::of(app.conductor.as_ref(), id, &(from..i64::MAX)).await?.earlier;
+    let from = Timestamp::now() - plan.longest_interval() * plan.execution.history.into();
+    let earlier = Revisions::of(app.conductor.as_ref(), id, &(from..Timestamp::MAX)).await?.earlier;
     Ok(earlier.iter().rev().map(|one| (one.id.clone(), one.plan.clone())).collect())
 }
 
-pub(super) async fn plan(app: &App, id: &str) -> Result<Plan> {
+pub(super) async fn plan(app: &App, id: &InquiryId) -> Result<Plan> {
     from_plan(app, id, |plan| plan).await?.ok_or_else(|| missing(id))
 }
 

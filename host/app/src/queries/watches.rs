@@ -6,6 +6,7 @@ use inquisitor_conductor::{Summary, SummaryStage};
 use inquisitor_engine::Revisions;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_manifest::plan::PlannedInstrument;
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::inquiries;
 use crate::error::Result;
@@ -23,14 +24,14 @@ pub async fn running(app: &App, tenant: Option<&str>) -> Result<Vec<Summary>> {
 }
 
 /// The inquiry after the latest edit of this one.
-pub async fn newest(app: &App, principal: &Principal, id: &str) -> Result<Summary> {
+pub async fn newest(app: &App, principal: &Principal, id: &InquiryId) -> Result<Summary> {
     inquiries::readable(app, principal, id).await?;
     inquiries::readable(app, principal, &app.conductor.lineage(id).await?.1.newest).await
 }
 
 /// The instruments that edits have removed, as they last were.
 pub async fn retired(app: &App, watch: &Summary) -> Result<BTreeMap<String, PlannedInstrument>> {
-    let all = Revisions::of(app.conductor.as_ref(), &watch.id, &(i64::MIN..i64::MAX)).await?;
+    let all = Revisions::of(app.conductor.as_ref(), &watch.id, &(Timestamp::MIN..Timestamp::MAX)).await?;
     let earlier = all.earlier.iter().flat_map(|one| &one.plan.instruments);
     let removed = earlier.filter(|(id, _)| !all.newest.plan.instruments.contains_key(*id));
     Ok(removed.map(|(id, instrument)| (id.clone(), instrument.clone())).collect())

@@ -2,11 +2,10 @@
 
 use std::cmp::Reverse;
 
-use jiff::Timestamp;
+use inquisitor_values::{TimeSpan, Timestamp};
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
-use crate::clock::{DAY, MINUTE};
 use crate::saved::Sample;
 
 /// The usual names of a field that tells devices apart, the best first.
@@ -44,18 +43,18 @@ fn distance(path: &str, value: &str) -> Reverse<usize> {
 }
 
 /// The time in a cell, and whether it needed the zone.
-fn time_in((_, text): &Cell, zone: &TimeZone) -> Option<(i64, bool)> {
+fn time_in((_, text): &Cell, zone: &TimeZone) -> Option<(Timestamp, bool)> {
     if let Ok(number) = text.parse::<f64>() {
         // From 2017 to 2049, in any usual unit.
         return [1e9, 1e6, 1e3, 1.0]
             .into_iter()
             .map(|unit| number * unit)
             .find(|time| (1.5e18..2.5e18).contains(time))
-            .map(|time| (time as i64, false));
+            .map(|time| (Timestamp::from_nanos(time as i64), false));
     }
-    let absolute = text.parse::<Timestamp>().ok();
+    let absolute = text.parse::<jiff::Timestamp>().ok();
     let time = absolute.or_else(|| zone.to_timestamp(text.parse::<DateTime>().ok()?).ok())?;
-    Some((time.as_nanosecond().try_into().ok()?, absolute.is_none()))
+    Some((Timestamp::from_jiff(time)?, absolute.is_none()))
 }
 
 impl Sample {
@@ -85,16 +84,18 @@ impl Sample {
 
     /// The cell with the time of the cell `value`, if its clock seems right. A message may come late, but a local time that
     /// differs from the arrival may be of another zone.
-    pub fn time(&self, value: &str, arrived: i64, zone: &TimeZone) -> Option<&Cell> {
-        let age = |cell: &Cell| {
+    pub fn time(&self, value: &str, arrived: Timestamp, zone: &TimeZone) -> Option<&Cell> {
+        let tolerance = TimeSpan::from_mins(5);
+        let clock_error = |cell: &Cell| {
             let (time, is_local) = time_in(cell, zone)?;
-            Some(arrived.saturating_sub(time))
-                .filter(|age| (-5 * MINUTE..if is_local { 5 * MINUTE } else { 7 * DAY }).contains(age))
+            let longest_delay = if is_local { tolerance } else { TimeSpan::from_days(7) };
+            let is_plausible = time.since(arrived) <= tolerance && arrived.since(time) < longest_delay;
+            if is_plausible { Some(arrived.abs_diff(time)) } else { None }
         };
         self.cells
             .iter()
-            .filter(|cell| age(cell).is_some())
-            .min_by_key(|cell| (distance(&cell.0, value), age(cell).map(i64::abs)))
+            .filter(|cell| clock_error(cell).is_some())
+            .min_by_key(|cell| (distance(&cell.0, value), clock_error(cell)))
     }
 
     /// The name of the cell `value`, or the end of the topic if the message is only a value.
@@ -152,8 +153,9 @@ mod tests {
                 cells: inquisitor_substrate::message::preview(message.as_bytes()).remove(0),
                 ..Sample::default()
             };
-            let [device, time] = [sample.device(value), sample.time(value, arrived, &TimeZone::UTC)]
-                .map(|cell| cell.map_or("", |cell| &cell.0));
+            let [device, time] =
+                [sample.device(value), sample.time(value, Timestamp::from_nanos(arrived), &TimeZone::UTC)]
+                    .map(|cell| cell.map_or("", |cell| &cell.0));
             assert_eq!([device, time, sample.unit(value)], expected);
         }
     }

@@ -10,9 +10,9 @@ use inquisitor_journal::saved::{MAX_SAVED_BYTES, Saved, SavedKind};
 use inquisitor_journal::{Command, Journal as _};
 use inquisitor_manifest::digest;
 use inquisitor_substrate::message::preview;
+use inquisitor_values::Timestamp;
 use serde_json::json;
 
-use crate::clock::now;
 use crate::error::Result;
 use crate::saved::{Sample, SensorDraft};
 use crate::state::off_thread;
@@ -33,7 +33,7 @@ pub fn pushed_channel(manifest_id: &str) -> String {
 /// That channel, if a draft waits for the rows now.
 pub fn awaited(conductor: &Conductor, tenant: &str, manifest_id: &str) -> Result<Option<String>> {
     let draft = conductor.saved::<SensorDraft>(tenant, &pushed_channel(manifest_id))?;
-    Ok(draft.filter(|draft| now() < draft.listens_until).map(|draft| draft.channel))
+    Ok(draft.filter(|draft| Timestamp::now() < draft.listens_until).map(|draft| draft.channel))
 }
 
 /// In the order of their arrival, so that a new one moves no button.
@@ -87,7 +87,7 @@ pub async fn keep(conductor: &Conductor, tenant: &str, channel: &str, samples: V
     }
     let saved = conductor.all_saved::<Sample>(Some(tenant))?.into_iter();
     let (own, mut others): (Vec<_>, Vec<_>) = saved.partition(|one| one.name.starts_with(channel));
-    others.sort_by_key(|one| -one.at);
+    others.sort_by_key(|one| std::cmp::Reverse(one.at));
     let old = others
         .iter()
         .skip(MAX_OF_TENANT - MAX_SAMPLES)

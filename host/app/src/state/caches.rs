@@ -7,6 +7,7 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use inquisitor_values::{InquiryId, Timestamp};
 use lru::LruCache;
 use parking_lot::Mutex;
 
@@ -148,7 +149,7 @@ impl StepNames {
 }
 
 /// For each inquiry whose latest push to this host gave no reading: when that was, and why.
-pub struct EmptyPushes(Mutex<LruCache<String, (i64, String)>>);
+pub struct EmptyPushes(Mutex<LruCache<InquiryId, (Timestamp, String)>>);
 
 impl Default for EmptyPushes {
     fn default() -> Self {
@@ -159,15 +160,15 @@ impl Default for EmptyPushes {
 
 impl EmptyPushes {
     /// `None` stands for a push with a reading.
-    pub fn note(&self, inquiry: &str, push: Option<(i64, String)>) {
+    pub fn note(&self, inquiry: &InquiryId, push: Option<(Timestamp, String)>) {
         match push {
-            Some(push) => self.0.lock().put(inquiry.to_owned(), push),
+            Some(push) => self.0.lock().put(inquiry.clone(), push),
             None => self.0.lock().pop(inquiry),
         };
     }
 
     /// When the latest push to this inquiry came and why it gave no reading, if it gave none.
-    pub fn of(&self, inquiry: &str) -> Option<(i64, String)> {
+    pub fn of(&self, inquiry: &InquiryId) -> Option<(Timestamp, String)> {
         self.0.lock().peek(inquiry).cloned()
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_api_types::manifests::DeclaredManifest;
+use inquisitor_values::Timestamp;
 use parking_lot::RwLock;
 
 /// The states of the declared files when the directory was last read.
@@ -14,7 +15,7 @@ pub(crate) struct Directory {
     /// What is wrong with the directory as a whole.
     pub(crate) problem: Option<String>,
     /// When the directory was last read, nanoseconds since the Unix epoch.
-    pub(crate) read_at: Option<i64>,
+    pub(crate) read_at: Option<Timestamp>,
     /// By file name.
     pub(crate) files: BTreeMap<String, DeclaredManifest>,
 }

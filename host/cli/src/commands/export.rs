@@ -10,6 +10,7 @@ use inquisitor_journal::lineage::Period;
 use inquisitor_proof::Wanted;
 use inquisitor_proof::timestamp::Authority;
 use inquisitor_report::printable;
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::download;
 use super::ledger::Source;
@@ -36,7 +37,7 @@ pub(crate) async fn run(settings: &Settings, remote: &Remote, args: &Export) -> 
 
 pub(super) async fn from_host(
     client: &Client,
-    id: &str,
+    id: &InquiryId,
     period: Option<&str>,
     stamping: &Stamping,
     file: NewFile,
@@ -60,23 +61,24 @@ async fn stored(
     args: &Export,
     file: NewFile,
 ) -> anyhow::Result<()> {
-    if conductor.summary(&args.id).await?.is_none() {
+    let id = InquiryId::new(&args.id);
+    if conductor.summary(&id).await?.is_none() {
         bail!("the data directory has no inquiry {}", printable(&args.id));
     }
     let mut period = None;
     if let Some(name) = &args.period {
-        let closed = conductor.periods(&args.id, 0..i64::MAX, usize::MAX).await?;
+        let closed = conductor.periods(&id, Timestamp::EPOCH..Timestamp::MAX, usize::MAX).await?;
         let found = closed.into_iter().find(|period| period.name == *name);
         period =
             Some(found.with_context(|| format!("the inquiry has no closed period `{}`", printable(name)))?);
     }
-    to_file(conductor, &args.id, period.as_ref(), authority(&args.stamping, settings)?, file).await
+    to_file(conductor, &id, period.as_ref(), authority(&args.stamping, settings)?, file).await
 }
 
 /// Writes the bundle of an inquiry, or of one of its periods.
 pub(super) async fn to_file(
     conductor: &Conductor,
-    id: &str,
+    id: &InquiryId,
     period: Option<&Period>,
     authority: Option<Authority<'_>>,
     file: NewFile,

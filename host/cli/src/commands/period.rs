@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use inquisitor_api_types::periods::{Period, PeriodDetails};
 use inquisitor_report::{Audience, Summary};
+use inquisitor_values::InquiryId;
 use reqwest::Method;
 
 use super::download;
@@ -71,7 +72,7 @@ pub(super) async fn show(
     if global.output == Output::Text {
         let name = format!("Period {}", period.name);
         let summary = Summary {
-            inquiry: &period.inquiry,
+            inquiry: &InquiryId::new(&period.inquiry),
             name: &name,
             belief: None,
             finding: &finding,

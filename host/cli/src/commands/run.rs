@@ -10,12 +10,12 @@ use inquisitor_conductor::Conductor;
 use inquisitor_engine::{Drive, Engine, EngineError, Submission, outcomes};
 use inquisitor_executor::AllowedSecrets;
 use inquisitor_journal::events::Observer;
-use inquisitor_journal::{AttemptStore as _, Checkpoint, Inquiry, InquiryId, Journal, Status};
+use inquisitor_journal::{AttemptStore as _, Checkpoint, Inquiry, Journal, Status};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::ArtifactFormat;
 use inquisitor_policy::Recordings;
 use inquisitor_report::{Audience, StepOutcome, Summary};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, InquiryId};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
@@ -206,7 +206,7 @@ struct Driven {
 async fn one(
     engine: &Engine,
     conductor: &Conductor,
-    id: &str,
+    id: &InquiryId,
     observer: Arc<dyn Observer>,
 ) -> anyhow::Result<Driven> {
     match engine.drive(id, observer, Drive::once()).await {
@@ -245,7 +245,7 @@ fn is_of(interrupted: &Plan, submitted: &Plan) -> bool {
 /// The output for programs.
 #[derive(Serialize)]
 struct Document<'a> {
-    inquiry: &'a str,
+    inquiry: &'a InquiryId,
     manifest: &'a str,
     name: &'a str,
     manifest_digest: &'a str,
@@ -314,7 +314,7 @@ async fn show(
 
 async fn write_artifacts(conductor: &Conductor, inquiry: &Inquiry, folder: &Path) -> anyhow::Result<()> {
     let Status::Concluded { artifacts, .. } = &inquiry.status else { return Ok(()) };
-    let folder = folder.join(&inquiry.id);
+    let folder = folder.join(inquiry.id.as_str());
     std::fs::create_dir_all(&folder)
         .with_context(|| format!("cannot make the folder {}", folder.display()))?;
     for (name, digest) in artifacts {

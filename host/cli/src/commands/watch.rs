@@ -7,6 +7,7 @@ use inquisitor_api_types::events::{DurableEvent, EndEvent, LogEvent, ProgressEve
 use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails};
 use inquisitor_journal::LogLevel;
 use inquisitor_report::{Audience, Summary};
+use inquisitor_values::InquiryId;
 use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 
@@ -113,7 +114,7 @@ pub(crate) fn show_finding(
     print::finding(
         global,
         &Summary {
-            inquiry: &details.inquiry.id,
+            inquiry: &InquiryId::new(&details.inquiry.id),
             name: &details.inquiry.name,
             belief: None,
             finding,

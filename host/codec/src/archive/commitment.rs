@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_values::{Digest, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::Archive;
@@ -10,9 +11,9 @@ use super::Archive;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Commitment {
     /// The times of the first and the last reading, in nanoseconds since the Unix epoch.
-    pub span: (i64, i64),
+    pub span: (Timestamp, Timestamp),
     /// SHA-256, lower-case hex.
-    pub digest: String,
+    pub digest: Digest,
 }
 
 impl Archive {
@@ -38,10 +39,7 @@ impl Archive {
             (one.key(), (&one.times, stored(&one.numbers), &one.others, stored(&one.uncertainties)))
         });
         let bytes = postcard::to_stdvec(&BTreeMap::from_iter(columns)).unwrap_or_default();
-        Commitment {
-            span: self.span().unwrap_or_default(),
-            digest: inquisitor_values::Digest::of(bytes).into(),
-        }
+        Commitment { span: self.span().unwrap_or_default(), digest: Digest::of(bytes) }
     }
 }
 
@@ -53,7 +51,7 @@ mod tests {
     use crate::archive::Provenance;
     use inquisitor_values::DataFormat;
 
-    fn batch(batch: u32, times: [i64; 3], values: [f64; 3]) -> Archive {
+    fn batch(batch: u32, times: [Timestamp; 3], values: [f64; 3]) -> Archive {
         let series =
             json!({ "quantity": "level", "unit": "m", "times": times, "values": values, "confidence": 1 });
         let (mut archive, observed) = (
@@ -70,14 +68,32 @@ mod tests {
 
     #[test]
     fn commitments_outlast_merging_and_storing_and_cover_each_value() {
-        let (mut merged, late) =
-            (batch(0, [5, 1, 5], [2.5, -0.0, 1.5]), batch(1, [5, 2, 9], [0.1 + 0.2, 7.0, 8.0]));
+        let (mut merged, late) = (
+            batch(
+                0,
+                [Timestamp::from_nanos(5), Timestamp::from_nanos(1), Timestamp::from_nanos(5)],
+                [2.5, -0.0, 1.5],
+            ),
+            batch(
+                1,
+                [Timestamp::from_nanos(5), Timestamp::from_nanos(2), Timestamp::from_nanos(9)],
+                [0.1 + 0.2, 7.0, 8.0],
+            ),
+        );
         let committed = [merged.commitment(), late.commitment()];
         merged.extend(late);
         let stored =
             Archive::decode(&merged.filtered(|_| true).encode(DataFormat::V9).unwrap(), None).unwrap();
         assert_eq!(Vec::from_iter(stored.batches().map(|one| one.commitment())), committed);
-        assert_ne!(batch(0, [5, 1, 5], [2.5, 0.0, 1.6]).commitment(), committed[0]);
+        assert_ne!(
+            batch(
+                0,
+                [Timestamp::from_nanos(5), Timestamp::from_nanos(1), Timestamp::from_nanos(5)],
+                [2.5, 0.0, 1.6]
+            )
+            .commitment(),
+            committed[0]
+        );
         assert_eq!(committed[0].digest, "dd38b44895d6b12432c5b6264695dba107b89ae08217c6363c97617a7e840554");
     }
 }

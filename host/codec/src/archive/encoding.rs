@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::reading::Value;
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::{Archive, Column, Provenance, Shape};
@@ -96,12 +96,12 @@ fn sums(mut steps: Vec<i64>) -> Vec<i64> {
 type Traced = (Packed, [Vec<i64>; 3]);
 
 fn pack(column: &Column) -> Traced {
-    let divides = |tick: &i64| column.times.iter().all(|time| time % tick == 0);
+    let divides = |tick: &i64| column.times.iter().all(|time| time.as_nanos() % tick == 0);
     let tick = [1_000_000_000, 1_000_000, 1_000].into_iter().find(divides).unwrap_or(1);
     let packed = Packed {
         shape: column.shape.clone(),
         tick,
-        times: differences(differences(column.times.iter().map(|time| time / tick).collect())),
+        times: differences(differences(column.times.iter().map(|time| time.as_nanos() / tick).collect())),
         numbers: Numbers::pack(&column.numbers),
         others: column.others.clone(),
         uncertainties: Numbers::pack(&column.uncertainties),
@@ -110,7 +110,7 @@ fn pack(column: &Column) -> Traced {
     (
         packed,
         [
-            field(|one| one.submitted),
+            field(|one| one.submitted.as_nanos()),
             field(|one| i64::from(one.batch) << 32 | i64::from(one.round)),
             field(|one| one.index.into()),
         ],
@@ -119,14 +119,15 @@ fn pack(column: &Column) -> Traced {
 
 fn unpack((packed, provenances): Traced) -> Result<Column, ArchiveError> {
     let Packed { shape, tick, times, numbers, others, uncertainties } = packed;
-    let times: Vec<i64> = sums(sums(times)).into_iter().map(|time| time.wrapping_mul(tick)).collect();
+    let ticks = sums(sums(times)).into_iter();
+    let times: Vec<Timestamp> = ticks.map(|ticks| Timestamp::from_nanos(ticks.wrapping_mul(tick))).collect();
     let (numbers, uncertainties) = (numbers.unpack(), uncertainties.unpack());
     if numbers.len().max(others.len()) != times.len() || ![0, times.len()].contains(&uncertainties.len()) {
         return Err(ArchiveError::Lengths);
     }
     let [submitted, rounds, indexes] = provenances.map(|field| sums(field).into_iter());
     let provenance = |((submitted, round), index): ((_, i64), _)| Provenance {
-        submitted,
+        submitted: Timestamp::from_nanos(submitted),
         batch: (round >> 32) as u32,
         round: round as u32,
         index: index as u32,

@@ -6,6 +6,7 @@ mod encoding;
 use std::collections::{BTreeMap, HashMap};
 
 use inquisitor_findings::reading::{Observed, Reading, Series, Value};
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 pub use self::commitment::Commitment;
@@ -49,7 +50,7 @@ enum Kind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Provenance {
     /// When the inquiry was submitted, which tells it from the other inquiries of its lineage.
-    pub submitted: i64,
+    pub submitted: Timestamp,
     /// The number of the round.
     pub round: u32,
     /// The position among the readings of the round.
@@ -62,7 +63,7 @@ pub struct Provenance {
 #[derive(Debug, Clone, PartialEq)]
 struct Column {
     shape: Shape,
-    times: Vec<i64>,
+    times: Vec<Timestamp>,
     provenances: Vec<Provenance>,
     numbers: Vec<f64>,
     others: Vec<Value>,
@@ -114,7 +115,7 @@ pub struct Entry<'a> {
     /// What was measured, and by which instrument.
     pub shape: &'a Shape,
     /// Nanoseconds since the Unix epoch.
-    pub time: i64,
+    pub time: Timestamp,
     /// The round that brought it.
     pub provenance: Provenance,
     /// The value as the instrument gave it.
@@ -184,7 +185,7 @@ impl Archive {
     }
 
     /// Adds a round that brought no readings.
-    pub fn add_failure(&mut self, instrument: &str, step: &str, time: i64, message: String) {
+    pub fn add_failure(&mut self, instrument: &str, step: &str, time: Timestamp, message: String) {
         let shape = Shape {
             instrument: instrument.to_owned(),
             step: step.to_owned(),
@@ -226,7 +227,7 @@ impl Archive {
 
     /// The entries whose time passes the filter, in the order of time. A row that was read again and again is there once.
     #[must_use]
-    pub fn filtered(&self, keeps: impl Fn(i64) -> bool) -> Self {
+    pub fn filtered(&self, keeps: impl Fn(Timestamp) -> bool) -> Self {
         let mut kept = Self::default();
         for column in &self.columns {
             if column.times.is_sorted_by(|a, b| a < b) && column.times.iter().all(|time| keeps(*time)) {
@@ -279,7 +280,7 @@ impl Archive {
 
     /// Gives the entries of an instrument before a time to another id.
     #[must_use]
-    pub fn renamed(self, id: &str, until: i64, name: &str) -> Self {
+    pub fn renamed(self, id: &str, until: Timestamp, name: &str) -> Self {
         let mut renamed = Self::default();
         for mut column in self.columns {
             if column.shape.instrument == id {
@@ -295,7 +296,7 @@ impl Archive {
     }
 
     /// The times of its first and its last entry.
-    pub fn span(&self) -> Option<(i64, i64)> {
+    pub fn span(&self) -> Option<(Timestamp, Timestamp)> {
         let times = || self.columns.iter().flat_map(|column| &column.times).copied();
         times().min().zip(times().max())
     }
@@ -353,10 +354,10 @@ impl Archive {
             let observed = steps.entry((instrument.clone(), step.clone())).or_insert_with(|| Observed {
                 instrument,
                 step,
-                time: i64::MIN,
+                time: Timestamp::MIN,
                 observation: Default::default(),
             });
-            observed.time = times.iter().copied().fold(observed.time, i64::max);
+            observed.time = times.iter().copied().fold(observed.time, Timestamp::max);
             observed.observation.readings.extend(others.into_iter().enumerate().map(|(row, value)| {
                 Reading {
                     quantity: quantity.clone(),
@@ -382,8 +383,8 @@ impl Archive {
 }
 
 /// The nanoseconds of a round's start are noise, and would take more room than its reading.
-fn to_millisecond(time: i64) -> i64 {
-    time - time.rem_euclid(1_000_000)
+fn to_millisecond(time: Timestamp) -> Timestamp {
+    time.round_down(TimeSpan::MILLISECOND)
 }
 
 #[cfg(test)]

@@ -1,13 +1,13 @@
 use inquisitor_findings::reading::Observation;
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, TimeSpan};
 use proptest::prelude::*;
 
 use super::*;
 
-const MINUTE: i64 = 60_000_000_000;
-const START: i64 = 1_800_000_000_000_000_000;
+const MINUTE: TimeSpan = TimeSpan::MINUTE;
+const START: Timestamp = Timestamp::from_secs(1_800_000_000);
 
-fn round(time: i64, times: Vec<i64>, values: Vec<f64>) -> Observed {
+fn round(time: Timestamp, times: Vec<Timestamp>, values: Vec<f64>) -> Observed {
     let series = Series {
         quantity: "temperature".into(),
         unit: "Cel".into(),
@@ -15,7 +15,7 @@ fn round(time: i64, times: Vec<i64>, values: Vec<f64>) -> Observed {
         values,
         uncertainties: vec![0.3 / 3_f64.sqrt()],
         confidence: 1.0,
-        attributes: [("record_from".to_owned(), Value::Integer(time))].into(),
+        attributes: [("record_from".to_owned(), Value::Integer(time.as_nanos()))].into(),
     };
     let observation = Observation { readings: Vec::new(), series: vec![series] };
     Observed { instrument: "shelf".into(), step: "execution/shelf".into(), time, observation }
@@ -24,19 +24,23 @@ fn round(time: i64, times: Vec<i64>, values: Vec<f64>) -> Observed {
 fn archive(rounds: impl IntoIterator<Item = Observed>, is_read_again: bool) -> Archive {
     let mut archive = Archive::default();
     rounds.into_iter().for_each(|observed| {
-        archive.add_round(observed, Provenance { submitted: 7, round: 3, index: 0, batch: 5 }, is_read_again);
+        archive.add_round(
+            observed,
+            Provenance { submitted: Timestamp::from_nanos(7), round: 3, index: 0, batch: 5 },
+            is_read_again,
+        );
     });
     archive
 }
 
-fn values(archive: &Archive) -> Vec<(i64, Value)> {
+fn values(archive: &Archive) -> Vec<(Timestamp, Value)> {
     archive.entries().map(|entry| (entry.time, entry.value)).collect()
 }
 
 proptest! {
     #[test]
     fn every_time_and_value_comes_back(
-        rows in prop::collection::vec((any::<i64>(), prop_oneof![
+        rows in prop::collection::vec((any::<i64>().prop_map(Timestamp::from_nanos), prop_oneof![
             prop::num::f64::NORMAL | prop::num::f64::SUBNORMAL,
             (-100_000_i32..100_000).prop_map(|hundredths| f64::from(hundredths) / 100.0),
         ]), 0..8),
@@ -70,11 +74,13 @@ fn texts_large_integers_and_failures_come_back() {
 
 #[test]
 fn a_day_of_a_polled_logger_takes_less_than_four_bytes_a_reading() {
-    let noise = |minute: i64, salt: i64| (minute * minute * 7919 + salt).wrapping_mul(2_654_435_761) >> 11;
+    let noise = |minute: u64, salt: i64| {
+        ((minute * minute * 7919).cast_signed() + salt).wrapping_mul(2_654_435_761) >> 11
+    };
     let rounds = (0..1440).map(|minute| {
-        let late = noise(minute, 1).rem_euclid(20_000_000);
+        let late = noise(minute, 1).rem_euclid(20_000_000).unsigned_abs();
         round(
-            START + minute * MINUTE + late,
+            START + minute * MINUTE + TimeSpan::from_nanos(late),
             Vec::new(),
             vec![(40 + noise(minute, 2).rem_euclid(20)) as f64 / 10.0],
         )
@@ -85,27 +91,68 @@ fn a_day_of_a_polled_logger_takes_less_than_four_bytes_a_reading() {
 
 #[test]
 fn a_row_that_is_read_again_counts_once_and_a_repeated_sample_twice() {
-    let rounds = [round(0, vec![1, 2], vec![5.0, 6.0]), round(0, vec![1, 2, 2, 3], vec![5.0, 6.0, 6.5, 7.0])];
-    let numbers =
-        |rows: &[(i64, f64)]| Vec::from_iter(rows.iter().map(|(time, value)| (*time, Value::Number(*value))));
+    let rounds = [
+        round(Timestamp::EPOCH, vec![Timestamp::from_nanos(1), Timestamp::from_nanos(2)], vec![5.0, 6.0]),
+        round(
+            Timestamp::EPOCH,
+            vec![
+                Timestamp::from_nanos(1),
+                Timestamp::from_nanos(2),
+                Timestamp::from_nanos(2),
+                Timestamp::from_nanos(3),
+            ],
+            vec![5.0, 6.0, 6.5, 7.0],
+        ),
+    ];
+    let numbers = |rows: &[(Timestamp, f64)]| {
+        Vec::from_iter(rows.iter().map(|(time, value)| (*time, Value::Number(*value))))
+    };
     let file = archive(rounds.clone(), true).filtered(|_| true);
-    assert_eq!(values(&file), numbers(&[(1, 5.0), (2, 6.0), (2, 6.5), (3, 7.0)]));
-    assert_eq!(values(&file.without(&archive([rounds[0].clone()], true))), numbers(&[(2, 6.5), (3, 7.0)]));
+    assert_eq!(
+        values(&file),
+        numbers(&[
+            (Timestamp::from_nanos(1), 5.0),
+            (Timestamp::from_nanos(2), 6.0),
+            (Timestamp::from_nanos(2), 6.5),
+            (Timestamp::from_nanos(3), 7.0)
+        ])
+    );
+    assert_eq!(
+        values(&file.without(&archive([rounds[0].clone()], true))),
+        numbers(&[(Timestamp::from_nanos(2), 6.5), (Timestamp::from_nanos(3), 7.0)])
+    );
     assert_eq!(archive(rounds, false).filtered(|_| true).readings(), 6);
 }
 
 #[test]
 fn bytes_that_are_cut_are_refused() {
-    let bytes = archive([round(0, vec![1, 2], vec![5.0, 6.0])], false).encode(DataFormat::V9).unwrap();
+    let bytes = archive(
+        [round(Timestamp::EPOCH, vec![Timestamp::from_nanos(1), Timestamp::from_nanos(2)], vec![5.0, 6.0])],
+        false,
+    )
+    .encode(DataFormat::V9)
+    .unwrap();
     assert!((0..bytes.len()).all(|length| Archive::decode(&bytes[..length], None).is_err()));
 }
 
 #[test]
 fn one_instrument_is_read_alone_in_both_formats() {
-    let other = Observed { instrument: "other".into(), ..round(0, vec![3], vec![7.0]) };
-    let written = archive([round(0, vec![1, 2], vec![5.0, 6.0]), other], false);
+    let other = Observed {
+        instrument: "other".into(),
+        ..round(Timestamp::EPOCH, vec![Timestamp::from_nanos(3)], vec![7.0])
+    };
+    let written = archive(
+        [
+            round(Timestamp::EPOCH, vec![Timestamp::from_nanos(1), Timestamp::from_nanos(2)], vec![5.0, 6.0]),
+            other,
+        ],
+        false,
+    );
     for (format, round) in [(DataFormat::V7, 0), (DataFormat::V9, 3)] {
         let read = Archive::decode(&written.encode(format).unwrap(), Some("other")).unwrap();
-        assert_eq!(Vec::from_iter(read.entries().map(|one| (one.time, one.provenance.round))), [(3, round)]);
+        assert_eq!(
+            Vec::from_iter(read.entries().map(|one| (one.time.as_nanos(), one.provenance.round))),
+            [(3, round)]
+        );
     }
 }

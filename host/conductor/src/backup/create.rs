@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use inquisitor_ledger::{Hash, rfc3339};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, Timestamp};
 use sha2::{Digest as _, Sha256};
 use tokio::runtime::Handle;
 
@@ -23,7 +23,7 @@ use super::{
     AppliedId, BackupManifest, BlobPart, MANIFEST, STATE, SUMS, StatePart, blob_name, sum_line, sums_bytes,
 };
 use crate::cluster::node::Node;
-use crate::command::parts::Digest;
+use crate::command::parts::RawDigest;
 use crate::error::{ConductorError, Result, chain};
 use crate::state::head::{Head, read_cluster, read_format};
 use crate::state::rows::{ReadRows, View};
@@ -47,8 +47,8 @@ pub(super) enum Source {
 }
 
 impl Source {
-    async fn blob(&self, digest: &Digest) -> Result<Bytes> {
-        let text = Hash(*digest).to_string();
+    async fn blob(&self, digest: &RawDigest) -> Result<Bytes> {
+        let text = Digest::from_hex(Hash(*digest).to_string());
         let bytes = match self {
             Self::Member(node) => node.blob(&text).await,
             Self::Directory(blobs) => {
@@ -71,7 +71,7 @@ impl Source {
 struct Copied {
     file: File,
     part: StatePart,
-    named: Vec<Digest>,
+    named: Vec<RawDigest>,
     cluster: uuid::Uuid,
     format: DataFormat,
     head: Head,
@@ -92,7 +92,7 @@ type Guard = Box<dyn Send + Sync>;
 
 impl Backup {
     /// Copies the state of a running member and makes sure that its blobs are here.
-    pub(crate) async fn of_member(node: &Arc<Node>, scratch: &Path, at: i64) -> Result<Self> {
+    pub(crate) async fn of_member(node: &Arc<Node>, scratch: &Path, at: Timestamp) -> Result<Self> {
         let no_sweeping = node.sweeping.clone().read_owned().await;
         let name = node.identity().name.clone();
         let source = Source::Member(node.clone());
@@ -104,7 +104,7 @@ impl Backup {
         store: Arc<StateStore>,
         member: &str,
         scratch: &Path,
-        at: i64,
+        at: Timestamp,
         guard: Guard,
     ) -> Result<Self> {
         let mut attempt = 1;
@@ -142,7 +142,7 @@ impl Backup {
         let fixed = [encoded.len() as u64, copied.part.bytes, sums_bytes(blobs.len() as u64)];
         let sizes = fixed.into_iter().chain(blobs.iter().map(|(_, size)| *size));
         let bytes = sizes.map(entry_bytes).sum::<u64>() + END_BYTES;
-        let modified = u64::try_from(at / 1_000_000_000).unwrap_or(0);
+        let modified = u64::try_from(at.as_secs()).unwrap_or(0);
         let pieces = Pieces::of(move |out| write(out, &encoded, &copied, &blobs, &source, modified));
         Ok(Self { manifest, bytes, pieces, _guard: guard })
     }
@@ -171,7 +171,7 @@ fn write(
     out: &mut dyn Write,
     manifest: &[u8],
     state: &Copied,
-    blobs: &[(Digest, u64)],
+    blobs: &[(RawDigest, u64)],
     source: &Source,
     modified: u64,
 ) -> Result<()> {
@@ -225,10 +225,10 @@ fn copy(store: &StateStore, scratch: &Path) -> Result<Copied> {
 }
 
 /// The sizes of these blobs. Fetches those that are not here.
-async fn sizes(source: &Source, named: &[Digest]) -> Result<Vec<(Digest, u64)>> {
+async fn sizes(source: &Source, named: &[RawDigest]) -> Result<Vec<(RawDigest, u64)>> {
     let (blobs, digests) = (source.blobs().clone(), named.to_vec());
-    let found: Vec<(Digest, Option<u64>)> = blocking(move || {
-        let size = |digest: Digest| Ok((digest, blobs.size(&Hash(digest))?));
+    let found: Vec<(RawDigest, Option<u64>)> = blocking(move || {
+        let size = |digest: RawDigest| Ok((digest, blobs.size(&Hash(digest))?));
         digests.into_iter().map(size).collect()
     })
     .await?;

@@ -28,7 +28,7 @@ use inquisitor_ledger::{Checkpoint, Hash};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::command::parts::Digest;
+use crate::command::parts::RawDigest;
 use crate::error::{ConductorError, Result};
 use crate::storage::format::BACKUP;
 
@@ -122,7 +122,7 @@ impl BackupManifest {
     }
 }
 
-fn blob_name(digest: &Digest) -> String {
+fn blob_name(digest: &RawDigest) -> String {
     let text = Hash(*digest).to_string();
     let (folder, file) = text.split_at(2);
     format!("blobs/{folder}/{file}")

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use inquisitor_values::Timestamp;
 use openraft::RaftLogReader as _;
 use openraft::storage::{RaftLogStorage as _, RaftStateMachine as _};
 
@@ -44,7 +45,7 @@ impl Backup {
     ///
     /// # Errors
     /// If a host runs on the directory, it is no data directory, nothing was ever committed in it, or a blob is missing.
-    pub fn of_directory(dir: &Path, uncommitted: bool, at: i64) -> BoxFuture<'_, Result<(Self, u64)>> {
+    pub fn of_directory(dir: &Path, uncommitted: bool, at: Timestamp) -> BoxFuture<'_, Result<(Self, u64)>> {
         Box::pin(async move {
             let layout = Layout::existing(dir)?;
             let opening = layout.clone();

@@ -12,7 +12,7 @@ use super::archive::{Archive, Body};
 use super::{
     BackupManifest, BlobPart, MANIFEST, MAX_MANIFEST_BYTES, STATE, SUMS, blob_name, sum_line, sums_bytes,
 };
-use crate::command::parts::Digest;
+use crate::command::parts::RawDigest;
 use crate::error::{ConductorError, Result, chain};
 use crate::raft::LogId;
 use crate::state::head::{CLUSTER, HEAD, Head};
@@ -54,7 +54,7 @@ pub(super) struct Reading<'a, R> {
     /// The last log entry that is in the state.
     pub(super) applied: Option<LogId>,
     /// The blobs that the state names, ascending.
-    named: Vec<Digest>,
+    named: Vec<RawDigest>,
 }
 
 impl<'a, R: Read> Reading<'a, R> {
@@ -177,7 +177,7 @@ fn rows<'b, R: Read>(
 struct StateCheck<'a> {
     noted: Option<&'a Checkpoint>,
     ledger: Auditor,
-    named: HashSet<Digest>,
+    named: HashSet<RawDigest>,
     head: Option<Head>,
     cluster: Option<Vec<u8>>,
     unfinished: u64,
@@ -224,7 +224,7 @@ impl<'a> StateCheck<'a> {
     }
 
     /// The blobs that the state names, and the last log entry in it.
-    fn end(self, manifest: &BackupManifest) -> Result<(Vec<Digest>, Option<LogId>)> {
+    fn end(self, manifest: &BackupManifest) -> Result<(Vec<RawDigest>, Option<LogId>)> {
         let wrong = |problem: &str| ConductorError::backup(STATE, problem);
         self.compare()?;
         let ledger = self.ledger.checkpoint();
@@ -249,7 +249,7 @@ impl<'a> StateCheck<'a> {
         {
             return Err(wrong("it is another one than the manifest speaks of"));
         }
-        let mut named: Vec<Digest> = self.named.into_iter().collect();
+        let mut named: Vec<RawDigest> = self.named.into_iter().collect();
         named.sort_unstable();
         Ok((named, head.applied))
     }

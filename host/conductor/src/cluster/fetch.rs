@@ -15,7 +15,7 @@ use inquisitor_journal::JournalError;
 use inquisitor_ledger::Hash;
 use inquisitor_peer::{Body, Call, Class, PeerIdentity, Refusal, Response};
 use inquisitor_resources::blocking::spawn_blocking;
-use inquisitor_values::MAX_BLOB_BYTES;
+use inquisitor_values::{Digest, MAX_BLOB_BYTES};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
@@ -26,7 +26,7 @@ use crate::cluster::transfers::{MAX_TRANSFERS, lock};
 use crate::error::{ConductorError, chain};
 use crate::raft::{Member, is_majority};
 use crate::state::read;
-use crate::storage::blobs::Blobs;
+use crate::storage::blobs::{Blobs, shortened};
 
 type Result<T, E = JournalError> = std::result::Result<T, E>;
 
@@ -40,7 +40,7 @@ const PULL_DEADLINE: Duration = Duration::from_secs(120);
 const SPREAD_DEADLINE: Duration = Duration::from_secs(130);
 
 fn failed(digest: &Hash, message: impl Into<String>) -> JournalError {
-    JournalError::Blob { digest: digest.to_string(), message: message.into() }
+    JournalError::Blob { digest: Digest::from_hex(digest.to_string()), message: message.into() }
 }
 
 /// Runs work on files on a thread that may block.
@@ -101,9 +101,8 @@ impl Node {
     }
 
     /// Makes sure that a majority of the voters holds the blob, and spreads it if necessary. Fails if no member has it.
-    pub(crate) async fn check_blob(self: &Arc<Self>, digest: &str) -> Result<()> {
-        let wrong =
-            |message: String| JournalError::Blob { digest: digest.chars().take(80).collect(), message };
+    pub(crate) async fn check_blob(self: &Arc<Self>, digest: &Digest) -> Result<()> {
+        let wrong = |message: String| JournalError::Blob { digest: shortened(digest), message };
         let hash: Hash = digest.parse().map_err(|error| wrong(chain(&error)))?;
         let is_here = self.blobs.is_recent(&hash)
             || on_disk(&self.blobs, move |blobs| {
@@ -127,7 +126,7 @@ impl Node {
     }
 
     /// Reads a blob; fetches it from another member if it is missing or damaged here.
-    pub(crate) async fn blob(&self, digest: &str) -> Result<Vec<u8>> {
+    pub(crate) async fn blob(&self, digest: &Digest) -> Result<Vec<u8>> {
         if let Ok(digest) = digest.parse()
             && let Some(text) = read::manifest(&self.state, &digest)?
         {

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use inquisitor_values::DataFormat;
 use redb::TableDefinition;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
+use sha2::{Digest as _, Sha256};
 use uuid::Uuid;
 
 use crate::error::{ConductorError, Result};

@@ -12,10 +12,10 @@
 use bytes::Bytes;
 use inquisitor_journal::lineage::{LineageChange, Takeover};
 use inquisitor_journal::saved::SavedKind;
-use inquisitor_journal::{BlobDigest, Command, InlineReports};
+use inquisitor_journal::{Command, InlineReports};
 use inquisitor_ledger::Hash;
 use inquisitor_policy::{Access, PluginRecord, Pulled};
-use inquisitor_values::default_at_end;
+use inquisitor_values::{Digest, InquiryId, Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -43,36 +43,36 @@ pub(crate) enum Proposal {
     /// Gives the cluster this id, unless it has one. Not in the ledger, which is about inquiries and not about hosts.
     SetClusterId(Uuid),
     /// A [`Change::Record`] that renews its own lease.
-    Round { executor: String, started: i64, record: Change },
+    Round { executor: String, started: Timestamp, record: Change },
 }
 
 /// A command as the log stores it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Change {
     Submit {
-        inquiry: String,
+        inquiry: InquiryId,
         /// JSON of the plan.
         plan: Bytes,
         facts: Box<PlanFacts>,
-        manifest: BlobDigest,
+        manifest: Digest,
         base_dir: Option<String>,
         /// JSON of the bounds.
         bounds: Bytes,
         origin: OriginRow,
-        at: i64,
+        at: Timestamp,
         #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         takeover: Option<Takeover>,
     },
     Lease {
-        inquiry: String,
+        inquiry: InquiryId,
         step: u32,
         round: u32,
         attempt: u32,
         executor: String,
-        at: i64,
+        at: Timestamp,
     },
     Record {
-        inquiry: String,
+        inquiry: InquiryId,
         step: u32,
         round: u32,
         term: u64,
@@ -83,101 +83,101 @@ pub(crate) enum Change {
         is_final: bool,
     },
     Update {
-        inquiry: String,
+        inquiry: InquiryId,
         /// JSON of the finding.
         finding: Bytes,
         verdict: String,
-        at: i64,
+        at: Timestamp,
     },
     Cancel {
-        inquiry: String,
-        at: i64,
+        inquiry: InquiryId,
+        at: Timestamp,
     },
     Conclude {
-        inquiry: String,
+        inquiry: InquiryId,
         /// JSON of the finding.
         finding: Bytes,
         verdict: String,
-        artifacts: Vec<(String, BlobDigest)>,
-        at: i64,
+        artifacts: Vec<(String, Digest)>,
+        at: Timestamp,
         #[serde(deserialize_with = "default_at_end", skip_serializing_if = "InlineReports::is_empty")]
         inline: InlineReports,
     },
     Abort {
-        inquiry: String,
+        inquiry: InquiryId,
         /// JSON of the reason.
         reason: Bytes,
         /// The reason in a word.
         name: String,
-        at: i64,
+        at: Timestamp,
     },
     CreateTenant {
         tenant: TenantFacts,
-        at: i64,
+        at: Timestamp,
     },
     UpdateTenant {
         tenant: TenantFacts,
-        at: i64,
+        at: Timestamp,
     },
     RemoveTenant {
         tenant: String,
-        at: i64,
+        at: Timestamp,
     },
     CreateKey {
         key: KeyFacts,
-        at: i64,
+        at: Timestamp,
         #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         push_to: Option<String>,
     },
     RevokeKey {
         id: String,
-        at: i64,
+        at: Timestamp,
     },
     InstallPlugin {
         plugin: PluginRecord,
-        at: i64,
+        at: Timestamp,
         /// Since data format 9.
         #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         pulled: Option<Pulled>,
     },
     RemovePlugin {
-        digest: String,
+        digest: Digest,
         tenant: Option<String>,
-        at: i64,
+        at: Timestamp,
     },
     Push {
-        inquiry: String,
+        inquiry: InquiryId,
         /// JSON lines.
         rows: Bytes,
         count: u64,
-        at: i64,
+        at: Timestamp,
     },
     RemoveInquiry {
-        inquiry: String,
+        inquiry: InquiryId,
         rule: String,
-        at: i64,
+        at: Timestamp,
     },
     RemoveReadings {
-        inquiry: String,
+        inquiry: InquiryId,
         rule: String,
-        at: i64,
+        at: Timestamp,
     },
     CloseRounds {
-        inquiry: String,
-        at: i64,
+        inquiry: InquiryId,
+        at: Timestamp,
     },
     #[serde(rename = "Thread")]
     Lineage {
-        inquiry: String,
+        inquiry: InquiryId,
         change: LineageChange,
-        at: i64,
+        at: Timestamp,
     },
     Save {
         tenant: String,
         kind: SavedKind,
         name: String,
         json: Option<String>,
-        at: i64,
+        at: Timestamp,
     },
 }
 
@@ -335,7 +335,7 @@ impl Change {
     }
 
     /// When it was made, as its proposer says; nanoseconds since the Unix epoch.
-    pub(crate) fn at(&self) -> i64 {
+    pub(crate) fn at(&self) -> Timestamp {
         match self {
             Self::Record { facts, .. } => facts.ended,
             Self::Submit { at, .. }
@@ -361,7 +361,7 @@ impl Change {
     }
 
     /// The inquiry that it is about, if it is about one.
-    pub(crate) fn inquiry(&self) -> Option<&str> {
+    pub(crate) fn inquiry(&self) -> Option<&InquiryId> {
         match self {
             Self::Submit { inquiry, .. }
             | Self::Lease { inquiry, .. }
@@ -388,7 +388,7 @@ impl Change {
 }
 
 /// Takes the manifest's text out of a submission, and returns it with its digest. `None` if there is no text in it.
-pub(crate) fn take_text(command: &mut Command) -> Option<(BlobDigest, String)> {
+pub(crate) fn take_text(command: &mut Command) -> Option<(Digest, String)> {
     match command {
         Command::Submit { manifest, text, .. } => Some((manifest.clone(), text.take()?)),
         Command::Authorized { change, .. } => take_text(change),
@@ -397,7 +397,7 @@ pub(crate) fn take_text(command: &mut Command) -> Option<(BlobDigest, String)> {
 }
 
 /// The blobs that a command names. They must be stored before it is proposed.
-pub(crate) fn blobs(command: &Command) -> Vec<&BlobDigest> {
+pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
     match command {
         Command::Submit { manifest, text, plan, .. } => {
             let mut named: Vec<_> = plan.blobs().into_iter().collect();
@@ -446,7 +446,7 @@ mod tests {
         let q = || "q".to_owned();
         vec![
             Change::Submit {
-                inquiry: q(),
+                inquiry: InquiryId::new(q()),
                 plan: bytes(b"{}"),
                 facts: Box::new(PlanFacts {
                     manifest_id: "m".into(),
@@ -466,12 +466,19 @@ mod tests {
                 base_dir: Some("/d".into()),
                 bounds: bytes(b"{}"),
                 origin: OriginRow::Declared("f".into()),
-                at: -1,
+                at: Timestamp::from_nanos(-1),
                 takeover: None,
             },
-            Change::Lease { inquiry: q(), step: 1, round: 4, attempt: 2, executor: "e".into(), at: i64::MAX },
+            Change::Lease {
+                inquiry: InquiryId::new(q()),
+                step: 1,
+                round: 4,
+                attempt: 2,
+                executor: "e".into(),
+                at: Timestamp::MAX,
+            },
             Change::Record {
-                inquiry: q(),
+                inquiry: InquiryId::new(q()),
                 step: 1,
                 round: 4,
                 term: 3,
@@ -482,24 +489,34 @@ mod tests {
                     readings: Some(("cd".into(), 9)),
                     transcript: None,
                     blobs: vec![[1; 32]],
-                    ended: 7,
+                    ended: Timestamp::from_nanos(7),
                 },
                 is_final: true,
             },
-            Change::Update { inquiry: q(), finding: bytes(b"3"), verdict: "VERIFIED".into(), at: 1 },
-            Change::Cancel { inquiry: q(), at: 2 },
+            Change::Update {
+                inquiry: InquiryId::new(q()),
+                finding: bytes(b"3"),
+                verdict: "VERIFIED".into(),
+                at: Timestamp::from_nanos(1),
+            },
+            Change::Cancel { inquiry: InquiryId::new(q()), at: Timestamp::from_nanos(2) },
             Change::Conclude {
-                inquiry: q(),
+                inquiry: InquiryId::new(q()),
                 finding: bytes(b"1"),
                 verdict: "VERIFIED".into(),
                 artifacts: vec![("a".into(), "ef".into())],
                 inline: InlineReports::new(),
-                at: 0,
+                at: Timestamp::EPOCH,
             },
-            Change::Abort { inquiry: q(), reason: bytes(b"2"), name: "cancelled".into(), at: 5 },
-            Change::CreateTenant { tenant: tenant(), at: 1 },
-            Change::UpdateTenant { tenant: tenant(), at: 2 },
-            Change::RemoveTenant { tenant: "t".into(), at: 3 },
+            Change::Abort {
+                inquiry: InquiryId::new(q()),
+                reason: bytes(b"2"),
+                name: "cancelled".into(),
+                at: Timestamp::from_nanos(5),
+            },
+            Change::CreateTenant { tenant: tenant(), at: Timestamp::from_nanos(1) },
+            Change::UpdateTenant { tenant: tenant(), at: Timestamp::from_nanos(2) },
+            Change::RemoveTenant { tenant: "t".into(), at: Timestamp::from_nanos(3) },
             Change::CreateKey {
                 key: KeyFacts {
                     id: "k".into(),
@@ -507,14 +524,14 @@ mod tests {
                     secret_hash: "ab".into(),
                     role: Role::Author,
                     tenant: Some("t".into()),
-                    created: 1,
-                    expires: Some(2),
+                    created: Timestamp::from_nanos(1),
+                    expires: Some(Timestamp::from_nanos(2)),
                     revoked: None,
                 },
-                at: 4,
+                at: Timestamp::from_nanos(4),
                 push_to: None,
             },
-            Change::RevokeKey { id: "k".into(), at: 5 },
+            Change::RevokeKey { id: "k".into(), at: Timestamp::from_nanos(5) },
             Change::InstallPlugin {
                 pulled: None,
                 plugin: PluginRecord {
@@ -524,14 +541,26 @@ mod tests {
                     size: 9,
                     tenant: None,
                     uploaded_by: "k".into(),
-                    uploaded: 1,
+                    uploaded: Timestamp::from_nanos(1),
                     pulled: None,
                 },
-                at: 6,
+                at: Timestamp::from_nanos(6),
             },
-            Change::RemovePlugin { digest: "ab".into(), tenant: Some("t".into()), at: 7 },
-            Change::RemoveInquiry { inquiry: q(), rule: "r".into(), at: 3 },
-            Change::RemoveReadings { inquiry: q(), rule: "r".into(), at: 3 },
+            Change::RemovePlugin {
+                digest: "ab".into(),
+                tenant: Some("t".into()),
+                at: Timestamp::from_nanos(7),
+            },
+            Change::RemoveInquiry {
+                inquiry: InquiryId::new(q()),
+                rule: "r".into(),
+                at: Timestamp::from_nanos(3),
+            },
+            Change::RemoveReadings {
+                inquiry: InquiryId::new(q()),
+                rule: "r".into(),
+                at: Timestamp::from_nanos(3),
+            },
         ]
     }
 
@@ -541,7 +570,7 @@ mod tests {
             description: "d".into(),
             policy: Bytes::from_static(b"{}"),
             limit: Some(3),
-            created: 8,
+            created: Timestamp::from_nanos(8),
         }
     }
 
@@ -556,13 +585,16 @@ mod tests {
             allowed: false,
             reason: Some("because".into()),
             count: 2,
-            at: 9,
+            at: Timestamp::from_nanos(9),
         }
     }
 
     fn proposals() -> Vec<Proposal> {
         let mut proposals: Vec<Proposal> = one_of_each().into_iter().map(Proposal::Plain).collect();
-        proposals.push(Proposal::Authorized(access(), Change::Cancel { inquiry: "q".into(), at: 2 }));
+        proposals.push(Proposal::Authorized(
+            access(),
+            Change::Cancel { inquiry: "q".into(), at: Timestamp::from_nanos(2) },
+        ));
         proposals.push(Proposal::Decided(access()));
         proposals
     }
@@ -589,30 +621,50 @@ mod tests {
             unit,
             limit: Some(2.0),
             value: None,
-            since: 3,
-            raised: 4,
+            since: Timestamp::from_nanos(3),
+            raised: Timestamp::from_nanos(4),
         };
-        let signature = Signature { key: "k".into(), name: "n".into(), reason: "why".into(), at: 5 };
+        let signature = Signature {
+            key: "k".into(),
+            name: "n".into(),
+            reason: "why".into(),
+            at: Timestamp::from_nanos(5),
+        };
         let chunk = Some(Chunk { readings: 2, bytes: 1, data: ChunkData::Inline(vec![9]) });
         let changes = [
             LineageChange::Alarm(Transition::Open(incident)),
-            LineageChange::Alarm(Transition::Close(topic, Closing { until: 6, value: Some(2.5) })),
+            LineageChange::Alarm(Transition::Close(
+                topic,
+                Closing { until: Timestamp::from_nanos(6), value: Some(2.5) },
+            )),
             LineageChange::Acknowledge { alarm: 7, signature: signature.clone() },
             LineageChange::Notified {
                 alarm: 7,
                 receiver: "ab".into(),
-                delivery: Delivery { last: 8, is_closed: true },
+                delivery: Delivery { last: Timestamp::from_nanos(8), is_closed: true },
             },
             LineageChange::Settled { alarm: 7 },
-            LineageChange::Pause(Pause { id: 0, from: 1, until: 2, subjects: vec!["s".into()], signature }),
+            LineageChange::Pause(Pause {
+                id: 0,
+                from: Timestamp::from_nanos(1),
+                until: Timestamp::from_nanos(2),
+                subjects: vec!["s".into()],
+                signature,
+            }),
             LineageChange::EndPause { pause: 3 },
             LineageChange::Archive { batch: 1, archived: [(2, 3)].into(), chunk },
-            LineageChange::Delivered { until: 4 },
-            LineageChange::Expire { before: 5, only_readings: true, rule: "r".into() },
+            LineageChange::Delivered { until: Timestamp::from_nanos(4) },
+            LineageChange::Expire { before: Timestamp::from_nanos(5), only_readings: true, rule: "r".into() },
         ];
         let encode = |change| {
             hex::encode(
-                Proposal::Plain(Change::Lineage { inquiry: "q".into(), change, at: 1 }).encode().unwrap(),
+                Proposal::Plain(Change::Lineage {
+                    inquiry: "q".into(),
+                    change,
+                    at: Timestamp::from_nanos(1),
+                })
+                .encode()
+                .unwrap(),
             )
         };
         insta::assert_snapshot!(changes.map(encode).join("\n"));
@@ -651,7 +703,7 @@ mod tests {
             inquiry: "q".into(),
             reason: vec![b' '; MAX_COMMAND_BYTES].into(),
             name: "broken".into(),
-            at: 0,
+            at: Timestamp::EPOCH,
         };
         let error = Proposal::Plain(large).encode().unwrap_err().to_string();
         assert!(error.contains(&format!("at most {MAX_COMMAND_BYTES} are allowed")), "{error}");

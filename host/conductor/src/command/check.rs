@@ -53,7 +53,7 @@ impl Proposal {
             fits(change.ledger_entry(LONGEST, LONGEST, &Note::Pruned(u32::MAX)).to_bytes())?;
         }
         if let Some(access) = access {
-            let inquiry = change.and_then(Change::inquiry).unwrap_or_default();
+            let inquiry = change.and_then(Change::inquiry);
             fits(access_entry(access, inquiry, LONGEST).to_bytes())?;
         }
         Ok(())

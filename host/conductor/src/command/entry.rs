@@ -1,10 +1,10 @@
 //! What the ledger says of each command: small values, and digests of what is large. Never the hash of a key's secret.
 
 use inquisitor_findings::alarm::{Signature, Transition};
-use inquisitor_journal::BlobDigest;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_ledger::{Entry, FORMAT, Hash, rfc3339};
 use inquisitor_policy::Access;
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde_json::{Map, Value, json};
 
 use crate::command::change::Change;
@@ -32,7 +32,7 @@ pub(crate) enum Note {
 }
 
 /// The entry of a decision. `inquiry` is empty if the decision is about none.
-pub(crate) fn access_entry(access: &Access, inquiry: &str, index: u64) -> Entry {
+pub(crate) fn access_entry(access: &Access, inquiry: Option<&InquiryId>, index: u64) -> Entry {
     let body = json!({
         "action": access.action,
         "resource": access.resource,
@@ -47,13 +47,14 @@ pub(crate) fn access_entry(access: &Access, inquiry: &str, index: u64) -> Entry 
     entry("access-decided", access.at, inquiry, index, body)
 }
 
-fn entry(kind: &str, at: i64, inquiry: &str, index: u64, body: Value) -> Entry {
+fn entry(kind: &str, at: Timestamp, inquiry: Option<&InquiryId>, index: u64, body: Value) -> Entry {
     let body = match body {
         Value::Object(body) => body,
         // Every body here is made as an object.
         _ => Map::new(),
     };
-    Entry { v: FORMAT, index, kind: kind.to_owned(), time: rfc3339(at), inquiry: inquiry.to_owned(), body }
+    let inquiry = inquiry.map(InquiryId::to_string).unwrap_or_default();
+    Entry { v: FORMAT, index, kind: kind.to_owned(), time: rfc3339(at), inquiry, body }
 }
 
 impl Change {
@@ -168,7 +169,7 @@ impl Change {
                 ("rows-pushed", json!({ "rows": Hash::digest(rows), "count": count }))
             }
         };
-        entry(kind, self.at(), self.inquiry().unwrap_or_default(), index, body)
+        entry(kind, self.at(), self.inquiry(), index, body)
     }
 }
 
@@ -268,7 +269,7 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
     }
 }
 
-fn artifact_list(artifacts: &[(String, BlobDigest)]) -> Value {
+fn artifact_list(artifacts: &[(String, Digest)]) -> Value {
     artifacts.iter().map(|(name, digest)| json!({ "name": name, "digest": digest })).collect()
 }
 

@@ -2,16 +2,16 @@
 //! records and policies.
 
 use bytes::Bytes;
-use inquisitor_journal::{Attached, BlobDigest, StepRecord, StepResult};
-use inquisitor_ledger::Hash;
+use inquisitor_journal::{Attached, StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Tenant;
+use inquisitor_values::{Digest, Timestamp};
 use itertools::Itertools as _;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use crate::command::parts::{Digest, RepeatedSteps, digest};
+use crate::command::parts::{RawDigest, RepeatedSteps, digest};
 use crate::error::{ConductorError, Result};
 
 /// What the state machine needs of a submission without decoding it.
@@ -29,13 +29,13 @@ pub(crate) struct PlanFacts {
     /// `None` unless the inquiry is continuous.
     pub(crate) rounds: Option<RepeatedSteps>,
     /// The blobs that the plan names, ascending: its components, and a file that came with it.
-    pub(crate) plugins: Vec<Digest>,
+    pub(crate) plugins: Vec<RawDigest>,
     /// SHA-256 of the plan's JSON.
-    pub(crate) plan: Digest,
+    pub(crate) plan: RawDigest,
     /// SHA-256 over all that was submitted, except the time.
-    pub(crate) content: Digest,
+    pub(crate) content: RawDigest,
     /// SHA-256 of the tenant, a zero byte and the idempotency key.
-    pub(crate) idempotency: Option<Digest>,
+    pub(crate) idempotency: Option<RawDigest>,
 }
 
 /// What the ledger and the search for unused blobs need of a record.
@@ -45,11 +45,11 @@ pub(crate) struct RecordFacts {
     pub(crate) outcome: String,
     /// SHA-256 of the observation's JSON, and the number of readings. The digest is the same whether the readings are in the
     /// record or in a blob. `None` if the step did not complete.
-    pub(crate) readings: Option<(String, u64)>,
-    pub(crate) transcript: Option<BlobDigest>,
+    pub(crate) readings: Option<(Digest, u64)>,
+    pub(crate) transcript: Option<Digest>,
     /// All blobs that the record names.
-    pub(crate) blobs: Vec<Digest>,
-    pub(crate) ended: i64,
+    pub(crate) blobs: Vec<RawDigest>,
+    pub(crate) ended: Timestamp,
 }
 
 /// A tenant. The limit is also beside the policy, since the state machine needs it.
@@ -61,7 +61,7 @@ pub(crate) struct TenantFacts {
     pub(crate) policy: Bytes,
     /// How many unfinished inquiries the tenant may have.
     pub(crate) limit: Option<u32>,
-    pub(crate) created: i64,
+    pub(crate) created: Timestamp,
 }
 
 /// The steps that have rounds: those that observe an instrument at an interval. `None` if the plan is not continuous.
@@ -73,7 +73,7 @@ pub(crate) fn rounds(plan: &Plan) -> Option<RepeatedSteps> {
 /// Bytes of an idempotency key.
 pub const MAX_IDEMPOTENCY_KEY_BYTES: usize = 255;
 
-pub(crate) fn idempotency(tenant: &str, key: &str) -> Result<Digest> {
+pub(crate) fn idempotency(tenant: &str, key: &str) -> Result<RawDigest> {
     if key.is_empty() || key.len() > MAX_IDEMPOTENCY_KEY_BYTES {
         return Err(ConductorError::Command(format!(
             "an idempotency key has 1 to {MAX_IDEMPOTENCY_KEY_BYTES} bytes, this one {}",
@@ -88,7 +88,7 @@ impl RecordFacts {
     pub(crate) fn of(record: &StepRecord) -> Result<Self> {
         let (outcome, readings) = match &record.result {
             StepResult::Inline(observation) => {
-                let digest = Hash::digest(&to_json("the readings", observation)?).to_string();
+                let digest = Digest::of(to_json("the readings", observation)?);
                 ("completed", Some((digest, observation.len() as u64)))
             }
             StepResult::Blob { digest, readings, .. } => {

@@ -4,7 +4,7 @@
 //! the fields that every format has are a type of their own.
 
 use inquisitor_policy::{KeyRecord, Role};
-use inquisitor_values::default_at_end;
+use inquisitor_values::{Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};
 
 /// The fields of a [`KeyRecord`] that every data format has.
@@ -15,9 +15,9 @@ pub(crate) struct KeyFacts {
     pub(crate) secret_hash: String,
     pub(crate) role: Role,
     pub(crate) tenant: Option<String>,
-    pub(crate) created: i64,
-    pub(crate) expires: Option<i64>,
-    pub(crate) revoked: Option<i64>,
+    pub(crate) created: Timestamp,
+    pub(crate) expires: Option<Timestamp>,
+    pub(crate) revoked: Option<Timestamp>,
 }
 
 /// A row of the table of keys.
@@ -56,7 +56,7 @@ mod tests {
             secret_hash: "ab".into(),
             role: Role::Submitter,
             tenant: None,
-            created: 1,
+            created: Timestamp::from_nanos(1),
             expires: None,
             revoked: None,
         };

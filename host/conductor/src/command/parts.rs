@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use crate::error::{ConductorError, Result};
 
 /// SHA-256 as rows store it.
-pub(crate) type Digest = [u8; 32];
+pub(crate) type RawDigest = [u8; 32];
 
 /// Parses a digest in a command.
-pub(crate) fn digest(text: &str) -> Result<Digest> {
+pub(crate) fn digest(text: &str) -> Result<RawDigest> {
     let hash: Hash = text.parse().map_err(|error| ConductorError::Command(format!("a digest: {error}")))?;
     Ok(hash.0)
 }

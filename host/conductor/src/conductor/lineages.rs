@@ -7,7 +7,8 @@ use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::lineage::{
     Chunk, Chunks, Lineage, Link, Period, PeriodFinding, Receipt, SeriesChunk, StoredAlarm, StoredReadings,
 };
-use inquisitor_journal::{Inquiry, InquiryId, JournalError, LineageStore, StepRecord};
+use inquisitor_journal::{Inquiry, JournalError, LineageStore, StepRecord};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::Conductor;
 use crate::error::Result;
@@ -38,7 +39,7 @@ impl Conductor {
     }
 
     /// The pauses of an inquiry's lineage that end after `since`, in the order of their ends.
-    pub async fn pauses(&self, inquiry: &str, since: i64) -> Result<Vec<Pause>, JournalError> {
+    pub async fn pauses(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Vec<Pause>, JournalError> {
         self.of_inquiry(inquiry, move |view, id| {
             lineages::pauses(view, &lineages::link(view, id)?.lineage, since)
         })
@@ -55,7 +56,7 @@ impl Conductor {
     pub async fn expiring_lineages(
         &self,
         tenant: &str,
-        before: i64,
+        before: Timestamp,
         only_readings: bool,
     ) -> Result<Vec<InquiryId>> {
         let tenant = tenant.to_owned();
@@ -63,14 +64,14 @@ impl Conductor {
     }
 
     /// Each lineage with readings outside periods, its tenant, and the time at which the oldest of them were archived.
-    pub async fn oldest_series(&self) -> Result<Vec<(InquiryId, String, i64)>> {
+    pub async fn oldest_series(&self) -> Result<Vec<(InquiryId, String, Timestamp)>> {
         self.read(|store| series::oldest(&View::new(store)?)).await
     }
 
     async fn of_inquiry<T: Send + 'static>(
         &self,
-        inquiry: &str,
-        read: impl FnOnce(&View, &str) -> Result<T> + Send + 'static,
+        inquiry: &InquiryId,
+        read: impl FnOnce(&View, &InquiryId) -> Result<T> + Send + 'static,
     ) -> Result<T, JournalError> {
         let inquiry = inquiry.to_owned();
         Ok(self.read(move |store| read(&View::new(store)?, &inquiry)).await?)
@@ -79,31 +80,31 @@ impl Conductor {
 
 #[async_trait]
 impl LineageStore for Conductor {
-    async fn lineage(&self, inquiry: &str) -> Result<(Link, Lineage), JournalError> {
+    async fn lineage(&self, inquiry: &InquiryId) -> Result<(Link, Lineage), JournalError> {
         Ok(self.read_few(|store| lineages::link_and_lineage(&View::new(store)?, inquiry))?)
     }
 
-    async fn definition(&self, inquiry: &str) -> Result<Option<Inquiry>, JournalError> {
+    async fn definition(&self, inquiry: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
         let inquiry = inquiry.to_owned();
         Ok(self.read(move |store| read::definition(store, &inquiry)).await?)
     }
 
-    async fn watch(&self, inquiry: &str, since: i64) -> Result<Watch, JournalError> {
+    async fn watch(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Watch, JournalError> {
         Ok(self.read_few(|store| lineages::watch(&View::new(store)?, inquiry, since))?)
     }
 
     async fn log(
         &self,
-        inquiry: &str,
-        from: i64,
-        until: i64,
+        inquiry: &InquiryId,
+        from: Timestamp,
+        until: Timestamp,
     ) -> Result<(Vec<Alarm>, Vec<Pause>), JournalError> {
         self.of_inquiry(inquiry, move |view, id| lineages::log(view, id, from, until)).await
     }
 
     async fn rounds(
         &self,
-        inquiry: &str,
+        inquiry: &InquiryId,
         step: usize,
         first: u32,
     ) -> Result<Vec<(u32, StepRecord)>, JournalError> {
@@ -111,11 +112,11 @@ impl LineageStore for Conductor {
         Ok(attempts.into_iter().filter(|one| one.is_final).map(|one| (one.round, one.record)).collect())
     }
 
-    async fn chunks(&self, inquiry: &str, wanted: Chunks) -> Result<StoredReadings, JournalError> {
+    async fn chunks(&self, inquiry: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError> {
         self.of_inquiry(inquiry, move |view, id| series::chunks(view, id, &wanted)).await
     }
 
-    async fn unsealed(&self, inquiry: &str) -> Result<Vec<SeriesChunk>, JournalError> {
+    async fn unsealed(&self, inquiry: &InquiryId) -> Result<Vec<SeriesChunk>, JournalError> {
         self.of_inquiry(inquiry, series::unsealed).await
     }
 
@@ -125,8 +126,8 @@ impl LineageStore for Conductor {
 
     async fn periods(
         &self,
-        inquiry: &str,
-        ends: Range<i64>,
+        inquiry: &InquiryId,
+        ends: Range<Timestamp>,
         limit: usize,
     ) -> Result<Vec<Period>, JournalError> {
         self.of_inquiry(inquiry, move |view, id| {
@@ -137,12 +138,20 @@ impl LineageStore for Conductor {
         .await
     }
 
-    async fn period_finding(&self, inquiry: &str, until: i64) -> Result<Option<PeriodFinding>, JournalError> {
+    async fn period_finding(
+        &self,
+        inquiry: &InquiryId,
+        until: Timestamp,
+    ) -> Result<Option<PeriodFinding>, JournalError> {
         self.of_inquiry(inquiry, move |view, id| lineages::of_period(view, Table::PeriodFindings, id, until))
             .await
     }
 
-    async fn period_readings(&self, inquiry: &str, until: i64) -> Result<Option<Chunk>, JournalError> {
+    async fn period_readings(
+        &self,
+        inquiry: &InquiryId,
+        until: Timestamp,
+    ) -> Result<Option<Chunk>, JournalError> {
         self.of_inquiry(inquiry, move |view, id| lineages::of_period(view, Table::PeriodReadings, id, until))
             .await
     }

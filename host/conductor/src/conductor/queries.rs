@@ -6,10 +6,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_journal::{BlobDigest, Inquiry, InquiryId, JournalError, StepRecord};
+use inquisitor_journal::{Inquiry, JournalError, StepRecord};
 use inquisitor_ledger::{Checkpoint, Hash};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use openraft::ServerState;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{broadcast, watch};
@@ -169,7 +169,7 @@ impl Conductor {
 
     /// Canonical bytes of the entries that a ledger entry `rounds-recorded` stands for, in their order: `count` of them,
     /// beginning with the number `first`. Fewer if some are no longer kept.
-    pub async fn gathered_entries(&self, id: &str, first: u64, count: u64) -> Result<Vec<Vec<u8>>> {
+    pub async fn gathered_entries(&self, id: &InquiryId, first: u64, count: u64) -> Result<Vec<Vec<u8>>> {
         let id = id.to_owned();
         self.read(move |store| read::gathered_entries(store, &id, first, count)).await
     }
@@ -199,23 +199,28 @@ impl Conductor {
     }
 
     /// One inquiry as lists show it; `None` if it does not exist. Reads one row.
-    pub async fn summary(&self, id: &str) -> Result<Option<Summary>> {
+    pub async fn summary(&self, id: &InquiryId) -> Result<Option<Summary>> {
         self.read_few(|store| list::summary(store, id))
     }
 
     /// What is left of a removed inquiry; `None` if it was not removed.
-    pub async fn removed(&self, id: &str) -> Result<Option<Removed>> {
+    pub async fn removed(&self, id: &InquiryId) -> Result<Option<Removed>> {
         self.read_few(|store| read::removed(store, Table::RemovedInquiries, id))
     }
 
     /// Why the readings of an inquiry were removed; `None` if they were not.
-    pub async fn removed_readings(&self, id: &str) -> Result<Option<Removed>> {
+    pub async fn removed_readings(&self, id: &InquiryId) -> Result<Option<Removed>> {
         self.read_few(|store| read::removed(store, Table::RemovedReadings, id))
     }
 
     /// Inquiries of a tenant that ended before a time, in nanoseconds since the Unix epoch, and still have their readings.
     /// The oldest first, at most `limit`.
-    pub async fn with_old_readings(&self, tenant: &str, before: i64, limit: usize) -> Result<Vec<InquiryId>> {
+    pub async fn with_old_readings(
+        &self,
+        tenant: &str,
+        before: Timestamp,
+        limit: usize,
+    ) -> Result<Vec<InquiryId>> {
         let tenant = tenant.to_owned();
         self.read(move |store| list::with_old_readings(store, &tenant, before, limit)).await
     }
@@ -226,7 +231,7 @@ impl Conductor {
         &self,
         tenant: &str,
         keep: Option<usize>,
-        before: Option<i64>,
+        before: Option<Timestamp>,
         limit: usize,
     ) -> Result<Vec<InquiryId>> {
         let tenant = tenant.to_owned();
@@ -272,7 +277,12 @@ impl Conductor {
 
     /// Index and canonical bytes of the ledger entries of one inquiry from an index on, at most `limit` (and at most
     /// [`crate::MAX_PAGE`]); empty if there is no such inquiry.
-    pub async fn inquiry_entries(&self, id: &str, from: u64, limit: usize) -> Result<Vec<(u64, Vec<u8>)>> {
+    pub async fn inquiry_entries(
+        &self,
+        id: &InquiryId,
+        from: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, Vec<u8>)>> {
         if limit <= FEW_ROWS {
             return self.read_few(|store| read::inquiry_entries(store, id, from, limit));
         }
@@ -282,14 +292,19 @@ impl Conductor {
 
     /// Index and canonical bytes of the ledger entries of one inquiry before an index, the last one first, at most `limit` (and
     /// at most 64).
-    pub async fn last_entries(&self, id: &str, before: u64, limit: usize) -> Result<Vec<(u64, Vec<u8>)>> {
+    pub async fn last_entries(
+        &self,
+        id: &InquiryId,
+        before: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, Vec<u8>)>> {
         self.read_few(|store| read::last_entries(store, id, before, limit.min(FEW_ROWS)))
     }
 
     /// Reads the plan of an inquiry and converts it with `make`, both on one blocking thread.
     pub async fn plan_into<T: Send + 'static>(
         &self,
-        id: &str,
+        id: &InquiryId,
         make: impl FnOnce(Plan) -> T + Send + 'static,
     ) -> Result<Option<T>> {
         let id = id.to_owned();
@@ -297,7 +312,7 @@ impl Conductor {
     }
 
     /// How an attempt at a step ended, by step, round and attempt; `None` if that is not kept, or no longer.
-    pub fn record(&self, id: &str, attempt: (u32, u32, u32)) -> Result<Option<StepRecord>> {
+    pub fn record(&self, id: &InquiryId, attempt: (u32, u32, u32)) -> Result<Option<StepRecord>> {
         self.read_few(|store| read::record(store, id, attempt))
     }
 
@@ -305,7 +320,7 @@ impl Conductor {
     /// `backwards`.
     pub async fn attempts(
         &self,
-        id: &str,
+        id: &InquiryId,
         step: usize,
         rounds: RangeInclusive<u32>,
         limit: usize,
@@ -316,7 +331,7 @@ impl Conductor {
     }
 
     /// Names and digests of the reports of an inquiry; empty if it has not concluded.
-    pub async fn artifacts(&self, id: &str) -> Result<Vec<(String, BlobDigest)>> {
+    pub async fn artifacts(&self, id: &InquiryId) -> Result<Vec<(String, Digest)>> {
         self.read_few(|store| read::artifacts(store, id))
     }
 
@@ -324,7 +339,7 @@ impl Conductor {
     ///
     /// # Errors
     /// If it is a blob that no member has.
-    pub async fn artifact(&self, id: &str, digest: &str) -> Result<Vec<u8>, JournalError> {
+    pub async fn artifact(&self, id: &InquiryId, digest: &Digest) -> Result<Vec<u8>, JournalError> {
         match self.read_few(|store| read::inline_reports(store, id))?.remove(digest) {
             Some(report) => Ok(report.into_bytes()),
             None => self.node.blob(digest).await,
@@ -332,7 +347,7 @@ impl Conductor {
     }
 
     /// The last finding of an inquiry, as it is stored; `None` if there is none.
-    pub async fn finding(&self, id: &str) -> Result<Option<StoredFinding>> {
+    pub async fn finding(&self, id: &InquiryId) -> Result<Option<StoredFinding>> {
         self.read_few(|store| read::finding(store, id))
     }
 
@@ -403,7 +418,7 @@ impl Conductor {
     /// thousands of steps take long to read and to convert. `None` if there is no such inquiry.
     pub async fn inquiry_into<T: Send + 'static>(
         &self,
-        id: &str,
+        id: &InquiryId,
         make: impl FnOnce(Inquiry) -> T + Send + 'static,
     ) -> Result<Option<T>> {
         if let Small::Read(inquiry) = self.read_few(|store| read::small_inquiry(store, id))? {

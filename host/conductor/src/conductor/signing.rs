@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use inquisitor_journal::JournalError;
 use inquisitor_ledger::{Checkpoint, SignedCheckpoint, Signer};
+use inquisitor_values::InquiryId;
 
 use super::Conductor;
 use crate::command::facts::number;
@@ -38,7 +39,7 @@ impl Conductor {
     ///
     /// # Errors
     /// If the state cannot be read.
-    pub async fn stored_plan(&self, id: &str) -> Result<Option<Bytes>> {
+    pub async fn stored_plan(&self, id: &InquiryId) -> Result<Option<Bytes>> {
         let id = id.to_owned();
         self.read(move |store| read::stored_plan(store, &id)).await
     }
@@ -49,7 +50,7 @@ impl Conductor {
     /// If the state cannot be read.
     pub async fn stored_records(
         &self,
-        id: &str,
+        id: &InquiryId,
         step: usize,
         after: (u32, u32),
     ) -> Result<Vec<StoredRecord>> {

@@ -22,6 +22,7 @@ mod submission;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::{Entry, Frontier};
+use inquisitor_values::InquiryId;
 use uuid::Uuid;
 
 use self::effect::{Effect, already_done};
@@ -80,7 +81,7 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
                 return Ok(Applied::Refused(Refusal::KeyRevoked { id: id.to_owned() }));
             }
             let index = progress.ledger.size();
-            append_to_ledger(rows, &mut progress.ledger, &access_entry(access, "", index))?;
+            append_to_ledger(rows, &mut progress.ledger, &access_entry(access, None, index))?;
             return Ok(Applied::Done);
         }
         Proposal::Round { executor, started, record } => {
@@ -95,7 +96,7 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
             return Ok(Applied::Refused(Refusal::KeyRevoked { id: id.to_owned() }));
         }
         let index = progress.ledger.size();
-        let entry = access_entry(access, change.inquiry().unwrap_or_default(), index);
+        let entry = access_entry(access, change.inquiry(), index);
         append_to_ledger(rows, &mut progress.ledger, &entry)?;
     }
     apply_and_tell(rows, progress, change)
@@ -148,7 +149,12 @@ fn tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change, note: &N
 }
 
 /// Adds the ledger entry for what was gathered, with the time of the change that makes it due.
-fn close_before(rows: &mut RowWriter, progress: &mut Progress, change: &Change, inquiry: &str) -> Result<()> {
+fn close_before(
+    rows: &mut RowWriter,
+    progress: &mut Progress,
+    change: &Change,
+    inquiry: &InquiryId,
+) -> Result<()> {
     let Some(note) = gathered::close(rows, inquiry)? else { return Ok(()) };
     let close = Change::CloseRounds { inquiry: inquiry.to_owned(), at: change.at() };
     let index = progress.ledger.size();
@@ -196,7 +202,7 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
     }
 }
 
-fn close_rounds(rows: &mut RowWriter, inquiry: &str) -> Result<Effect> {
+fn close_rounds(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Effect> {
     match gathered::close(rows, inquiry)? {
         Some(note) => Ok(Effect { applied: Applied::Done, changed: true, note }),
         None => already_done(),

@@ -5,6 +5,7 @@ use bytes::Bytes;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use inquisitor_policy::{Access, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Role};
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;
 use proptest::prelude::*;
@@ -29,20 +30,20 @@ fn digest(number: u8) -> String {
 
 fn plugin(number: u8, tenant: Option<String>) -> PluginRecord {
     PluginRecord {
-        digest: digest(number),
+        digest: Digest::from_hex(digest(number)),
         name: "p".into(),
         version: number.to_string(),
         size: 1,
         tenant,
         uploaded_by: "k".into(),
-        uploaded: 1,
+        uploaded: Timestamp::from_nanos(1),
         pulled: None,
     }
 }
 
 fn submit(inquiry: String, tenant: String, history: Option<u32>, key: Option<u8>) -> Change {
     Change::Submit {
-        inquiry,
+        inquiry: InquiryId::new(inquiry),
         plan: Bytes::from_static(b"{}"),
         facts: Box::new(PlanFacts {
             manifest_id: "m".into(),
@@ -58,18 +59,18 @@ fn submit(inquiry: String, tenant: String, history: Option<u32>, key: Option<u8>
             content: [3; 32],
             idempotency: key.map(|key| [key; 32]),
         }),
-        manifest: digest(9),
+        manifest: Digest::from_hex(digest(9)),
         base_dir: None,
         bounds: Bytes::from_static(b"{}"),
         origin: OriginRow::Local,
-        at: 1,
+        at: Timestamp::from_nanos(1),
         takeover: None,
     }
 }
 
 fn record(inquiry: String, step: u32, round: u32, attempt: u32, is_final: bool) -> Change {
     Change::Record {
-        inquiry,
+        inquiry: InquiryId::new(inquiry),
         step,
         round,
         term: 1,
@@ -80,7 +81,7 @@ fn record(inquiry: String, step: u32, round: u32, attempt: u32, is_final: bool) 
             readings: None,
             transcript: None,
             blobs: vec![[8; 32]],
-            ended: 1,
+            ended: Timestamp::from_nanos(1),
         },
         is_final,
     }
@@ -97,26 +98,26 @@ fn change() -> impl Strategy<Value = Change> {
         3 => (id(), tenant(), prop::option::of(1..3_u32), prop::option::of(0..2_u8))
             .prop_map(|(inquiry, tenant, history, key)| submit(inquiry, tenant, history, key)),
         9 => place().prop_map(|(inquiry, step, round, attempt)| Change::Lease {
-            inquiry, step, round, attempt, executor: "e".into(), at: 1
+            inquiry: InquiryId::new(inquiry), step, round, attempt, executor: "e".into(), at: Timestamp::from_nanos(1)
         }),
         9 => (place(), prop::bool::weighted(0.8))
             .prop_map(|((inquiry, step, round, attempt), is_final)| record(inquiry, step, round, attempt, is_final)),
         1 => id().prop_map(move |inquiry| Change::Update {
-            inquiry, finding: finding.clone(), verdict: "VERIFIED".into(), at: 1
+            inquiry: InquiryId::new(inquiry), finding: finding.clone(), verdict: "VERIFIED".into(), at: Timestamp::from_nanos(1)
         }),
-        1 => id().prop_map(|inquiry| Change::CloseRounds { inquiry, at: 1 }),
-        1 => id().prop_map(|inquiry| Change::Cancel { inquiry, at: 1 }),
+        1 => id().prop_map(|inquiry| Change::CloseRounds { inquiry: InquiryId::new(inquiry), at: Timestamp::from_nanos(1) }),
+        1 => id().prop_map(|inquiry| Change::Cancel { inquiry: InquiryId::new(inquiry), at: Timestamp::from_nanos(1) }),
         1 => id().prop_map(move |inquiry| Change::Conclude {
-            inquiry, finding: other.clone(), verdict: "VERIFIED".into(), artifacts: vec![], inline: Default::default(), at: 1
+            inquiry: InquiryId::new(inquiry), finding: other.clone(), verdict: "VERIFIED".into(), artifacts: vec![], inline: Default::default(), at: Timestamp::from_nanos(1)
         }),
         1 => id().prop_map(move |inquiry| Change::Abort {
-            inquiry, reason: reason.clone(), name: "cancelled".into(), at: 1
+            inquiry: InquiryId::new(inquiry), reason: reason.clone(), name: "cancelled".into(), at: Timestamp::from_nanos(1)
         }),
         2 => tenant().prop_map(|name| match Proposal::decode(&new_tenant(&name)) {
             Ok(Proposal::Plain(change)) => change,
             other => panic!("{other:?}"),
         }),
-        1 => tenant().prop_map(|tenant| Change::RemoveTenant { tenant, at: 1 }),
+        1 => tenant().prop_map(|tenant| Change::RemoveTenant { tenant, at: Timestamp::from_nanos(1) }),
         2 => (0..3_u8, owner()).prop_map(|(key, tenant)| Change::CreateKey {
             push_to: (key == 2 && tenant.is_some()).then(|| "m".into()),
             key: KeyFacts {
@@ -125,17 +126,17 @@ fn change() -> impl Strategy<Value = Change> {
                 secret_hash: digest(key),
                 role: Role::Admin,
                 tenant,
-                created: 1,
+                created: Timestamp::from_nanos(1),
                 expires: None,
                 revoked: None,
             },
-            at: 1,
+            at: Timestamp::from_nanos(1),
         }),
-        1 => (0..3_u8).prop_map(|key| Change::RevokeKey { id: key.to_string(), at: 1 }),
+        1 => (0..3_u8).prop_map(|key| Change::RevokeKey { id: key.to_string(), at: Timestamp::from_nanos(1) }),
         2 => (0..3_u8, owner())
-            .prop_map(|(number, tenant)| Change::InstallPlugin { pulled: None, plugin: plugin(number, tenant), at: 1 }),
+            .prop_map(|(number, tenant)| Change::InstallPlugin { pulled: None, plugin: plugin(number, tenant), at: Timestamp::from_nanos(1) }),
         1 => (0..3_u8, owner())
-            .prop_map(|(number, tenant)| Change::RemovePlugin { digest: digest(number), tenant, at: 1 }),
+            .prop_map(|(number, tenant)| Change::RemovePlugin { digest: Digest::from_hex(digest(number)), tenant, at: Timestamp::from_nanos(1) }),
     ]
 }
 
@@ -150,7 +151,7 @@ fn proposal() -> impl Strategy<Value = Bytes> {
         allowed: true,
         reason: None,
         count: 1,
-        at: 1,
+        at: Timestamp::from_nanos(1),
     };
     (change(), 0..10_u8).prop_map(move |(change, kind)| {
         let proposal = match kind {
@@ -256,9 +257,11 @@ async fn there_are_no_more_tenants_and_plugins_than_there_may_be() {
     let tenants = (0..MAX_TENANTS).map(|number| new_tenant(&format!("t{number}"))).collect();
     let plugins = (0..=MAX_PLUGINS).map(|number| {
         let mut plugin = plugin(0, None);
-        plugin.digest = Hash::digest(&number.to_be_bytes()).to_string();
+        plugin.digest = Digest::from_hex(Hash::digest(&number.to_be_bytes()).to_string());
         plugin.version = number.to_string();
-        Proposal::Plain(Change::InstallPlugin { pulled: None, plugin, at: 1 }).encode().unwrap()
+        Proposal::Plain(Change::InstallPlugin { pulled: None, plugin, at: Timestamp::from_nanos(1) })
+            .encode()
+            .unwrap()
     });
     let answers = machine.apply([entry(1, 0, tenants), entry(1, 1, plugins.collect())]).await.unwrap();
     for (answers, what, limit) in

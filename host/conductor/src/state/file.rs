@@ -16,7 +16,7 @@ use redb::{
     TableDefinition, TableError, WriteTransaction,
 };
 
-use crate::command::parts::Digest;
+use crate::command::parts::RawDigest;
 use crate::error::{ConductorError, Result};
 use crate::state::keys::FORMAT;
 use crate::state::packs::{PackWriter, Stored, WriteTable};
@@ -27,7 +27,7 @@ use crate::storage::database::Store;
 use crate::storage::encoding::decode;
 
 /// How many rows name a blob; by its digest. A blob that nothing names has no row.
-const REFERENCES: TableDefinition<'static, Digest, u64> = TableDefinition::new("references");
+const REFERENCES: TableDefinition<'static, RawDigest, u64> = TableDefinition::new("references");
 /// One row: the two numbers of [`RowBytes`].
 const ROW_BYTES: TableDefinition<'static, (), (u64, u64)> = TableDefinition::new("row-bytes");
 
@@ -160,13 +160,13 @@ impl FileReader {
     }
 
     /// Whether any row names this blob.
-    pub(crate) fn names(&self, blob: &Digest) -> Result<bool> {
+    pub(crate) fn names(&self, blob: &RawDigest) -> Result<bool> {
         let Some(open) = self.open(REFERENCES)? else { return Ok(false) };
         Ok(open.get(blob).map_err(self.error())?.is_some())
     }
 
     /// All blobs that rows name, ascending. A manifest that is stored in the state needs no blob.
-    pub(crate) fn named(&self) -> Result<Vec<Digest>> {
+    pub(crate) fn named(&self) -> Result<Vec<RawDigest>> {
         let mut named = Vec::new();
         let Some(open) = self.open(REFERENCES)? else { return Ok(named) };
         for row in open.iter().map_err(self.error())? {
@@ -189,7 +189,7 @@ pub(crate) struct FileWriter<'txn> {
     packed: BTreeMap<Table, Option<PackWriter<'txn>>>,
     compressor: Compressor,
     /// By how much the references to each blob have changed.
-    references: BTreeMap<Digest, i64>,
+    references: BTreeMap<RawDigest, i64>,
     /// By how much the two numbers of [`RowBytes`] have changed.
     grown: (i64, i64),
 }
@@ -277,7 +277,7 @@ impl<'txn> FileWriter<'txn> {
     }
 
     /// Writes what follows from the rows. Returns the blobs that lost their last reference.
-    pub(crate) fn finish(mut self) -> Result<Vec<Digest>> {
+    pub(crate) fn finish(mut self) -> Result<Vec<RawDigest>> {
         for packs in self.packed.into_values().flatten() {
             self.grown.0 += packs.finish()?;
         }

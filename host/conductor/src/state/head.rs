@@ -3,7 +3,7 @@
 use inquisitor_ledger::{Frontier, Hash};
 use inquisitor_values::DataFormat;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
+use sha2::{Digest as _, Sha256};
 use uuid::Uuid;
 
 use crate::error::{ConductorError, Result};

@@ -3,15 +3,16 @@
 
 use inquisitor_findings::alarm::{Pause, Topic};
 use inquisitor_ledger::Hash;
+use inquisitor_values::{InquiryId, Timestamp};
 
-use crate::command::parts::Digest;
+use crate::command::parts::RawDigest;
 use crate::error::{ConductorError, Result};
 
 /// The key of the cluster's data format in the table `Meta`. Without this row, the format is 2.
 pub(crate) const FORMAT: &[u8] = b"format";
 
 /// Prefix of all keys of one inquiry, in the tables that have several rows for it.
-pub(crate) fn inquiry_prefix(inquiry: &str) -> Vec<u8> {
+pub(crate) fn inquiry_prefix(inquiry: &InquiryId) -> Vec<u8> {
     text_key(&[inquiry])
 }
 
@@ -26,20 +27,20 @@ pub(crate) fn text_key(texts: &[&str]) -> Vec<u8> {
     key
 }
 
-pub(crate) fn step_key(inquiry: &str, step: u32) -> Vec<u8> {
+pub(crate) fn step_key(inquiry: &InquiryId, step: u32) -> Vec<u8> {
     let mut key = inquiry_prefix(inquiry);
     key.extend_from_slice(&step.to_be_bytes());
     key
 }
 
 /// Prefix of the keys of all records of a round.
-pub(crate) fn round_key(inquiry: &str, step: u32, round: u32) -> Vec<u8> {
+pub(crate) fn round_key(inquiry: &InquiryId, step: u32, round: u32) -> Vec<u8> {
     let mut key = step_key(inquiry, step);
     key.extend_from_slice(&round.to_be_bytes());
     key
 }
 
-pub(crate) fn record_key(inquiry: &str, step: u32, round: u32, attempt: u32) -> Vec<u8> {
+pub(crate) fn record_key(inquiry: &InquiryId, step: u32, round: u32, attempt: u32) -> Vec<u8> {
     let mut key = round_key(inquiry, step, round);
     key.extend_from_slice(&attempt.to_be_bytes());
     key
@@ -53,8 +54,8 @@ pub(crate) fn numbered_key(texts: &[&str], number: u64) -> Vec<u8> {
 }
 
 /// Key of a row of a lineage that ends at a time. Times before 1970 count as 1970.
-pub(crate) fn timed_key(lineage: &str, time: i64) -> Vec<u8> {
-    numbered_key(&[lineage], u64::try_from(time).unwrap_or(0))
+pub(crate) fn timed_key(lineage: &str, time: Timestamp) -> Vec<u8> {
+    numbered_key(&[lineage], u64::try_from(time.as_nanos()).unwrap_or(0))
 }
 
 pub(crate) fn pause_key(lineage: &str, pause: &Pause) -> Vec<u8> {
@@ -68,7 +69,7 @@ pub(crate) fn topic_key(lineage: &str, topic: &Topic) -> Vec<u8> {
 }
 
 /// Prefix of the keys of all inquiries that use a plugin: those of one tenant, or all.
-pub(crate) fn plugin_use_prefix(plugin: &Digest, tenant: Option<&str>) -> Vec<u8> {
+pub(crate) fn plugin_use_prefix(plugin: &RawDigest, tenant: Option<&str>) -> Vec<u8> {
     let mut key = plugin.to_vec();
     if let Some(tenant) = tenant {
         key.extend_from_slice(&text_key(&[tenant]));
@@ -77,7 +78,7 @@ pub(crate) fn plugin_use_prefix(plugin: &Digest, tenant: Option<&str>) -> Vec<u8
 }
 
 /// Key of the inquiry with this sequence number as a user of a plugin.
-pub(crate) fn plugin_use_key(plugin: &Digest, tenant: &str, sequence: u64) -> Vec<u8> {
+pub(crate) fn plugin_use_key(plugin: &RawDigest, tenant: &str, sequence: u64) -> Vec<u8> {
     let mut key = plugin_use_prefix(plugin, Some(tenant));
     key.extend_from_slice(&sequence.to_be_bytes());
     key

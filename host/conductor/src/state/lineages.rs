@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
-use inquisitor_journal::InquiryId;
 use inquisitor_journal::lineage::{
     Chunk, Delivery, Lineage, Link, Period, Receipt, SeriesChunk, StoredAlarm,
 };
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use serde::de::DeserializeOwned;
 
 use crate::error::{ConductorError, Result};
@@ -43,7 +43,7 @@ pub struct Unsettled {
     pub is_latest: bool,
 }
 
-pub(crate) fn link(rows: &impl ReadRows, inquiry: &str) -> Result<Link> {
+pub(crate) fn link(rows: &impl ReadRows, inquiry: &InquiryId) -> Result<Link> {
     let alone = || Link {
         lineage: inquiry.to_owned(),
         takeover: None,
@@ -57,17 +57,17 @@ pub(crate) fn link(rows: &impl ReadRows, inquiry: &str) -> Result<Link> {
 /// `id` is that of the lineage.
 pub(crate) fn lineage(rows: &impl ReadRows, id: &str) -> Result<Lineage> {
     let new = || Lineage {
-        newest: id.to_owned(),
+        newest: InquiryId::new(id),
         inquiries: 1,
         next_chunk: 0,
         open_readings: 0,
         closed: None,
-        delivered: 0,
+        delivered: Timestamp::EPOCH,
     };
     Ok(rows.row(Table::Lineages, id.as_bytes())?.unwrap_or_else(new))
 }
 
-pub(crate) fn link_and_lineage(rows: &impl ReadRows, inquiry: &str) -> Result<(Link, Lineage)> {
+pub(crate) fn link_and_lineage(rows: &impl ReadRows, inquiry: &InquiryId) -> Result<(Link, Lineage)> {
     let link = link(rows, inquiry)?;
     let lineage = lineage(rows, &link.lineage)?;
     Ok((link, lineage))
@@ -108,12 +108,12 @@ pub(crate) fn alarms_of(
 }
 
 /// The pauses of a lineage that end after `since`, in the order of their ends.
-pub(crate) fn pauses(rows: &impl ReadRows, lineage: &str, since: i64) -> Result<Vec<Pause>> {
-    let (from, to) = (timed_key(lineage, since.saturating_add(1)), prefix_end(&text_key(&[lineage])));
+pub(crate) fn pauses(rows: &impl ReadRows, lineage: &str, since: Timestamp) -> Result<Vec<Pause>> {
+    let (from, to) = (timed_key(lineage, since + TimeSpan::NANOSECOND), prefix_end(&text_key(&[lineage])));
     decoded(Table::Pauses, rows.range(Table::Pauses, &from, &to, usize::MAX, false)?)
 }
 
-pub(crate) fn watch(view: &View, inquiry: &str, since: i64) -> Result<Watch> {
+pub(crate) fn watch(view: &View, inquiry: &InquiryId, since: Timestamp) -> Result<Watch> {
     let lineage = link(view, inquiry)?.lineage;
     let topics: Vec<TopicRow> = all(view, Table::Topics, &lineage)?;
     let mut progress = BTreeMap::new();
@@ -126,7 +126,12 @@ pub(crate) fn watch(view: &View, inquiry: &str, since: i64) -> Result<Watch> {
     Ok(Watch { standings, progress, pauses: pauses(view, &lineage, since)? })
 }
 
-pub(crate) fn log(view: &View, inquiry: &str, from: i64, until: i64) -> Result<(Vec<Alarm>, Vec<Pause>)> {
+pub(crate) fn log(
+    view: &View,
+    inquiry: &InquiryId,
+    from: Timestamp,
+    until: Timestamp,
+) -> Result<(Vec<Alarm>, Vec<Pause>)> {
     let lineage = link(view, inquiry)?.lineage;
     let mut pauses = pauses(view, &lineage, from)?;
     pauses.retain(|pause| pause.from < until.min(pause.until));
@@ -141,7 +146,7 @@ pub(crate) fn list(
     limit: usize,
 ) -> Result<Page<StoredAlarm>> {
     let lineage =
-        filter.inquiry.as_deref().map(|inquiry| link(view, inquiry)).transpose()?.map(|link| link.lineage);
+        filter.inquiry.as_ref().map(|inquiry| link(view, inquiry)).transpose()?.map(|link| link.lineage);
     let (table, from, to) = match (&lineage, filter.all) {
         (Some(lineage), true) => {
             (Table::LineageAlarms, text_key(&[lineage]), numbered_key(&[lineage], before))
@@ -183,7 +188,7 @@ pub(crate) fn unsettled(view: &View) -> Result<Vec<Unsettled>> {
 pub(crate) fn periods(
     rows: &impl ReadRows,
     lineage: &str,
-    ends: &Range<i64>,
+    ends: &Range<Timestamp>,
     limit: usize,
 ) -> Result<Vec<Period>> {
     let (from, to) = (timed_key(lineage, ends.start), timed_key(lineage, ends.end));
@@ -194,19 +199,19 @@ pub(crate) fn periods(
 pub(crate) fn of_period<T: DeserializeOwned>(
     view: &View,
     table: Table,
-    inquiry: &str,
-    until: i64,
+    inquiry: &InquiryId,
+    until: Timestamp,
 ) -> Result<Option<T>> {
     view.row(table, &timed_key(&link(view, inquiry)?.lineage, until))
 }
 
 /// The time before which a lineage's rows expire. The newest period stays, because the next one begins with its end.
-pub(crate) fn expiry(lineage: &Lineage, before: i64) -> i64 {
+pub(crate) fn expiry(lineage: &Lineage, before: Timestamp) -> Timestamp {
     lineage.closed.as_ref().map_or(before, |(_, until)| before.min(*until))
 }
 
 /// Whether an alarm is over and answered, and ended before a time.
-pub(crate) fn has_expired(alarm: &Alarm, before: i64) -> bool {
+pub(crate) fn has_expired(alarm: &Alarm, before: Timestamp) -> bool {
     !alarm.needs_attention() && alarm.closing.is_some_and(|closing| closing.until < before)
 }
 
@@ -214,7 +219,7 @@ pub(crate) fn has_expired(alarm: &Alarm, before: i64) -> bool {
 pub(crate) fn expiring(
     view: &View,
     tenant: &str,
-    before: i64,
+    before: Timestamp,
     only_readings: bool,
 ) -> Result<Vec<InquiryId>> {
     let mut found = Vec::new();
@@ -237,7 +242,7 @@ pub(crate) fn expiring(
 }
 
 /// The bytes of a lineage, which count for its newest inquiry.
-pub(crate) fn bytes_of(view: &View, inquiry: &str) -> Result<u64> {
+pub(crate) fn bytes_of(view: &View, inquiry: &InquiryId) -> Result<u64> {
     let Some(link) =
         view.row::<Link>(Table::Links, inquiry.as_bytes())?.filter(|link| link.successor.is_none())
     else {

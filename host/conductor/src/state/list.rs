@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::finding::Verdict;
-use inquisitor_journal::{BlobDigest, InquiryId};
 use inquisitor_policy::Origin;
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -31,7 +31,7 @@ pub struct Summary {
     /// Position in the order of submission, from 0; where to continue the list.
     pub sequence: u64,
     /// Digest under which the manifest's text is stored.
-    pub manifest: BlobDigest,
+    pub manifest: Digest,
     /// SHA-256 of the manifest's text as the plan names it, lower-case hex.
     pub manifest_digest: String,
     /// The manifest's id.
@@ -49,9 +49,9 @@ pub struct Summary {
     /// Whether some of its steps have more than one round.
     pub continuous: bool,
     /// When it was submitted, nanoseconds since the Unix epoch.
-    pub submitted: i64,
+    pub submitted: Timestamp,
     /// When somebody asked to cancel it, nanoseconds since the Unix epoch.
-    pub cancel_requested: Option<i64>,
+    pub cancel_requested: Option<Timestamp>,
     /// Steps of the plan.
     pub steps: u32,
     /// Steps that have a final record.
@@ -75,14 +75,14 @@ pub enum SummaryStage {
         /// The answer in a word.
         verdict: Verdict,
         /// When, nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
     /// Ended without a finding.
     Aborted {
         /// Why in a word: `cancelled`, `timed-out`, `preflight`, `broken` or `no-finding`.
         reason: String,
         /// When, nanoseconds since the Unix epoch.
-        at: i64,
+        at: Timestamp,
     },
 }
 
@@ -185,7 +185,8 @@ pub(crate) fn list(
         while let Some((key, value)) = rows.next() {
             next = number_of(&key)?;
             looked_at += 1;
-            let id = if table == Table::Unfinished { unfinished_row(&value)?.inquiry } else { text(value)? };
+            let id =
+                if table == Table::Unfinished { unfinished_row(&value)?.inquiry } else { decode_id(value)? };
             let summary = listed(&view, id)?;
             if filter.takes(&summary) {
                 items.push(summary);
@@ -203,7 +204,7 @@ pub(crate) fn list(
 }
 
 /// One inquiry as lists show it; `None` if it does not exist.
-pub(crate) fn summary(store: &StateStore, id: &str) -> Result<Option<Summary>> {
+pub(crate) fn summary(store: &StateStore, id: &InquiryId) -> Result<Option<Summary>> {
     let view = View::new(store)?;
     view.get(Table::Inquiries, id.as_bytes())?.map(|row| summarise(&view, id.to_owned(), &row)).transpose()
 }
@@ -249,7 +250,7 @@ fn summarise(view: &View, id: InquiryId, row: &[u8]) -> Result<Summary> {
 }
 
 /// Whether a step of the inquiry was ever leased.
-fn has_begun(view: &View, id: &str) -> Result<bool> {
+fn has_begun(view: &View, id: &InquiryId) -> Result<bool> {
     Ok(!view.starting_with(Table::Steps, &text_key(&[id]), 1)?.is_empty())
 }
 
@@ -292,7 +293,7 @@ pub(crate) fn recent(store: &StateStore, tenant: &str, limit: usize) -> Result<V
     let last = view.range(Table::TenantOrder, &prefix, &prefix_end(&prefix), limit, true)?;
     let mut ids = BTreeMap::new();
     for (key, id) in last {
-        ids.insert(number_of(&key)?, text(id)?);
+        ids.insert(number_of(&key)?, decode_id(id)?);
     }
     let mut end = prefix_end(&prefix);
     for _ in 0..limit {
@@ -311,7 +312,7 @@ pub(crate) fn expired(
     store: &StateStore,
     tenant: &str,
     keep: Option<usize>,
-    before: Option<i64>,
+    before: Option<Timestamp>,
     limit: usize,
 ) -> Result<Vec<InquiryId>> {
     let view = View::new(store)?;
@@ -342,13 +343,13 @@ pub(crate) fn expired(
 pub(crate) fn with_old_readings(
     store: &StateStore,
     tenant: &str,
-    before: i64,
+    before: Timestamp,
     limit: usize,
 ) -> Result<Vec<InquiryId>> {
     let view = View::new(store)?;
     let mut found = Vec::new();
     for row in view.iter(Table::TenantOrder, &text_key(&[tenant]))? {
-        let id = text(row?.1)?;
+        let id = decode_id(row?.1)?;
         // Most lost theirs long ago, and this is asked every few seconds.
         if view.has(Table::RemovedReadings, id.as_bytes())? {
             continue;
@@ -367,10 +368,10 @@ pub(crate) fn with_old_readings(
 /// The inquiries of a tenant in the order of their submission.
 fn each_of<'v>(view: &'v View, tenant: &str) -> Result<impl Iterator<Item = Result<Summary>> + 'v> {
     let rows = view.iter(Table::TenantOrder, &text_key(&[tenant]))?;
-    Ok(rows.map(|row| listed(view, text(row?.1)?)))
+    Ok(rows.map(|row| listed(view, decode_id(row?.1)?)))
 }
 
-fn ended_at(inquiry: &Summary) -> Option<i64> {
+fn ended_at(inquiry: &Summary) -> Option<Timestamp> {
     match inquiry.stage {
         SummaryStage::Running => None,
         SummaryStage::Concluded { at, .. } | SummaryStage::Aborted { at, .. } => Some(at),
@@ -393,6 +394,8 @@ fn unfinished_row(row: &[u8]) -> Result<UnfinishedRow> {
     decode("an unfinished inquiry", row)
 }
 
-pub(crate) fn text(bytes: Vec<u8>) -> Result<String> {
-    String::from_utf8(bytes).map_err(|error| ConductorError::damaged("an inquiry's id", error))
+pub(crate) fn decode_id(bytes: Vec<u8>) -> Result<InquiryId> {
+    String::from_utf8(bytes)
+        .map(InquiryId::new)
+        .map_err(|error| ConductorError::damaged("an inquiry's id", error))
 }

@@ -7,13 +7,14 @@ use std::ops::RangeInclusive;
 use bytes::Bytes;
 use inquisitor_findings::finding::Finding;
 use inquisitor_journal::{
-    BASIS, BlobDigest, InlineReports, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
+    BASIS, InlineReports, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
 };
 use inquisitor_ledger::{
     Checkpoint, Hash, LedgerError, NodeReader, consistency_proof, export_checkpoint_line, inclusion_proof,
     leaf_hash, node_hash, root_at,
 };
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use crate::error::{ConductorError, Result};
 use crate::state::head::Head;
@@ -42,7 +43,7 @@ const SMALL_PLAN: usize = 256 << 10;
 /// An entry's index and canonical bytes.
 type Entry = (u64, Vec<u8>);
 
-pub(crate) fn inquiry(store: &StateStore, id: &str) -> Result<Option<Inquiry>> {
+pub(crate) fn inquiry(store: &StateStore, id: &InquiryId) -> Result<Option<Inquiry>> {
     let view = View::new(store)?;
     match view.row::<InquiryRow>(Table::Inquiries, id.as_bytes())? {
         Some(row) => whole(&view, id, row).map(Some),
@@ -51,7 +52,7 @@ pub(crate) fn inquiry(store: &StateStore, id: &str) -> Result<Option<Inquiry>> {
 }
 
 /// The inquiry in outline; reads one row.
-pub(crate) fn outline(store: &StateStore, id: &str) -> Result<Option<Outline>> {
+pub(crate) fn outline(store: &StateStore, id: &InquiryId) -> Result<Option<Outline>> {
     let view = View::new(store)?;
     let Some(row) = view.row::<InquiryRow>(Table::Inquiries, id.as_bytes())? else { return Ok(None) };
     Ok(Some(Outline {
@@ -72,7 +73,7 @@ pub(crate) enum Small {
 }
 
 /// Reads an inquiry, unless it has more than [`SMALL_STEPS`] steps, is continuous, or has a large plan or finding.
-pub(crate) fn small_inquiry(store: &StateStore, id: &str) -> Result<Small> {
+pub(crate) fn small_inquiry(store: &StateStore, id: &InquiryId) -> Result<Small> {
     let view = View::new(store)?;
     let Some(row) = view.row::<InquiryRow>(Table::Inquiries, id.as_bytes())? else {
         return Ok(Small::Read(None));
@@ -89,7 +90,7 @@ pub(crate) fn small_inquiry(store: &StateStore, id: &str) -> Result<Small> {
 }
 
 /// The inquiry without its steps and its interim finding.
-pub(crate) fn definition(store: &StateStore, id: &str) -> Result<Option<Inquiry>> {
+pub(crate) fn definition(store: &StateStore, id: &InquiryId) -> Result<Option<Inquiry>> {
     let view = View::new(store)?;
     let Some(row) = view.row::<InquiryRow>(Table::Inquiries, id.as_bytes())? else { return Ok(None) };
     let status =
@@ -97,12 +98,12 @@ pub(crate) fn definition(store: &StateStore, id: &str) -> Result<Option<Inquiry>
     defined(&view, id, row, status).map(Some)
 }
 
-fn whole(view: &View, id: &str, row: InquiryRow) -> Result<Inquiry> {
+fn whole(view: &View, id: &InquiryId, row: InquiryRow) -> Result<Inquiry> {
     let (interim, status) = standing(view, id, &row.stage)?;
     Ok(Inquiry { interim, steps: steps(view, id)?, ..defined(view, id, row, status)? })
 }
 
-fn defined(view: &View, id: &str, row: InquiryRow, status: Status) -> Result<Inquiry> {
+fn defined(view: &View, id: &InquiryId, row: InquiryRow, status: Status) -> Result<Inquiry> {
     let plan: PlanRow = view
         .row(Table::Plans, id.as_bytes())?
         .ok_or_else(|| ConductorError::damaged("the state", format!("inquiry {id} has no plan")))?;
@@ -121,11 +122,11 @@ fn defined(view: &View, id: &str, row: InquiryRow, status: Status) -> Result<Inq
     })
 }
 
-pub(crate) fn plan(store: &StateStore, id: &str) -> Result<Option<Plan>> {
+pub(crate) fn plan(store: &StateStore, id: &InquiryId) -> Result<Option<Plan>> {
     stored_plan(store, id)?.map(|json| decode_json("a plan", &json)).transpose()
 }
 
-pub(crate) fn stored_plan(store: &StateStore, id: &str) -> Result<Option<Bytes>> {
+pub(crate) fn stored_plan(store: &StateStore, id: &InquiryId) -> Result<Option<Bytes>> {
     Ok(View::new(store)?.row::<PlanRow>(Table::Plans, id.as_bytes())?.map(|row| row.plan))
 }
 
@@ -143,7 +144,7 @@ pub struct StoredRecord {
 /// The kept records of a step that come after an attempt, given with its round.
 pub(crate) fn stored_records(
     store: &StateStore,
-    id: &str,
+    id: &InquiryId,
     step: u32,
     (round, attempt): (u32, u32),
 ) -> Result<Vec<StoredRecord>> {
@@ -171,7 +172,7 @@ pub struct Attempted {
 /// The attempts of some rounds of a step, in their order or the last ones first.
 pub(crate) fn attempts(
     store: &StateStore,
-    id: &str,
+    id: &InquiryId,
     step: u32,
     rounds: &RangeInclusive<u32>,
     limit: usize,
@@ -188,7 +189,7 @@ pub(crate) fn attempts(
     rows.into_iter().map(attempt).collect()
 }
 
-pub(crate) fn artifacts(store: &StateStore, id: &str) -> Result<Vec<(String, BlobDigest)>> {
+pub(crate) fn artifacts(store: &StateStore, id: &InquiryId) -> Result<Vec<(String, Digest)>> {
     Ok(match View::new(store)?.row(Table::Ends, id.as_bytes())? {
         Some(EndRow::Concluded { artifacts, .. }) => reports(artifacts),
         _ => Vec::new(),
@@ -196,12 +197,12 @@ pub(crate) fn artifacts(store: &StateStore, id: &str) -> Result<Vec<(String, Blo
 }
 
 /// The artifacts that are reports.
-pub(crate) fn reports(mut artifacts: Vec<(String, BlobDigest)>) -> Vec<(String, BlobDigest)> {
+pub(crate) fn reports(mut artifacts: Vec<(String, Digest)>) -> Vec<(String, Digest)> {
     artifacts.retain(|(name, _)| name != BASIS);
     artifacts
 }
 
-pub(crate) fn inline_reports(store: &StateStore, id: &str) -> Result<InlineReports> {
+pub(crate) fn inline_reports(store: &StateStore, id: &InquiryId) -> Result<InlineReports> {
     Ok(match View::new(store)?.row(Table::Ends, id.as_bytes())? {
         Some(EndRow::Concluded { inline, .. }) => inline,
         _ => InlineReports::new(),
@@ -211,7 +212,7 @@ pub(crate) fn inline_reports(store: &StateStore, id: &str) -> Result<InlineRepor
 /// How an attempt ended; `None` if that is no longer kept.
 pub(crate) fn record(
     store: &StateStore,
-    id: &str,
+    id: &InquiryId,
     (step, round, attempt): (u32, u32, u32),
 ) -> Result<Option<StepRecord>> {
     let key = record_key(id, step, round, attempt);
@@ -220,7 +221,7 @@ pub(crate) fn record(
 }
 
 /// The pushed rows that the current round of a step reads.
-pub(crate) fn pushed(store: &StateStore, id: &str, step: u32) -> Result<Vec<Vec<u8>>> {
+pub(crate) fn pushed(store: &StateStore, id: &InquiryId, step: u32) -> Result<Vec<Vec<u8>>> {
     let view = View::new(store)?;
     let row: Option<PushCursorRow> = view.row(Table::PushCursor, id.as_bytes())?;
     let step = row.and_then(|row| row.steps.into_iter().find(|(known, ..)| *known == step));
@@ -236,7 +237,7 @@ pub(crate) fn made_by(store: &StateStore, key: &[u8]) -> Result<Option<MadeRow>>
 }
 
 /// The steps that failed to read pushed rows, and have not caught up.
-pub(crate) fn behind(store: &StateStore, id: &str) -> Result<Vec<usize>> {
+pub(crate) fn behind(store: &StateStore, id: &InquiryId) -> Result<Vec<usize>> {
     let row: Option<PushCursorRow> = View::new(store)?.row(Table::PushCursor, id.as_bytes())?;
     Ok(row.into_iter().flat_map(|row| row.behind.into_keys()).map(|step| step as usize).collect())
 }
@@ -249,11 +250,11 @@ pub struct StoredFinding {
     /// Whether the inquiry goes on.
     pub interim: bool,
     /// When it was drawn, nanoseconds since the Unix epoch.
-    pub at: i64,
+    pub at: Timestamp,
 }
 
 /// The last finding of an inquiry; `None` if there is none.
-pub(crate) fn finding(store: &StateStore, id: &str) -> Result<Option<StoredFinding>> {
+pub(crate) fn finding(store: &StateStore, id: &InquiryId) -> Result<Option<StoredFinding>> {
     let view = View::new(store)?;
     let Some(row) = view.row::<InquiryRow>(Table::Inquiries, id.as_bytes())? else { return Ok(None) };
     Ok(match (view.row(Table::Ends, id.as_bytes())?, row.stage) {
@@ -273,17 +274,17 @@ pub(crate) fn manifest(store: &StateStore, digest: &Hash) -> Result<Option<Vec<u
 }
 
 /// What is left of the inquiry in [`Table::RemovedInquiries`] or [`Table::RemovedReadings`].
-pub(crate) fn removed(store: &StateStore, table: Table, id: &str) -> Result<Option<Removed>> {
+pub(crate) fn removed(store: &StateStore, table: Table, id: &InquiryId) -> Result<Option<Removed>> {
     View::new(store)?.row(table, id.as_bytes())
 }
 
 /// Whether the inquiry's submission is applied here.
-pub(crate) fn has_inquiry(store: &StateStore, id: &str) -> Result<bool> {
+pub(crate) fn has_inquiry(store: &StateStore, id: &InquiryId) -> Result<bool> {
     View::new(store)?.has(Table::Inquiries, id.as_bytes())
 }
 
 /// The status of an inquiry, and its interim finding if it has one.
-fn standing(view: &View, id: &str, stage: &InquiryStage) -> Result<(Option<Interim>, Status)> {
+fn standing(view: &View, id: &InquiryId, stage: &InquiryStage) -> Result<(Option<Interim>, Status)> {
     Ok(match (stage, view.row(Table::Ends, id.as_bytes())?) {
         (InquiryStage::Running, None) => (None, Status::Running),
         (InquiryStage::Running, Some(EndRow::Interim { finding, at })) => {
@@ -303,7 +304,7 @@ fn standing(view: &View, id: &str, stage: &InquiryStage) -> Result<(Option<Inter
     })
 }
 
-fn steps(view: &View, id: &str) -> Result<BTreeMap<usize, StepState>> {
+fn steps(view: &View, id: &InquiryId) -> Result<BTreeMap<usize, StepState>> {
     let prefix = inquiry_prefix(id);
     let mut steps = BTreeMap::new();
     for (key, value) in view.starting_with(Table::Steps, &prefix, usize::MAX)? {
@@ -371,7 +372,12 @@ pub(crate) fn ledger_entries(store: &StateStore, from: u64, limit: usize) -> Res
 }
 
 /// Index and canonical bytes of an inquiry's entries from an index on.
-pub(crate) fn inquiry_entries(store: &StateStore, id: &str, from: u64, limit: usize) -> Result<Vec<Entry>> {
+pub(crate) fn inquiry_entries(
+    store: &StateStore,
+    id: &InquiryId,
+    from: u64,
+    limit: usize,
+) -> Result<Vec<Entry>> {
     let view = View::new(store)?;
     let end = prefix_end(&inquiry_prefix(id));
     let keys = view.range(Table::Entries, &numbered_key(&[id], from), &end, limit.min(MAX_PAGE), false)?;
@@ -379,7 +385,12 @@ pub(crate) fn inquiry_entries(store: &StateStore, id: &str, from: u64, limit: us
 }
 
 /// Like [`inquiry_entries`], but before an index, the last one first.
-pub(crate) fn last_entries(store: &StateStore, id: &str, before: u64, limit: usize) -> Result<Vec<Entry>> {
+pub(crate) fn last_entries(
+    store: &StateStore,
+    id: &InquiryId,
+    before: u64,
+    limit: usize,
+) -> Result<Vec<Entry>> {
     let view = View::new(store)?;
     let (from, to) = (inquiry_prefix(id), numbered_key(&[id], before));
     let keys = view.range(Table::Entries, &from, &to, limit.min(MAX_PAGE), true)?;
@@ -396,7 +407,12 @@ fn entry_of(view: &View, key: &[u8]) -> Result<Entry> {
 }
 
 /// Canonical bytes of `count` gathered entries of an inquiry, from a number on.
-pub(crate) fn gathered_entries(store: &StateStore, id: &str, first: u64, count: u64) -> Result<Vec<Vec<u8>>> {
+pub(crate) fn gathered_entries(
+    store: &StateStore,
+    id: &InquiryId,
+    first: u64,
+    count: u64,
+) -> Result<Vec<Vec<u8>>> {
     let (from, to) = (numbered_key(&[id], first), numbered_key(&[id], first.saturating_add(count)));
     let rows = View::new(store)?.range(Table::Gathered, &from, &to, usize::MAX, false)?;
     Ok(rows.into_iter().map(|(_, entry)| entry).collect())

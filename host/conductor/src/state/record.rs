@@ -4,26 +4,26 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use inquisitor_findings::alarm::{Standing, Topic};
+use inquisitor_journal::InlineReports;
 use inquisitor_journal::lineage::Delivery;
-use inquisitor_journal::{BlobDigest, InlineReports, InquiryId};
 use inquisitor_policy::{PluginRecord, Pulled};
-use inquisitor_values::default_at_end;
+use inquisitor_values::{Digest, InquiryId, Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};
 
-use crate::command::parts::{Digest, OriginRow, RepeatedSteps};
+use crate::command::parts::{OriginRow, RawDigest, RepeatedSteps};
 
 /// The parts of an inquiry that change, and those that lists show.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct InquiryRow {
     /// Position in the order of submission.
     pub(crate) sequence: u64,
-    pub(crate) submitted: i64,
+    pub(crate) submitted: Timestamp,
     /// Digest under which the manifest's text is stored.
-    pub(crate) manifest: BlobDigest,
+    pub(crate) manifest: Digest,
     /// SHA-256 of the manifest's text, as the plan says it.
     pub(crate) manifest_digest: String,
     /// SHA-256 over all that was submitted, except the time.
-    pub(crate) content: Digest,
+    pub(crate) content: RawDigest,
     pub(crate) steps: u32,
     /// How many of them have their first final record.
     pub(crate) recorded: u32,
@@ -37,7 +37,7 @@ pub(crate) struct InquiryRow {
     pub(crate) origin: OriginRow,
     /// `None` unless the inquiry is continuous.
     pub(crate) rounds: Option<RepeatedSteps>,
-    pub(crate) cancel_requested: Option<i64>,
+    pub(crate) cancel_requested: Option<Timestamp>,
     pub(crate) stage: InquiryStage,
     /// About how many bytes of memory its plan takes. `None` if an older version submitted it.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "default_at_end")]
@@ -52,14 +52,14 @@ pub struct Removed {
     /// By which rule, or on whose behalf.
     pub rule: String,
     /// When, nanoseconds since the Unix epoch.
-    pub at: i64,
+    pub at: Timestamp,
 }
 
 /// The parts of a submission that only running the inquiry needs. They never change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PlanRow {
     /// The blobs that the plan names, ascending: its components, and a file that came with it.
-    pub(crate) plugins: Vec<Digest>,
+    pub(crate) plugins: Vec<RawDigest>,
     pub(crate) base_dir: Option<String>,
     /// JSON of the bounds.
     pub(crate) bounds: Bytes,
@@ -74,7 +74,7 @@ pub(crate) struct UnfinishedRow {
     /// Whether it comes from a file in the directory of declared manifests.
     pub(crate) declared: bool,
     /// The blobs that the plan names, ascending: its components, and a file that came with it.
-    pub(crate) plugins: Vec<Digest>,
+    pub(crate) plugins: Vec<RawDigest>,
 }
 
 /// The inquiry that has a manifest's id or an idempotency key.
@@ -96,7 +96,7 @@ pub(crate) struct TenantUseRow {
 /// A tenant; its name is the key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TenantRow {
-    pub(crate) created: i64,
+    pub(crate) created: Timestamp,
     pub(crate) description: String,
     /// JSON of the policy.
     pub(crate) policy: Bytes,
@@ -105,8 +105,8 @@ pub(crate) struct TenantRow {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum InquiryStage {
     Running,
-    Concluded { verdict: String, at: i64 },
-    Aborted { reason: String, at: i64 },
+    Concluded { verdict: String, at: Timestamp },
+    Aborted { reason: String, at: Timestamp },
 }
 
 /// How an inquiry ended, or its finding before the end.
@@ -115,7 +115,7 @@ pub(crate) enum EndRow {
     Concluded {
         /// JSON of the finding.
         finding: Bytes,
-        artifacts: Vec<(String, BlobDigest)>,
+        artifacts: Vec<(String, Digest)>,
         #[serde(deserialize_with = "default_at_end", skip_serializing_if = "InlineReports::is_empty")]
         inline: InlineReports,
     },
@@ -127,7 +127,7 @@ pub(crate) enum EndRow {
     Interim {
         /// JSON of the finding.
         finding: Bytes,
-        at: i64,
+        at: Timestamp,
     },
 }
 
@@ -147,7 +147,7 @@ pub(crate) struct StepRow {
     pub(crate) kept: u32,
     /// When it was leased, in nanoseconds since the Unix epoch.
     #[serde(deserialize_with = "default_at_end")]
-    pub(crate) leased: Option<i64>,
+    pub(crate) leased: Option<Timestamp>,
     /// The last round whose records were removed, from data format 9 on. The search for the oldest round begins after it.
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) pruned: Option<u32>,
@@ -191,10 +191,10 @@ pub(crate) struct GatheredRow {
     /// Number of the next entry.
     pub(crate) next: u64,
     /// Peaks of the tree over the entries that the ledger does not have.
-    pub(crate) peaks: Vec<Digest>,
+    pub(crate) peaks: Vec<RawDigest>,
     /// The last verdict that got a ledger entry of its own, and when it was drawn.
     pub(crate) verdict: String,
-    pub(crate) verdict_at: i64,
+    pub(crate) verdict_at: Timestamp,
 }
 
 /// The latest alarm of a topic.
@@ -215,7 +215,7 @@ pub(crate) struct RecordRow {
     pub(crate) term: u64,
     pub(crate) is_final: bool,
     /// The blobs that the record names.
-    pub(crate) blobs: Vec<Digest>,
+    pub(crate) blobs: Vec<RawDigest>,
     /// JSON of the record.
     pub(crate) json: Bytes,
 }
@@ -240,7 +240,7 @@ mod tests {
         let row = InquiryRow {
             plan_memory: None,
             sequence: 1,
-            submitted: 2,
+            submitted: Timestamp::from_nanos(2),
             manifest: "ab".into(),
             manifest_digest: "cd".into(),
             content: [7; 32],
@@ -254,8 +254,8 @@ mod tests {
             tags: vec!["g".into()],
             origin: OriginRow::Key("k".into()),
             rounds: Some(RepeatedSteps::new(9, [1])),
-            cancel_requested: Some(8),
-            stage: InquiryStage::Concluded { verdict: "VERIFIED".into(), at: 9 },
+            cancel_requested: Some(Timestamp::from_nanos(8)),
+            stage: InquiryStage::Concluded { verdict: "VERIFIED".into(), at: Timestamp::from_nanos(9) },
         };
         let bytes = Bytes::from_static;
         let plan = PlanRow {
@@ -274,7 +274,7 @@ mod tests {
             final_attempt: Some(2),
             missed: 4,
             kept: 2,
-            leased: Some(5),
+            leased: Some(Timestamp::from_nanos(5)),
         };
         let (new, old) = (encode(&step).unwrap(), encode(&StepRow { leased: None, ..step.clone() }).unwrap());
         assert_eq!(decode::<StepRow>("a step", &new).unwrap(), step);
@@ -291,7 +291,7 @@ mod tests {
                 inline: InlineReports::new(),
             },
             EndRow::Aborted { reason: bytes(b"2") },
-            EndRow::Interim { finding: bytes(b"3"), at: 1 },
+            EndRow::Interim { finding: bytes(b"3"), at: Timestamp::from_nanos(1) },
         ];
         let mut encoded = vec![
             encode(&row).unwrap(),
@@ -299,7 +299,12 @@ mod tests {
             encode(&unfinished).unwrap(),
             encode(&MadeRow { manifest_digest: "d".into(), inquiry: "q".into() }).unwrap(),
             encode(&TenantUseRow { unfinished: 1, limit: Some(2) }).unwrap(),
-            encode(&TenantRow { created: 1, description: "x".into(), policy: bytes(b"{}") }).unwrap(),
+            encode(&TenantRow {
+                created: Timestamp::from_nanos(1),
+                description: "x".into(),
+                policy: bytes(b"{}"),
+            })
+            .unwrap(),
             encode(&step).unwrap(),
             encode(&record).unwrap(),
             encode(&PushCursorRow { next: 3, unread: 70, steps: vec![(1, 0, 2)], behind: BTreeMap::new() })
@@ -311,7 +316,7 @@ mod tests {
                 next: 4,
                 peaks: vec![[5; 32]],
                 verdict: "v".into(),
-                verdict_at: 5,
+                verdict_at: Timestamp::from_nanos(5),
             })
             .unwrap(),
         ];

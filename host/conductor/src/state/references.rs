@@ -5,14 +5,14 @@ use std::collections::HashSet;
 use inquisitor_journal::lineage::{Chunk, PeriodFinding, SeriesChunk};
 use inquisitor_policy::PluginRecord;
 
-use crate::command::parts::{Digest, digest};
+use crate::command::parts::{RawDigest, digest};
 use crate::error::Result;
 use crate::state::record::{EndRow, InquiryRow, PlanRow, RecordRow};
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
 
 /// The blobs that one row names.
-pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<Digest>> {
+pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<RawDigest>> {
     Ok(match table {
         Table::Inquiries => vec![digest(&decode::<InquiryRow>("an inquiry", row)?.manifest)?],
         Table::Plans => decode::<PlanRow>("a plan", row)?.plugins,
@@ -43,7 +43,7 @@ pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<Digest>> {
 
 /// Marks the blobs that one row names. A manifest that is stored in the state needs no blob, so its row removes the mark.
 /// Rows must come in the order of [`Table::ALL`], where those that name a manifest come first.
-pub(crate) fn mark_row(table: Table, key: &[u8], row: &[u8], named: &mut HashSet<Digest>) -> Result<()> {
+pub(crate) fn mark_row(table: Table, key: &[u8], row: &[u8], named: &mut HashSet<RawDigest>) -> Result<()> {
     if table == Table::Manifests {
         named.remove(key);
     }

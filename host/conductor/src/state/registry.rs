@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use inquisitor_policy::{DEFAULT_TENANT, KeyRecord, PluginRecord, Policy, Tenant};
+use inquisitor_values::Timestamp;
 
 use crate::command::key::KeyRow;
 use crate::error::{ConductorError, Result};
@@ -106,7 +107,7 @@ fn default_tenant() -> Tenant {
         name: DEFAULT_TENANT.to_owned(),
         description: "Everybody without a tenant of their own".to_owned(),
         policy: Policy { substrate_files: BTreeSet::from([".".to_owned()]), ..Policy::default() },
-        created: 0,
+        created: Timestamp::EPOCH,
     }
 }
 

@@ -12,7 +12,7 @@ use inquisitor_ledger::Hash;
 use itertools::{EitherOrBoth, Itertools as _};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sha2::{Digest, Sha256};
+use sha2::{Digest as _, Sha256};
 
 use crate::error::Result;
 use crate::state::file::FileReader;

@@ -2,6 +2,7 @@
 
 use inquisitor_journal::saved::{Saved, SavedKind, SavedSecret};
 use inquisitor_policy::{Bounds, SECRET_PREFIX};
+use inquisitor_values::Timestamp;
 use serde::de::DeserializeOwned;
 
 use crate::error::Result;
@@ -24,7 +25,8 @@ pub(crate) fn list<T: DeserializeOwned>(
     within: &[&str],
 ) -> Result<Vec<Saved<T>>> {
     let one = |(key, row): Row| {
-        let ((tenant, name), (at, json)): (_, (i64, String)) = (place(&key), decode(kind.name(), &row)?);
+        let ((tenant, name), (at, json)): (_, (Timestamp, String)) =
+            (place(&key), decode(kind.name(), &row)?);
         Ok(Saved { tenant, name, at, value: decode_json(kind.name(), json.as_bytes())? })
     };
     view.starting_with(Table::Saved, &text_key(&[&[kind.name()], within].concat()), usize::MAX)?

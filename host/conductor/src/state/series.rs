@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_journal::InquiryId;
 use inquisitor_journal::lineage::{Chunk, Chunks, SeriesChunk, StoredReadings};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::error::Result;
 use crate::state::keys::{prefix_end, text_key};
 use crate::state::lineages::{all, link, link_and_lineage};
-use crate::state::list::text;
+use crate::state::list::decode_id;
 use crate::state::rows::{ReadRows as _, View};
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
 
-pub(crate) fn chunks(view: &View, inquiry: &str, wanted: &Chunks) -> Result<StoredReadings> {
+pub(crate) fn chunks(view: &View, inquiry: &InquiryId, wanted: &Chunks) -> Result<StoredReadings> {
     let (own, lineage) = link_and_lineage(view, inquiry)?;
     let (mut chunks, mut links, mut next) = (Vec::new(), BTreeMap::new(), Some(inquiry.to_owned()));
     while let Some(id) = next {
@@ -37,7 +37,7 @@ pub(crate) fn chunks(view: &View, inquiry: &str, wanted: &Chunks) -> Result<Stor
     Ok(StoredReadings { lineage, links, chunks })
 }
 
-pub(crate) fn unsealed(view: &View, inquiry: &str) -> Result<Vec<SeriesChunk>> {
+pub(crate) fn unsealed(view: &View, inquiry: &InquiryId) -> Result<Vec<SeriesChunk>> {
     let first = text_key(&[&link(view, inquiry)?.lineage]);
     let (mut end, mut found) = (prefix_end(&first), Vec::new());
     while let Some((key, row)) = view.range(Table::Series, &first, &end, 1, true)?.pop()
@@ -51,11 +51,11 @@ pub(crate) fn unsealed(view: &View, inquiry: &str) -> Result<Vec<SeriesChunk>> {
 }
 
 /// Each lineage with chunks outside periods, its tenant, and the time at which its oldest chunk was archived.
-pub(crate) fn oldest(view: &View) -> Result<Vec<(InquiryId, String, i64)>> {
+pub(crate) fn oldest(view: &View) -> Result<Vec<(InquiryId, String, Timestamp)>> {
     let (mut from, mut found) = (Vec::new(), Vec::new());
     while let Some((key, row)) = view.range(Table::Series, &from, &prefix_end(&[]), 1, false)?.pop() {
         let (id, row) = (
-            text(key.into_iter().take_while(|byte| *byte != 0).collect())?,
+            decode_id(key.into_iter().take_while(|byte| *byte != 0).collect())?,
             decode::<SeriesChunk>("a chunk", &row)?,
         );
         from = prefix_end(&text_key(&[&id]));

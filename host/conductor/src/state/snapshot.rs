@@ -25,7 +25,7 @@ use std::sync::Arc;
 use inquisitor_ledger::Hash;
 use inquisitor_values::DataFormat;
 use openraft::RaftSnapshotBuilder;
-use sha2::{Digest, Sha256};
+use sha2::{Digest as _, Sha256};
 use tempfile::NamedTempFile;
 
 use crate::error::{ConductorError, Result};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_policy::{Access, DEFAULT_TENANT, Policy, Role};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, Timestamp};
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::testing::{StoreBuilder, Suite};
 use openraft::{CommittedLeaderId, EntryPayload, RaftLogReader, RaftSnapshotBuilder, StorageHelper};
@@ -68,11 +68,11 @@ fn submission(inquiry: &str) -> Bytes {
             content: [3; 32],
             idempotency: None,
         }),
-        manifest: "ab".repeat(32),
+        manifest: Digest::from_hex("ab".repeat(32)),
         base_dir: None,
         bounds: Bytes::from_static(b"{}"),
         origin: OriginRow::Local,
-        at: 1,
+        at: Timestamp::from_nanos(1),
         takeover: None,
     };
     Proposal::Plain(change).encode().unwrap()
@@ -84,9 +84,9 @@ pub(crate) fn new_tenant(name: &str) -> Bytes {
         description: String::new(),
         policy: serde_json::to_vec(&Policy::default()).unwrap().into(),
         limit: None,
-        created: 1,
+        created: Timestamp::from_nanos(1),
     };
-    Proposal::Plain(Change::CreateTenant { tenant, at: 1 }).encode().unwrap()
+    Proposal::Plain(Change::CreateTenant { tenant, at: Timestamp::from_nanos(1) }).encode().unwrap()
 }
 
 fn all(store: &StateStore) -> Vec<Summary> {
@@ -304,7 +304,7 @@ async fn an_old_entry_that_is_applied_again_keeps_what_a_revoked_key_did() {
         secret_hash: "ab".repeat(32),
         role: Role::Admin,
         tenant: None,
-        created: 1,
+        created: Timestamp::from_nanos(1),
         expires: None,
         revoked: None,
     };
@@ -318,12 +318,12 @@ async fn an_old_entry_that_is_applied_again_keeps_what_a_revoked_key_did() {
         allowed: true,
         reason: None,
         count: 1,
-        at: 3,
+        at: Timestamp::from_nanos(3),
     };
     let Ok(Proposal::Plain(submit)) = Proposal::decode(&submission("q")) else { unreachable!() };
     let proposals = [
-        Proposal::Plain(Change::CreateKey { key, at: 1, push_to: None }),
-        Proposal::Plain(Change::RevokeKey { id: "k".into(), at: 2 }),
+        Proposal::Plain(Change::CreateKey { key, at: Timestamp::from_nanos(1), push_to: None }),
+        Proposal::Plain(Change::RevokeKey { id: "k".into(), at: Timestamp::from_nanos(2) }),
         Proposal::Authorized(access, submit),
     ];
     let refused = Applied::Refused(Refusal::KeyRevoked { id: "k".into() });

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use inquisitor_values::DataFormat;
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::command::parts::Digest;
+use crate::command::parts::RawDigest;
 use crate::error::{ConductorError, Result};
 use crate::state::file::{FileReader, FileWriter, RowBytes};
 use crate::state::keys::prefix_end;
@@ -40,7 +40,7 @@ pub(crate) struct StateStore {
     /// Held while the file is written.
     flushing: Mutex<()>,
     /// Blobs that lost their last reference; `None` if any may have.
-    released: Mutex<Option<HashSet<Digest>>>,
+    released: Mutex<Option<HashSet<RawDigest>>>,
 }
 
 /// Rows on their way to the file.
@@ -123,7 +123,7 @@ impl StateStore {
 
     /// The blobs that lost their last reference since the last call. `None` if that is not known: at the first call, and
     /// after all rows were replaced.
-    pub(crate) fn take_released(&self) -> Option<HashSet<Digest>> {
+    pub(crate) fn take_released(&self) -> Option<HashSet<RawDigest>> {
         lock(&self.released).replace(HashSet::new())
     }
 

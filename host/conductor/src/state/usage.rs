@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::PluginRecord;
+use inquisitor_values::InquiryId;
 use serde::{Deserialize, Serialize};
 
 use crate::command::parts::digest;
 use crate::error::{ConductorError, Result};
 use crate::state::keys::{inquiry_prefix, number_of};
 use crate::state::lineages;
-use crate::state::list::text;
+use crate::state::list::decode_id;
 use crate::state::record::{InquiryRow, InquiryStage, PlanRow, PushCursorRow, RecordRow};
 use crate::state::references::named_by;
 use crate::state::rows::{ReadRows, View};
@@ -71,7 +72,7 @@ impl Meter {
             let Some((last, _)) = slice.last() else { break };
             from = number_of(last)? + 1;
             for (sequence, id) in slice {
-                let (sequence, id) = (number_of(&sequence)?, text(id)?);
+                let (sequence, id) = (number_of(&sequence)?, decode_id(id)?);
                 let has_readings = !view.has(Table::RemovedReadings, id.as_bytes())?;
                 removed.remove(&sequence);
                 if let Some(ended) =
@@ -94,7 +95,7 @@ impl Meter {
 }
 
 /// Bytes of an inquiry's rows, and of the blobs that they name, except plugins.
-fn size_of(view: &View, blobs: &Blobs, id: &str, manifest: &str) -> Result<u64> {
+fn size_of(view: &View, blobs: &Blobs, id: &InquiryId, manifest: &str) -> Result<u64> {
     let blob = |digest| Ok::<_, ConductorError>(blobs.size(&Hash(digest))?.unwrap_or(0));
     let manifest = digest(manifest)?;
     let mut bytes = match view.get(Table::Manifests, &manifest)? {

@@ -13,7 +13,7 @@ use std::time::{Duration, SystemTime};
 use inquisitor_journal::JournalError;
 use inquisitor_ledger::Hash;
 use inquisitor_resources::recent::RecentDigests;
-use inquisitor_values::MAX_BLOB_BYTES;
+use inquisitor_values::{Digest, MAX_BLOB_BYTES};
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::error::{ConductorError, Result, chain};
@@ -163,7 +163,8 @@ impl Blobs {
 
     /// Stores bytes whose digest is known. Blocking.
     pub(crate) fn put_as(&self, digest: Hash, bytes: &[u8]) -> Result<Hash, JournalError> {
-        let failed = |message: String| JournalError::Blob { digest: digest.to_string(), message };
+        let failed =
+            |message: String| JournalError::Blob { digest: Digest::from_hex(digest.to_string()), message };
         if bytes.len() > MAX_BLOB_BYTES {
             return Err(failed(format!("{} bytes; at most {MAX_BLOB_BYTES} are allowed", bytes.len())));
         }
@@ -258,7 +259,7 @@ impl Blobs {
                 std::io::ErrorKind::NotFound => "it is not stored here".to_owned(),
                 _ => error.to_string(),
             };
-            JournalError::Blob { digest: digest.to_string(), message }
+            JournalError::Blob { digest: Digest::from_hex(digest.to_string()), message }
         };
         let mut file = File::open(self.path(digest)).map_err(failed)?;
         file.seek(SeekFrom::Start(offset)).map_err(failed)?;
@@ -269,8 +270,7 @@ impl Blobs {
 
     /// Reads the bytes and checks them. Blocking.
     pub(crate) fn get(&self, digest: &str) -> Result<Vec<u8>, JournalError> {
-        let failed =
-            |message: String| JournalError::Blob { digest: digest.chars().take(80).collect(), message };
+        let failed = |message: String| JournalError::Blob { digest: shortened(digest), message };
         let hash: Hash = digest.parse().map_err(|error| failed(chain(&error)))?;
         let read = self.read(&hash).map_err(failed);
         if read.is_err() {
@@ -327,6 +327,11 @@ fn digest_of(path: &Path) -> Option<Hash> {
 /// Makes a folder's new entries durable.
 pub(crate) fn sync_dir(dir: &Path) -> std::io::Result<()> {
     File::open(dir)?.sync_all()
+}
+
+/// The start of a digest, for an error. A digest from outside may be a text of any length.
+pub(crate) fn shortened(digest: &str) -> Digest {
+    Digest::from_hex(digest.chars().take(80).collect::<String>())
 }
 
 #[cfg(test)]

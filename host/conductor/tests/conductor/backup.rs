@@ -5,10 +5,11 @@ use std::path::Path;
 use inquisitor_conductor::{Backup, Conductor, ConductorError, Verified, restore, verify};
 use inquisitor_journal::{Applied, Attached, AttemptStore as _, Command, Journal};
 use inquisitor_ledger::Checkpoint;
+use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
 use crate::support::*;
 
-const AT: i64 = 1_700_000_000_123_456_789;
+const AT: Timestamp = Timestamp::from_nanos(1_700_000_000_123_456_789);
 
 /// All bytes of a backup. Checks that there are as many as it announced.
 async fn bytes(mut backup: Backup) -> Vec<u8> {
@@ -21,8 +22,8 @@ async fn bytes(mut backup: Backup) -> Vec<u8> {
     bytes
 }
 
-fn small_report() -> String {
-    inquisitor_ledger::Hash::digest(b"small").to_string()
+fn small_report() -> Digest {
+    Digest::from_hex(inquisitor_ledger::Hash::digest(b"small").to_string())
 }
 
 /// Something of everything: ended and unfinished inquiries, a continuous one, keys, tenants, plugins, reports.
@@ -47,21 +48,21 @@ async fn fill(conductor: &Conductor) -> String {
     let conclude = Command::Conclude {
         inquiry: "reported".into(),
         finding: Box::new(finding("well")),
-        artifacts: vec![("empty.txt".into(), empty), ("small.md".into(), small_report())],
+        artifacts: vec![("empty.txt".into(), empty), ("small.md".into(), Digest::from_hex(small_report()))],
         inline: [(small_report(), "small".into())].into(),
-        at: 1,
+        at: Timestamp::from_nanos(1),
     };
     done(conductor, conclude).await;
     // Named by nothing, so in no backup.
     conductor.put_blob(b"forgotten".to_vec()).await.unwrap();
-    component
+    component.to_string()
 }
 
 /// What must be the same after a restore.
 async fn seen(conductor: &Conductor) -> Vec<String> {
     let mut seen = Vec::new();
     for id in ["ended", "keyed", "watch", "reported"] {
-        seen.push(format!("{:?}", conductor.inquiry(id).await.unwrap().unwrap()));
+        seen.push(format!("{:?}", conductor.inquiry(&InquiryId::new(id)).await.unwrap().unwrap()));
     }
     let registry = conductor.registry();
     seen.push(format!("{:?}", registry.tenants().collect::<Vec<_>>()));
@@ -99,8 +100,8 @@ async fn a_restored_host_has_everything_and_goes_on_as_a_cluster_of_its_own() {
     assert!(now.cluster != status.cluster && now.node_id != status.node_id && now.term > status.term);
     assert_eq!(now.members.len(), 1);
     assert_eq!(again.sizes().await.unwrap().blobs, 4);
-    assert_eq!(again.blob(&component).await.unwrap(), vec![7; 600 << 10]);
-    assert_eq!(again.artifact("reported", &small_report()).await.unwrap(), b"small");
+    assert_eq!(again.blob(&Digest::from_hex(&component)).await.unwrap(), vec![7; 600 << 10]);
+    assert_eq!(again.artifact(&InquiryId::new("reported"), &small_report()).await.unwrap(), b"small");
     // The same idempotency key is the same submission, and work goes on.
     let repeated = submit_as("acme", "another", &manifest, plan("n", 1), Some("once"));
     let applied = again.propose(repeated).await.unwrap();
@@ -122,7 +123,7 @@ async fn a_restored_host_has_everything_and_goes_on_as_a_cluster_of_its_own() {
     let again = open(&new).await;
     assert_eq!(again.status().await.unwrap().cluster, restored.cluster.to_string());
     // And it can be backed up itself.
-    let second = self::bytes(again.backup(AT + 1).await.unwrap()).await;
+    let second = self::bytes(again.backup(AT + TimeSpan::NANOSECOND).await.unwrap()).await;
     let second = verify(second.as_slice(), Some(&noted)).unwrap();
     assert_eq!(second.manifest.cluster, restored.cluster);
 }

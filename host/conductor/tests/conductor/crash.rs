@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use inquisitor_conductor::InquiryFilter;
 use inquisitor_journal::{AttemptStore as _, Journal};
 use inquisitor_ledger::{Checkpoint, verify_export};
+use inquisitor_values::InquiryId;
 
 use crate::support::*;
 
@@ -85,8 +86,11 @@ async fn what_was_acknowledged_survives_kill_9() {
 
         let conductor = open(&data).await;
         for (what, id) in &acknowledged {
-            let inquiry =
-                conductor.inquiry(id).await.unwrap().unwrap_or_else(|| panic!("{what} {id} is lost"));
+            let inquiry = conductor
+                .inquiry(&InquiryId::new(id))
+                .await
+                .unwrap()
+                .unwrap_or_else(|| panic!("{what} {id} is lost"));
             match what.as_str() {
                 "submitted" => {}
                 "recorded" => assert!(inquiry.steps[&0].record.is_some(), "record of {id} is lost"),

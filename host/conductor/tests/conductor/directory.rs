@@ -4,6 +4,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use inquisitor_conductor::{Conductor, ConductorConfig, ConductorError, InquiryFilter};
 use inquisitor_journal::{AttemptStore as _, Journal, JournalError};
+use inquisitor_values::InquiryId;
 
 use crate::support::*;
 
@@ -25,7 +26,7 @@ async fn a_directory_keeps_its_member_and_its_data() {
     run(&conductor, "q", &manifest, 2).await;
     let (checkpoint, inquiry, status) = (
         conductor.checkpoint().await.unwrap(),
-        conductor.inquiry("q").await.unwrap(),
+        conductor.inquiry(&InquiryId::new("q")).await.unwrap(),
         conductor.status().await.unwrap(),
     );
     assert_eq!((status.role.as_str(), status.name.as_str()), ("leader", "a"));
@@ -41,7 +42,7 @@ async fn a_directory_keeps_its_member_and_its_data() {
             (identity.node_id, identity.incarnation, identity.cluster)
         );
         assert_eq!(conductor.checkpoint().await.unwrap(), checkpoint);
-        assert_eq!(conductor.inquiry("q").await.unwrap(), inquiry);
+        assert_eq!(conductor.inquiry(&InquiryId::new("q")).await.unwrap(), inquiry);
         assert_eq!(conductor.blob(&manifest).await.unwrap(), b"manifest");
         let now = conductor.status().await.unwrap();
         assert!(now.term >= status.term && now.applied_index >= status.applied_index, "{now:?}");
@@ -101,7 +102,7 @@ async fn after_shutdown_commands_and_reads_say_so() {
     conductor.shutdown().await;
     let error = conductor.propose(submit("q", &manifest, plan("n", 1))).await.unwrap_err();
     assert!(matches!(error, JournalError::Unavailable(_)), "{error}");
-    assert!(conductor.inquiry("q").await.unwrap_err().to_string().contains("shut down"));
+    assert!(conductor.inquiry(&InquiryId::new("q")).await.unwrap_err().to_string().contains("shut down"));
 }
 
 #[tokio::test]

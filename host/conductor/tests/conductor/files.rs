@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use inquisitor_conductor::{Conductor, ConductorConfig};
 use inquisitor_journal::{Applied, AttemptStore as _, Journal, StepRecord};
+use inquisitor_values::InquiryId;
 
 use crate::support::*;
 
@@ -62,6 +63,6 @@ async fn what_is_purged_and_pruned_makes_no_file_grow_for_ever() {
     );
     conductor.shutdown().await;
     let conductor = Conductor::open(config).await.unwrap();
-    let kept = conductor.inquiry("watch-0").await.unwrap().unwrap();
+    let kept = conductor.inquiry(&InquiryId::new("watch-0")).await.unwrap().unwrap();
     assert_eq!((kept.steps[&0].round, kept.steps[&0].history.len()), (ROUNDS - 1, 1));
 }

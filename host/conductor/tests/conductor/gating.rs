@@ -2,6 +2,7 @@
 
 use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal};
 use inquisitor_policy::{DEFAULT_TENANT, MAX_RECORD_BYTES, Policy};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::support::*;
 
@@ -9,8 +10,8 @@ fn update_tenant(name: &str, description: &str) -> Command {
     let mut changed = tenant(name, Some(1));
     changed.description = description.into();
     // An update must not change when the tenant was created.
-    changed.created = 999;
-    Command::UpdateTenant { tenant: Box::new(changed), at: 1 }
+    changed.created = Timestamp::from_nanos(999);
+    Command::UpdateTenant { tenant: Box::new(changed), at: Timestamp::from_nanos(1) }
 }
 
 #[tokio::test]
@@ -99,7 +100,10 @@ async fn a_tenant_goes_with_its_keys_and_plugins_but_not_with_running_inquiries(
             "tenant": "pharma", "keys": 1, "plugins": 1
         })
     );
-    assert!(conductor.inquiry("q").await.unwrap().is_some(), "its ended inquiries stay readable");
+    assert!(
+        conductor.inquiry(&InquiryId::new("q")).await.unwrap().is_some(),
+        "its ended inquiries stay readable"
+    );
 
     // After a restart everything is as it was.
     let shown = |registry: &inquisitor_conductor::Registry| {
@@ -129,7 +133,7 @@ async fn keys_are_taken_once_and_stay_listed_when_they_are_revoked() {
     let mut same_secret = key("b", None);
     same_secret.secret_hash = secret_hash("a");
     for taken in [same_id, same_secret] {
-        let command = Command::CreateKey { key: Box::new(taken), at: 1 };
+        let command = Command::CreateKey { key: Box::new(taken), at: Timestamp::from_nanos(1) };
         assert_eq!(refusal(&conductor, command).await, Refusal::KeyTaken);
     }
     assert_eq!(conductor.registry().key_by_hash(&secret_hash("a")).unwrap().id, "a");
@@ -137,7 +141,10 @@ async fn keys_are_taken_once_and_stay_listed_when_they_are_revoked() {
     assert_eq!(refusal(&conductor, revoke_key("z")).await, Refusal::NoSuchKey { id: "z".into() });
     done(&conductor, revoke_key("a")).await;
     already(&conductor, revoke_key("a")).await;
-    assert_eq!(conductor.registry().key_by_hash(&secret_hash("a")).unwrap().revoked, Some(700_000_000));
+    assert_eq!(
+        conductor.registry().key_by_hash(&secret_hash("a")).unwrap().revoked,
+        Some(Timestamp::from_nanos(700_000_000))
+    );
     assert_eq!(kinds(&conductor, 0).await, ["key-created", "key-revoked"]);
     let mut export = Vec::new();
     conductor.export_ledger(&mut export).unwrap();
@@ -194,7 +201,7 @@ async fn a_version_is_one_component_and_one_that_is_in_use_stays() {
     let refused = refusal(&conductor, install(two, "2.0.0", Some("pharma"))).await;
     assert!(matches!(&refused, Refusal::VersionTaken { digest, .. } if digest == six), "{refused}");
 
-    let none = Refusal::NoSuchPlugin { plugin: one.clone() };
+    let none = Refusal::NoSuchPlugin { plugin: one.to_string() };
     assert_eq!(refusal(&conductor, remove_plugin(one, None)).await, none);
     let empty = Refusal::NoSuchTenant { tenant: String::new() };
     assert_eq!(refusal(&conductor, remove_plugin(six, Some(""))).await, empty);
@@ -326,12 +333,15 @@ async fn what_cannot_be_kept_of_a_tenant_a_key_or_a_plugin_is_turned_away() {
     }
     let mut large = tenant("large", None);
     large.description = "d".repeat(MAX_RECORD_BYTES);
-    let command = Command::CreateTenant { tenant: Box::new(large), at: 1 };
+    let command = Command::CreateTenant { tenant: Box::new(large), at: Timestamp::from_nanos(1) };
     let error = conductor.propose(command).await.unwrap_err().to_string();
     assert!(error.contains(&format!("at most {MAX_RECORD_BYTES}")), "{error}");
     let mut plain = key("a", None);
     plain.secret_hash = "the secret itself".into();
-    let error = conductor.propose(Command::CreateKey { key: Box::new(plain), at: 1 }).await.unwrap_err();
+    let error = conductor
+        .propose(Command::CreateKey { key: Box::new(plain), at: Timestamp::from_nanos(1) })
+        .await
+        .unwrap_err();
     assert!(error.to_string().contains("hash") && !error.to_string().contains("itself"), "{error}");
     let component = conductor.put_blob(b"component".to_vec()).await.unwrap();
     assert!(conductor.propose(install(&component, "1\0", None)).await.is_err());

@@ -8,6 +8,7 @@ use inquisitor_journal::{
 use inquisitor_ledger::{
     Checkpoint, Entry, Hash, leaf_hash, verify_consistency, verify_export, verify_inclusion,
 };
+use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
 use crate::support::*;
 
@@ -36,8 +37,11 @@ async fn an_inquiry_from_submission_to_finding() {
     let skip = with_result(StepResult::Skipped { reason: "no need".to_owned().into() });
     done(&conductor, record("q", 1, skipped, skip.clone(), true)).await;
 
-    let inquiry = conductor.inquiry("q").await.unwrap().unwrap();
-    assert_eq!((inquiry.id.as_str(), &inquiry.manifest, inquiry.submitted), ("q", &manifest, 1_000_000_001));
+    let inquiry = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap();
+    assert_eq!(
+        (inquiry.id.as_str(), &inquiry.manifest, inquiry.submitted),
+        ("q", &manifest, Timestamp::from_nanos(1_000_000_001))
+    );
     assert_eq!(inquiry.plan, plan("n", 2));
     assert_eq!(inquiry.status, Status::Running);
     assert_eq!(inquiry.steps[&0].token, second);
@@ -46,12 +50,15 @@ async fn an_inquiry_from_submission_to_finding() {
     assert_eq!(inquiry.steps[&1].record, Some(skip));
 
     done(&conductor, conclude("q", "all well")).await;
-    let inquiry = conductor.inquiry("q").await.unwrap().unwrap();
-    let expected =
-        Status::Concluded { finding: Box::new(finding("all well")), artifacts: vec![], at: 4_000_000_000 };
+    let inquiry = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap();
+    let expected = Status::Concluded {
+        finding: Box::new(finding("all well")),
+        artifacts: vec![],
+        at: Timestamp::from_nanos(4_000_000_000),
+    };
     assert_eq!(inquiry.status, expected);
     assert!(conductor.unfinished().await.unwrap().is_empty());
-    assert_eq!(conductor.inquiry("other").await.unwrap(), None);
+    assert_eq!(conductor.inquiry(&InquiryId::new("other")).await.unwrap(), None);
 
     let mut export = Vec::new();
     conductor.export_ledger(&mut export).unwrap();
@@ -81,7 +88,7 @@ async fn submissions_are_idempotent_and_ids_are_taken_once() {
     already(&conductor, submit("q", &manifest, plan("n", 1))).await;
     let mut later = submit("q", &manifest, plan("n", 1));
     if let Command::Submit { at, .. } = &mut later {
-        *at += 1;
+        *at += TimeSpan::NANOSECOND;
     }
     already(&conductor, later).await;
     assert_eq!(refusal(&conductor, submit("q", &manifest, plan("n", 2))).await, Refusal::IdTaken);
@@ -117,7 +124,10 @@ async fn leases_follow_one_another_and_fence_the_earlier_ones() {
     assert_eq!(refusal(&conductor, record("q", 1, held, readings(1.0), true)).await, Refusal::LeaseLost);
     done(&conductor, record("q", 0, held, readings(2.0), true)).await;
     assert_eq!(refusal(&conductor, lease("q", 0, 3)).await, Refusal::StepDone);
-    assert_eq!(conductor.inquiry("q").await.unwrap().unwrap().steps[&0].record, Some(readings(2.0)));
+    assert_eq!(
+        conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps[&0].record,
+        Some(readings(2.0))
+    );
 }
 
 #[tokio::test]
@@ -186,8 +196,8 @@ async fn an_inquiry_ends_once() {
     already(&conductor, abort("r", broken.clone())).await;
     assert_eq!(refusal(&conductor, abort("r", Abort::TimedOut)).await, Refusal::Ended);
     assert_eq!(refusal(&conductor, conclude("r", "well")).await, Refusal::Ended);
-    let status = conductor.inquiry("r").await.unwrap().unwrap().status;
-    assert_eq!(status, Status::Aborted { reason: broken, at: 5_000_000_000 });
+    let status = conductor.inquiry(&InquiryId::new("r")).await.unwrap().unwrap().status;
+    assert_eq!(status, Status::Aborted { reason: broken, at: Timestamp::from_nanos(5_000_000_000) });
 }
 
 #[tokio::test]
@@ -267,9 +277,12 @@ async fn what_cannot_be_kept_is_turned_away_before_it_is_proposed() {
     assert!(error.contains("not finite"), "{error}");
 
     let mut unknown = readings(1.0);
-    unknown.transcript = Some(Attached::Blob("00".repeat(32)));
+    unknown.transcript = Some(Attached::Blob(Digest::from_hex("00".repeat(32))));
     let error = conductor.propose(record("q", 0, token, unknown, true)).await.unwrap_err();
-    assert!(matches!(&error, JournalError::Blob { digest, .. } if *digest == "00".repeat(32)), "{error}");
+    assert!(
+        matches!(&error, JournalError::Blob { digest, .. } if *digest == "00".repeat(32).as_str()),
+        "{error}"
+    );
     assert!(error.to_string().contains("put it first"), "{error}");
 
     for id in ["", "a\0b", &"x".repeat(65)] {

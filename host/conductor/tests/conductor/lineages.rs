@@ -12,7 +12,7 @@ use inquisitor_journal::{
     Abort, Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Refusal, StepRecord,
     StepResult, Token,
 };
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
 
 use crate::support::*;
 
@@ -34,14 +34,14 @@ async fn watching(dir: &tempfile::TempDir) -> Conductor {
 }
 
 fn of(inquiry: &str, change: LineageChange) -> Command {
-    Command::Lineage { inquiry: inquiry.into(), change, at: 1_000_000_002 }
+    Command::Lineage { inquiry: inquiry.into(), change, at: Timestamp::from_nanos(1_000_000_002) }
 }
 
 fn topic() -> Topic {
     Topic { requirement: "storage".into(), subject: "shelf".into(), cause: AlarmCause::Above }
 }
 
-fn opens(inquiry: &str, raised: i64) -> Command {
+fn opens(inquiry: &str, raised: Timestamp) -> Command {
     let (quantity, unit) = ("temperature".into(), "Cel".into());
     let incident = Incident {
         topic: topic(),
@@ -55,7 +55,7 @@ fn opens(inquiry: &str, raised: i64) -> Command {
     of(inquiry, LineageChange::Alarm(Transition::Open(incident)))
 }
 
-fn closes(inquiry: &str, until: i64) -> Command {
+fn closes(inquiry: &str, until: Timestamp) -> Command {
     of(inquiry, LineageChange::Alarm(Transition::Close(topic(), Closing { until, value: Some(5.0) })))
 }
 
@@ -79,12 +79,12 @@ fn archives(batch: u64, readings: u64) -> Command {
     )
 }
 
-fn period(from: i64, chunks_until: u64, readings: ChunkData) -> Command {
+fn period(from: Timestamp, chunks_until: u64, readings: ChunkData) -> Command {
     let period = Period {
-        name: from.to_string(),
+        name: from.as_nanos().to_string(),
         inquiry: "q".into(),
         from,
-        until: from + 100,
+        until: from + TimeSpan::from_nanos(100),
         verdict: Verdict::Verified,
         readings: 3,
         alarms: 0,
@@ -105,13 +105,13 @@ async fn a_transition_that_is_proposed_again_changes_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let conductor = watching(&dir).await;
     assert_eq!(conductor.format(), DataFormat::V2);
-    already(&conductor, closes("q", 5)).await;
-    done(&conductor, opens("q", 10)).await;
-    already(&conductor, opens("q", 12)).await;
-    done(&conductor, closes("q", 20)).await;
-    already(&conductor, opens("q", 10)).await;
-    done(&conductor, opens("q", 30)).await;
-    already(&conductor, closes("q", 20)).await;
+    already(&conductor, closes("q", Timestamp::from_nanos(5))).await;
+    done(&conductor, opens("q", Timestamp::from_nanos(10))).await;
+    already(&conductor, opens("q", Timestamp::from_nanos(12))).await;
+    done(&conductor, closes("q", Timestamp::from_nanos(20))).await;
+    already(&conductor, opens("q", Timestamp::from_nanos(10))).await;
+    done(&conductor, opens("q", Timestamp::from_nanos(30))).await;
+    already(&conductor, closes("q", Timestamp::from_nanos(20))).await;
     assert_eq!((ids(&conductor, true).await, conductor.format()), (vec![3, 1], DataFormat::V7));
 
     done(&conductor, abort("q", Abort::Cancelled)).await;
@@ -124,26 +124,34 @@ async fn a_transition_that_is_proposed_again_changes_nothing() {
 async fn an_open_alarm_outlives_the_inquiry_that_opened_it() {
     let dir = tempfile::tempdir().unwrap();
     let conductor = watching(&dir).await;
-    done(&conductor, opens("q", 10)).await;
+    done(&conductor, opens("q", Timestamp::from_nanos(10))).await;
     done(&conductor, submission(&conductor, "next", Some("q")).await).await;
     let second = submission(&conductor, "other", Some("q")).await;
     assert_eq!(refusal(&conductor, second).await, Refusal::CannotTakeOver { inquiry: "q".into() });
-    already(&conductor, closes("q", 20)).await;
+    already(&conductor, closes("q", Timestamp::from_nanos(20))).await;
     done(&conductor, abort("q", Abort::Cancelled)).await;
-    let remove =
-        |inquiry: &str| Command::RemoveInquiry { inquiry: inquiry.into(), rule: "test".into(), at: 9 };
+    let remove = |inquiry: &str| Command::RemoveInquiry {
+        inquiry: inquiry.into(),
+        rule: "test".into(),
+        at: Timestamp::from_nanos(9),
+    };
     done(&conductor, remove("q")).await;
 
-    done(&conductor, closes("next", 20)).await;
+    done(&conductor, closes("next", Timestamp::from_nanos(20))).await;
     assert_eq!(ids(&conductor, false).await, [1]);
-    let signature = Signature { key: "k".into(), name: "Ada".into(), reason: "door".into(), at: 3 };
+    let signature = Signature {
+        key: "k".into(),
+        name: "Ada".into(),
+        reason: "door".into(),
+        at: Timestamp::from_nanos(3),
+    };
     done(&conductor, of("next", LineageChange::Acknowledge { alarm: 1, signature })).await;
     assert_eq!((ids(&conductor, false).await, ids(&conductor, true).await), (vec![], vec![1]));
 
     done(&conductor, abort("next", Abort::Cancelled)).await;
     done(&conductor, remove("next")).await;
     assert_eq!((ids(&conductor, true).await, conductor.unsettled_alarms().await.unwrap()), (vec![], vec![]));
-    assert!(conductor.watch("q", 0).await.unwrap().standings.is_empty());
+    assert!(conductor.watch(&InquiryId::new("q"), Timestamp::EPOCH).await.unwrap().standings.is_empty());
 }
 
 #[tokio::test]
@@ -166,9 +174,9 @@ async fn a_period_replaces_only_the_chunks_that_it_was_drawn_from_and_its_blob_i
     already(&conductor, archives(0, 5)).await;
     done(&conductor, archives(1, 4)).await;
     let blob = conductor.put_blob(b"readings".to_vec()).await.unwrap();
-    done(&conductor, period(100, 1, ChunkData::Blob(blob.clone()))).await;
-    already(&conductor, period(100, 2, ChunkData::Inline(Vec::new()))).await;
-    let open = conductor.chunks("q", Chunks::Open).await.unwrap();
+    done(&conductor, period(Timestamp::from_nanos(100), 1, ChunkData::Blob(blob.clone()))).await;
+    already(&conductor, period(Timestamp::from_nanos(100), 2, ChunkData::Inline(Vec::new()))).await;
+    let open = conductor.chunks(&InquiryId::new("q"), Chunks::Open).await.unwrap();
     assert_eq!(
         (Vec::from_iter(open.chunks.iter().map(|chunk| chunk.readings)), open.lineage.open_readings),
         (vec![2, 4], 6)
@@ -187,14 +195,38 @@ async fn a_period_replaces_only_the_chunks_that_it_was_drawn_from_and_its_blob_i
         }
         conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap().deleted
     };
-    let expire = || of("q", LineageChange::Expire { before: 1000, only_readings: true, rule: "test".into() });
+    let expire = || {
+        of(
+            "q",
+            LineageChange::Expire {
+                before: Timestamp::from_nanos(1000),
+                only_readings: true,
+                rule: "test".into(),
+            },
+        )
+    };
     already(&conductor, expire()).await;
     assert_eq!(sweep().await, 0, "the newest period keeps its readings");
-    done(&conductor, period(200, 2, ChunkData::Inline(Vec::new()))).await;
-    assert_eq!(conductor.expiring_lineages("default", 1000, true).await.unwrap(), ["q"]);
+    done(&conductor, period(Timestamp::from_nanos(200), 2, ChunkData::Inline(Vec::new()))).await;
+    assert_eq!(
+        conductor.expiring_lineages("default", Timestamp::from_nanos(1000), true).await.unwrap(),
+        ["q"]
+    );
     done(&conductor, expire()).await;
-    assert!(conductor.expiring_lineages("default", 1000, true).await.unwrap().is_empty());
-    assert_eq!((sweep().await, conductor.periods("q", 0..1000, 10).await.unwrap().len()), (1, 2));
+    assert!(
+        conductor.expiring_lineages("default", Timestamp::from_nanos(1000), true).await.unwrap().is_empty()
+    );
+    assert_eq!(
+        (
+            sweep().await,
+            conductor
+                .periods(&InquiryId::new("q"), Timestamp::EPOCH..Timestamp::from_nanos(1000), 10)
+                .await
+                .unwrap()
+                .len()
+        ),
+        (1, 2)
+    );
 }
 
 fn walk(path: &std::path::Path) -> Vec<std::path::PathBuf> {
@@ -208,7 +240,7 @@ fn walk(path: &std::path::Path) -> Vec<std::path::PathBuf> {
 async fn an_alarm_keeps_its_peak_without_a_ledger_entry() {
     let dir = tempfile::tempdir().unwrap();
     let conductor = watching(&dir).await;
-    done(&conductor, opens("q", 10)).await;
+    done(&conductor, opens("q", Timestamp::from_nanos(10))).await;
     let ledger = conductor.ledger_checkpoint().unwrap().size;
     for value in [25.0, 11.0] {
         let change = Transition::GoOn(topic(), Progress { latest: value, peak: value }, "Cel".into());
@@ -228,7 +260,7 @@ async fn chunks_are_appended_and_sealed_once_and_then_expire() {
     let touching = async |times| {
         Vec::from_iter(
             conductor
-                .chunks("q", Chunks::Touching(times))
+                .chunks(&InquiryId::new("q"), Chunks::Touching(times))
                 .await
                 .unwrap()
                 .chunks
@@ -237,37 +269,57 @@ async fn chunks_are_appended_and_sealed_once_and_then_expire() {
         )
     };
     let append = |batch, chunk| LineageChange::Append { batch, archived: [(0, 7)].into(), chunk };
-    let seal = LineageChange::Seal { numbers: vec![0, 1], chunk: dated(3, (0, 19)) };
+    let seal = LineageChange::Seal {
+        numbers: vec![0, 1],
+        chunk: dated(3, (Timestamp::EPOCH, Timestamp::from_nanos(19))),
+    };
     // The last chunk has a late reading.
-    for change in
-        [append(0, dated(1, (0, 9))), append(1, dated(2, (10, 19))), append(2, dated(4, (5, 29))), seal]
-    {
+    for change in [
+        append(0, dated(1, (Timestamp::EPOCH, Timestamp::from_nanos(9)))),
+        append(1, dated(2, (Timestamp::from_nanos(10), Timestamp::from_nanos(19)))),
+        append(2, dated(4, (Timestamp::from_nanos(5), Timestamp::from_nanos(29)))),
+        seal,
+    ] {
         done(&conductor, of("q", change.clone())).await;
         already(&conductor, of("q", change)).await;
     }
     assert_eq!(
-        [touching(0..5).await, touching(0..6).await, touching(20..99).await],
+        [
+            touching(Timestamp::EPOCH..Timestamp::from_nanos(5)).await,
+            touching(Timestamp::EPOCH..Timestamp::from_nanos(6)).await,
+            touching(Timestamp::from_nanos(20)..Timestamp::from_nanos(99)).await
+        ],
         [vec![3], vec![3, 4], vec![4]]
     );
-    assert_eq!(conductor.unsealed("q").await.unwrap().len(), 1);
+    assert_eq!(conductor.unsealed(&InquiryId::new("q")).await.unwrap().len(), 1);
 
     let (lineage, _, archived) = conductor.oldest_series().await.unwrap().remove(0);
     let expire = |before| of(&lineage, LineageChange::ExpireSeries { before, rule: "test".into() });
     already(&conductor, expire(archived)).await;
-    done(&conductor, expire(archived + 1)).await;
-    assert!(touching(0..99).await.is_empty());
+    done(&conductor, expire(archived + TimeSpan::NANOSECOND)).await;
+    assert!(touching(Timestamp::EPOCH..Timestamp::from_nanos(99)).await.is_empty());
 }
 
 #[tokio::test]
 async fn a_round_renews_its_lease_and_is_recorded_once() {
     let dir = tempfile::tempdir().unwrap();
     let conductor = watching(&dir).await;
-    let plan = conductor.inquiry("q").await.unwrap().unwrap().plan;
+    let plan = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().plan;
     let step = plan.steps.iter().position(|step| plan.probe_interval(step).is_some()).unwrap();
-    let lease =
-        Command::Lease { inquiry: "q".into(), step, round: 0, attempt: 1, executor: "a".into(), at: 1 };
+    let lease = Command::Lease {
+        inquiry: "q".into(),
+        step,
+        round: 0,
+        attempt: 1,
+        executor: "a".into(),
+        at: Timestamp::from_nanos(1),
+    };
     let Applied::Leased(token) = conductor.propose(lease).await.unwrap() else { panic!("no lease") };
-    let record = Box::new(StepRecord::without_call(StepResult::Inline(Default::default()), 1, 2));
+    let record = Box::new(StepRecord::without_call(
+        StepResult::Inline(Default::default()),
+        Timestamp::from_nanos(1),
+        Timestamp::from_nanos(2),
+    ));
     done(
         &conductor,
         Command::Record {
@@ -294,6 +346,6 @@ async fn a_round_renews_its_lease_and_is_recorded_once() {
     for stale in [round(3, token.term, 3), round(4, token.term, 2), round(4, token.term - 1, 3)] {
         assert!(matches!(conductor.propose(stale).await.unwrap(), Applied::Refused(_)));
     }
-    let state = &conductor.inquiry("q").await.unwrap().unwrap().steps[&step];
+    let state = &conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps[&step];
     assert_eq!((state.round, state.missed, state.executor.as_str()), (3, 2, "b"));
 }

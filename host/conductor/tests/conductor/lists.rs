@@ -5,13 +5,14 @@ use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal, Status};
 use inquisitor_ledger::{Entry, Hash};
 use inquisitor_policy::Origin;
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use crate::support::*;
 
 async fn ids(conductor: &Conductor, filter: &InquiryFilter) -> Vec<String> {
     let page = conductor.inquiries(filter, None, 100).await.unwrap();
     assert_eq!(page.next, None);
-    page.items.into_iter().map(|one| one.id).collect()
+    page.items.into_iter().map(|one| one.id.into()).collect()
 }
 
 #[tokio::test]
@@ -53,10 +54,10 @@ async fn a_filter_passes_those_that_match_all_of_it() {
     ] {
         assert_eq!(ids(&conductor, &filter).await, expected, "{filter:?}");
     }
-    let summary = conductor.summary("q2").await.unwrap().unwrap();
+    let summary = conductor.summary(&InquiryId::new("q2")).await.unwrap().unwrap();
     assert_eq!((summary.tenant.as_str(), summary.manifest_digest), ("a", "ab".repeat(32)));
     assert_eq!((summary.manifest, summary.origin), (manifest, Origin::Key { key: "k".into() }));
-    assert_eq!(conductor.summary("q9").await.unwrap(), None);
+    assert_eq!(conductor.summary(&InquiryId::new("q9")).await.unwrap(), None);
 }
 
 #[tokio::test]
@@ -99,23 +100,23 @@ async fn the_entries_of_an_inquiry_are_its_own() {
             .map(|(index, bytes)| (index, Entry::parse(&bytes, index).unwrap().kind))
             .collect::<Vec<_>>()
     };
-    let own = shown(conductor.inquiry_entries("q-2", 0, 100).await.unwrap());
+    let own = shown(conductor.inquiry_entries(&InquiryId::new("q-2"), 0, 100).await.unwrap());
     let expected = [(0, "inquiry-submitted"), (6, "access-decided"), (7, "inquiry-cancel-requested")];
     assert_eq!(own, expected.map(|(index, kind)| (index, kind.to_owned())));
-    assert_eq!(shown(conductor.inquiry_entries("q-2", 1, 1).await.unwrap()), own[1..2]);
-    assert_eq!(conductor.inquiry_entries("q", 0, 100).await.unwrap().len(), 4);
-    let last = shown(conductor.last_entries("q-2", u64::MAX, 2).await.unwrap());
+    assert_eq!(shown(conductor.inquiry_entries(&InquiryId::new("q-2"), 1, 1).await.unwrap()), own[1..2]);
+    assert_eq!(conductor.inquiry_entries(&InquiryId::new("q"), 0, 100).await.unwrap().len(), 4);
+    let last = shown(conductor.last_entries(&InquiryId::new("q-2"), u64::MAX, 2).await.unwrap());
     assert_eq!(last, [own[2].clone(), own[1].clone()]);
-    assert_eq!(shown(conductor.last_entries("q-2", 6, 2).await.unwrap()), own[..1]);
-    assert!(conductor.last_entries("none", u64::MAX, 2).await.unwrap().is_empty());
+    assert_eq!(shown(conductor.last_entries(&InquiryId::new("q-2"), 6, 2).await.unwrap()), own[..1]);
+    assert!(conductor.last_entries(&InquiryId::new("none"), u64::MAX, 2).await.unwrap().is_empty());
 
-    let cancelled = conductor.outline("q-2").await.unwrap().unwrap();
-    assert_eq!(cancelled, conductor.inquiry("q-2").await.unwrap().unwrap().into());
+    let cancelled = conductor.outline(&InquiryId::new("q-2")).await.unwrap().unwrap();
+    assert_eq!(cancelled, conductor.inquiry(&InquiryId::new("q-2")).await.unwrap().unwrap().into());
     assert!(cancelled.running && cancelled.cancel_requested && !cancelled.continuous);
-    let ran = conductor.outline("q").await.unwrap().unwrap();
-    assert_eq!(ran, conductor.inquiry("q").await.unwrap().unwrap().into());
-    assert_eq!(conductor.outline("none").await.unwrap(), None);
-    assert!(conductor.inquiry_entries("", 0, 100).await.unwrap().is_empty());
+    let ran = conductor.outline(&InquiryId::new("q")).await.unwrap().unwrap();
+    assert_eq!(ran, conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().into());
+    assert_eq!(conductor.outline(&InquiryId::new("none")).await.unwrap(), None);
+    assert!(conductor.inquiry_entries(&InquiryId::new(""), 0, 100).await.unwrap().is_empty());
 }
 
 #[tokio::test]
@@ -176,23 +177,27 @@ async fn what_is_kept_no_longer_is_found_oldest_first_and_leaves_its_entries() {
         done(&conductor, conclude(ended, "well")).await;
     }
     let expired = async |keep, before| conductor.expired("default", keep, before, 10).await.unwrap();
-    assert_eq!(expired(None, None).await, Vec::<String>::new());
+    assert_eq!(expired(None, None).await, Vec::<InquiryId>::new());
     assert_eq!(expired(Some(2), None).await, ["q0"]);
     assert_eq!(expired(Some(1), None).await, ["q0", "q1"]);
     assert_eq!(expired(Some(0), None).await, ["q0", "q1", "q3"]);
-    assert_eq!(expired(Some(9), None).await, Vec::<String>::new());
-    assert_eq!(expired(None, Some(i64::MAX)).await, ["q0", "q1", "q3"]);
-    assert_eq!(expired(Some(9), Some(i64::MIN)).await, Vec::<String>::new());
+    assert_eq!(expired(Some(9), None).await, Vec::<InquiryId>::new());
+    assert_eq!(expired(None, Some(Timestamp::MAX)).await, ["q0", "q1", "q3"]);
+    assert_eq!(expired(Some(9), Some(Timestamp::MIN)).await, Vec::<InquiryId>::new());
 
-    let remove = |id: &str| Command::RemoveInquiry { inquiry: id.into(), rule: "r".into(), at: 7 };
+    let remove = |id: &str| Command::RemoveInquiry {
+        inquiry: id.into(),
+        rule: "r".into(),
+        at: Timestamp::from_nanos(7),
+    };
     let running = conductor.propose(remove("q2")).await.unwrap();
     assert_eq!(running, Applied::Refused(Refusal::NotEnded { inquiry: "q2".into() }));
-    let entries = conductor.inquiry_entries("q0", 0, 100).await.unwrap().len();
+    let entries = conductor.inquiry_entries(&InquiryId::new("q0"), 0, 100).await.unwrap().len();
     done(&conductor, remove("q0")).await;
-    assert_eq!(conductor.inquiry("q0").await.unwrap(), None);
-    assert_eq!(conductor.removed("q0").await.unwrap().unwrap().tenant, "default");
+    assert_eq!(conductor.inquiry(&InquiryId::new("q0")).await.unwrap(), None);
+    assert_eq!(conductor.removed(&InquiryId::new("q0")).await.unwrap().unwrap().tenant, "default");
     assert_eq!(ids(&conductor, &InquiryFilter::default()).await, ["q4", "q3", "q2", "q1"]);
-    assert_eq!(conductor.inquiry_entries("q0", 0, 100).await.unwrap().len(), entries + 1);
+    assert_eq!(conductor.inquiry_entries(&InquiryId::new("q0"), 0, 100).await.unwrap().len(), entries + 1);
 }
 
 #[tokio::test]
@@ -209,11 +214,15 @@ async fn the_text_of_a_manifest_goes_with_its_last_inquiry() {
         done(&conductor, submission).await;
         done(&conductor, conclude(id, "well")).await;
     }
-    let remove = |id: &str| Command::RemoveInquiry { inquiry: id.into(), rule: "r".into(), at: 7 };
+    let remove = |id: &str| Command::RemoveInquiry {
+        inquiry: id.into(),
+        rule: "r".into(),
+        at: Timestamp::from_nanos(7),
+    };
     done(&conductor, remove("first")).await;
-    assert_eq!(conductor.blob(&manifest).await.unwrap(), TEXT.as_bytes());
+    assert_eq!(conductor.blob(&Digest::from_hex(&manifest)).await.unwrap(), TEXT.as_bytes());
     done(&conductor, remove("second")).await;
-    assert!(conductor.blob(&manifest).await.is_err());
+    assert!(conductor.blob(&Digest::from_hex(&manifest)).await.is_err());
 }
 
 #[tokio::test]
@@ -223,16 +232,23 @@ async fn readings_may_go_before_their_inquiry() {
     let manifest = manifest(&conductor).await;
     run(&conductor, "q", &manifest, 1).await;
     done(&conductor, submit("r", &manifest, plan("n", 1))).await;
-    let old = async || conductor.with_old_readings("default", i64::MAX, 10).await.unwrap();
+    let old = async || conductor.with_old_readings("default", Timestamp::MAX, 10).await.unwrap();
     assert_eq!(old().await, ["q"]);
-    let remove = |id: &str| Command::RemoveReadings { inquiry: id.into(), rule: "r".into(), at: 7 };
+    let remove = |id: &str| Command::RemoveReadings {
+        inquiry: id.into(),
+        rule: "r".into(),
+        at: Timestamp::from_nanos(7),
+    };
     let running = conductor.propose(remove("r")).await.unwrap();
     assert_eq!(running, Applied::Refused(Refusal::NotEnded { inquiry: "r".into() }));
-    assert!(conductor.removed_readings("q").await.unwrap().is_none());
+    assert!(conductor.removed_readings(&InquiryId::new("q")).await.unwrap().is_none());
     done(&conductor, remove("q")).await;
-    assert_eq!(conductor.removed_readings("q").await.unwrap().unwrap().at, 7);
-    assert_eq!(old().await, Vec::<String>::new());
-    let inquiry = conductor.inquiry("q").await.unwrap().unwrap();
+    assert_eq!(
+        conductor.removed_readings(&InquiryId::new("q")).await.unwrap().unwrap().at,
+        Timestamp::from_nanos(7)
+    );
+    assert_eq!(old().await, Vec::<InquiryId>::new());
+    let inquiry = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap();
     assert!(matches!(inquiry.status, Status::Concluded { .. }));
     assert!(inquiry.steps.values().all(|step| step.record.is_none()));
 }

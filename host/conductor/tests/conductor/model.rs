@@ -3,6 +3,7 @@
 use inquisitor_journal::{Abort, AttemptStore as _, Command, Journal, Token};
 use inquisitor_ledger::verify_export;
 use inquisitor_policy::{DEFAULT_TENANT, Tenant};
+use inquisitor_values::{Digest, Timestamp};
 use proptest::prelude::*;
 
 use crate::reference::Model;
@@ -132,8 +133,8 @@ fn draw() -> impl Strategy<Value = (bool, Draw)> {
 
 /// What commands name.
 struct World {
-    manifest: String,
-    components: [String; 2],
+    manifest: Digest,
+    components: [Digest; 2],
 }
 
 fn tenant_name(tenant: u8) -> &'static str {
@@ -174,7 +175,7 @@ fn commands(draw: &Draw, world: &World, model: &Model) -> Vec<Command> {
         Draw::Observe { inquiry, skip } => {
             let id = id(inquiry);
             let (round, last) = held(&id, 0);
-            let recorded = model.inquiries.get(&id).and_then(|there| there.steps.get(&0));
+            let recorded = model.inquiries.get(id.as_str()).and_then(|there| there.steps.get(&0));
             let next = match recorded {
                 Some(step) if step.record.is_some() => round + 1 + skip,
                 _ => round,
@@ -193,16 +194,16 @@ fn commands(draw: &Draw, world: &World, model: &Model) -> Vec<Command> {
             abort(&id(inquiry), if *timed_out { Abort::TimedOut } else { Abort::Cancelled })
         }
         Draw::CreateTenant { tenant, limit } => {
-            Command::CreateTenant { tenant: described(*tenant, *limit), at: 1 }
+            Command::CreateTenant { tenant: described(*tenant, *limit), at: Timestamp::from_nanos(1) }
         }
         Draw::UpdateTenant { tenant, limit } => {
-            Command::UpdateTenant { tenant: described(*tenant, *limit), at: 1 }
+            Command::UpdateTenant { tenant: described(*tenant, *limit), at: Timestamp::from_nanos(1) }
         }
         Draw::RemoveTenant { tenant } => remove_tenant(tenant_name(*tenant)),
         Draw::CreateKey { key: id, secret, tenant } => {
             let mut key = key(&id.to_string(), owner(tenant));
             key.secret_hash = secret_hash(&secret.to_string());
-            Command::CreateKey { key: Box::new(key), at: 1 }
+            Command::CreateKey { key: Box::new(key), at: Timestamp::from_nanos(1) }
         }
         Draw::RevokeKey { key } => revoke_key(&key.to_string()),
         Draw::Install { component: digest, version, tenant } => {

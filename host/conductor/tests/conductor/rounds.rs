@@ -6,7 +6,7 @@ use inquisitor_journal::{
     Token,
 };
 use inquisitor_ledger::{Entry, Frontier};
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, InquiryId, Timestamp};
 
 use crate::support::*;
 
@@ -50,13 +50,13 @@ async fn rounds_follow_one_another_and_those_in_between_were_missed() {
     let attempts = Refusal::AttemptOutOfOrder { asked: 1, last: 2 };
     assert_eq!(refusal(&conductor, lease_round("q", 0, 4, 1)).await, attempts, "attempts go on counting");
     let third = begun(&conductor, 4, 3).await;
-    let inquiry = conductor.inquiry("q").await.unwrap().unwrap();
+    let inquiry = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap();
     let step = &inquiry.steps[&0];
     assert_eq!((step.round, step.missed, step.token), (4, 3, third));
     assert_eq!((&step.earlier, &step.record), (&vec![], &None), "those of round 0 are history");
     assert_eq!(step.history, [(0, readings(0.0))]);
-    assert_eq!(conductor.summary("q").await.unwrap().unwrap().missed, 3);
-    let outline = conductor.outline("q").await.unwrap().unwrap();
+    assert_eq!(conductor.summary(&InquiryId::new("q")).await.unwrap().unwrap().missed, 3);
+    let outline = conductor.outline(&InquiryId::new("q")).await.unwrap().unwrap();
     assert!(outline.continuous && outline.running && !outline.cancel_requested);
     assert_eq!(outline, inquiry.into());
 
@@ -67,7 +67,7 @@ async fn rounds_follow_one_another_and_those_in_between_were_missed() {
     done(&conductor, record_round("q", 0, 4, third, failed("silent"), false)).await;
     let fourth = begun(&conductor, 4, 4).await;
     done(&conductor, record_round("q", 0, 4, fourth, readings(4.0), true)).await;
-    let step = conductor.inquiry("q").await.unwrap().unwrap().steps.remove(&0).unwrap();
+    let step = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps.remove(&0).unwrap();
     assert_eq!(step.earlier, [failed("silent")]);
     assert_eq!(step.record, Some(readings(4.0)));
     assert_eq!(step.history, [(0, readings(0.0))]);
@@ -78,7 +78,11 @@ async fn rounds_follow_one_another_and_those_in_between_were_missed() {
     let token = leased(&conductor, "q", 1, 1).await;
     done(&conductor, record("q", 1, token, readings(0.0), true)).await;
     assert_eq!(refusal(&conductor, lease_round("q", 1, 1, 2)).await, order(1, 0));
-    assert_eq!(conductor.summary("q").await.unwrap().unwrap().recorded, 2, "each step counts once");
+    assert_eq!(
+        conductor.summary(&InquiryId::new("q")).await.unwrap().unwrap().recorded,
+        2,
+        "each step counts once"
+    );
 }
 
 #[tokio::test]
@@ -89,7 +93,7 @@ async fn the_oldest_round_makes_room_and_the_ledger_says_so() {
     for (round, attempt) in [(0, 1), (1, 2), (3, 3), (4, 4)] {
         tokens.push(observe(&conductor, round, attempt).await);
     }
-    let step = conductor.inquiry("q").await.unwrap().unwrap().steps.remove(&0).unwrap();
+    let step = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps.remove(&0).unwrap();
     assert_eq!((step.history, step.record), (vec![(3, readings(3.0))], Some(readings(4.0))));
     let gathered = rounds(&conductor, 0, 3).await;
     let pruned: Vec<_> =
@@ -102,7 +106,7 @@ async fn the_oldest_round_makes_room_and_the_ledger_says_so() {
 
 /// The gathered entries, from a number on.
 async fn rounds(conductor: &Conductor, first: u64, count: u64) -> Vec<Entry> {
-    let entries = conductor.gathered_entries("q", first, count).await.unwrap();
+    let entries = conductor.gathered_entries(&InquiryId::new("q"), first, count).await.unwrap();
     (first..).zip(entries).map(|(number, bytes)| Entry::parse(&bytes, number).unwrap()).collect()
 }
 
@@ -154,7 +158,8 @@ async fn the_ledger_has_one_entry_for_many_rounds_and_each_can_be_proved() {
     assert_eq!((closed.kind.as_str(), end.kind.as_str()), ("rounds-recorded", "inquiry-concluded"));
     assert_eq!(closed.body["root"], root(&rounds(&conductor, 9, 1).await));
 
-    let remove = Command::RemoveInquiry { inquiry: "q".into(), rule: "r".into(), at: 9 };
+    let remove =
+        Command::RemoveInquiry { inquiry: "q".into(), rule: "r".into(), at: Timestamp::from_nanos(9) };
     done(&conductor, remove).await;
     assert_eq!(rounds(&conductor, 0, 100).await, []);
 }
@@ -169,7 +174,7 @@ async fn what_rounds_brought_is_kept_about_as_long_as_the_rounds() {
             done(&conductor, close_rounds("q")).await;
         }
     }
-    let kept = conductor.gathered_entries("q", 0, 100).await.unwrap().len();
+    let kept = conductor.gathered_entries(&InquiryId::new("q"), 0, 100).await.unwrap().len();
     // The entries behind the latest ledger entry, and those that the ledger does not have yet.
     assert_eq!(kept, 14);
 }
@@ -185,8 +190,11 @@ async fn a_finding_stands_until_the_next_one_or_the_end() {
     for reason in ["so far", "further on"] {
         done(&conductor, update("q", reason)).await;
         already(&conductor, update("q", reason)).await;
-        let interim = conductor.inquiry("q").await.unwrap().unwrap().interim;
-        assert_eq!(interim, Some(Interim { finding: finding(reason), at: 3_500_000_000 }));
+        let interim = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().interim;
+        assert_eq!(
+            interim,
+            Some(Interim { finding: finding(reason), at: Timestamp::from_nanos(3_500_000_000) })
+        );
     }
     assert_eq!(refusal(&conductor, conclude("q", "well")).await, Refusal::StepsMissing { step: 0 });
     observe(&conductor, 0, 1).await;
@@ -196,7 +204,7 @@ async fn a_finding_stands_until_the_next_one_or_the_end() {
     let token = leased(&conductor, "q", 1, 1).await;
     done(&conductor, record("q", 1, token, readings(0.0), true)).await;
     done(&conductor, conclude("q", "well")).await;
-    let inquiry = conductor.inquiry("q").await.unwrap().unwrap();
+    let inquiry = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap();
     assert_eq!(inquiry.interim, None);
     assert!(matches!(inquiry.status, Status::Concluded { .. }));
     assert_eq!(refusal(&conductor, update("q", "late")).await, Refusal::Ended);
@@ -210,10 +218,16 @@ async fn an_inquiry_is_asked_to_end_once() {
     assert_eq!(refusal(&conductor, cancel("r")).await, Refusal::NoSuchInquiry { inquiry: "r".into() });
     done(&conductor, cancel("q")).await;
     already(&conductor, cancel("q")).await;
-    let summary = conductor.summary("q").await.unwrap().unwrap();
-    assert_eq!((summary.cancel_requested, summary.continuous), (Some(3_600_000_000), true));
-    let inquiry = conductor.inquiry("q").await.unwrap().unwrap();
-    assert_eq!((inquiry.cancel_requested, inquiry.status), (Some(3_600_000_000), Status::Running));
+    let summary = conductor.summary(&InquiryId::new("q")).await.unwrap().unwrap();
+    assert_eq!(
+        (summary.cancel_requested, summary.continuous),
+        (Some(Timestamp::from_nanos(3_600_000_000)), true)
+    );
+    let inquiry = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap();
+    assert_eq!(
+        (inquiry.cancel_requested, inquiry.status),
+        (Some(Timestamp::from_nanos(3_600_000_000)), Status::Running)
+    );
     done(&conductor, abort("q", Abort::Cancelled)).await;
     assert_eq!(refusal(&conductor, cancel("q")).await, Refusal::Ended);
     assert_eq!(
@@ -224,12 +238,12 @@ async fn an_inquiry_is_asked_to_end_once() {
 
 /// The rows that the current round of the observing step reads.
 async fn pushed(conductor: &Conductor) -> String {
-    let parts = conductor.pushed("q", 0).await.unwrap();
+    let parts = conductor.pushed(&InquiryId::new("q"), 0).await.unwrap();
     String::from_utf8(parts.concat()).unwrap()
 }
 
 async fn push(conductor: &Conductor, rows: &str) -> Applied {
-    let command = Command::Push { inquiry: "q".into(), rows: rows.to_owned(), at: 3 };
+    let command = Command::Push { inquiry: "q".into(), rows: rows.to_owned(), at: Timestamp::from_nanos(3) };
     conductor.propose(command).await.unwrap()
 }
 
@@ -238,7 +252,7 @@ async fn read_round(conductor: &Conductor, round: u32, record: StepRecord) -> (S
     let token = begun(conductor, round, round + 1).await;
     let rows = pushed(conductor).await;
     done(conductor, record_round("q", 0, round, token, record, true)).await;
-    (rows, conductor.behind("q").await.unwrap() == [0])
+    (rows, conductor.behind(&InquiryId::new("q")).await.unwrap() == [0])
 }
 
 #[tokio::test]
@@ -269,7 +283,7 @@ async fn a_backlog_is_read_in_parts_and_only_a_rejected_push_is_given_up() {
 async fn no_rows_are_taken_once_the_end_was_asked_for() {
     let dir = tempfile::tempdir().unwrap();
     let conductor = watching(dir.path(), 10).await;
-    conductor.propose(Command::Cancel { inquiry: "q".into(), at: 2 }).await.unwrap();
+    conductor.propose(Command::Cancel { inquiry: "q".into(), at: Timestamp::from_nanos(2) }).await.unwrap();
     assert_eq!(push(&conductor, "late\n").await, Applied::Refused(Refusal::Ended));
 }
 
@@ -313,7 +327,7 @@ async fn pushed_rows_are_read_once_by_a_round_that_succeeds() {
     assert_eq!(push(&conductor, "x").await, Applied::Done);
 
     let reason = Abort::Cancelled;
-    done(&conductor, Command::Abort { inquiry: "q".into(), reason, at: 9 }).await;
+    done(&conductor, Command::Abort { inquiry: "q".into(), reason, at: Timestamp::from_nanos(9) }).await;
     assert_eq!(push(&conductor, "x").await, Applied::Refused(Refusal::Ended));
     assert_eq!(pushed(&conductor).await, "");
 }

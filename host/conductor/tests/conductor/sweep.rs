@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use inquisitor_conductor::{Conductor, MIN_SWEEP_AGE, Swept};
 use inquisitor_journal::{Attached, AttemptStore as _, Command, Journal};
+use inquisitor_values::{Digest, Timestamp};
 
 use crate::support::*;
 
@@ -24,7 +25,7 @@ async fn reopened(conductor: Conductor, data: &Path) -> Conductor {
     open(data).await
 }
 
-async fn blob(conductor: &Conductor, text: &str) -> String {
+async fn blob(conductor: &Conductor, text: &str) -> Digest {
     conductor.put_blob(text.as_bytes().to_vec()).await.unwrap()
 }
 
@@ -47,7 +48,7 @@ async fn what_the_state_names_stays_and_the_rest_goes_when_it_is_old() {
             other => panic!("{other:?}"),
         };
         let mut with = readings(1.0);
-        with.transcript = Some(Attached::Blob(transcript.clone()));
+        with.transcript = Some(Attached::Blob(Digest::from_hex(transcript.clone())));
         done(&conductor, record_round("q", 0, round, token, with, true)).await;
     }
     named.push(kept);
@@ -56,9 +57,9 @@ async fn what_the_state_names_stays_and_the_rest_goes_when_it_is_old() {
     let conclude = Command::Conclude {
         inquiry: "r".into(),
         finding: Box::new(finding("well")),
-        artifacts: vec![("report.html".into(), report.clone())],
+        artifacts: vec![("report.html".into(), Digest::from_hex(report.clone()))],
         inline: Default::default(),
-        at: 1,
+        at: Timestamp::from_nanos(1),
     };
     done(&conductor, conclude).await;
     named.push(report);
@@ -85,7 +86,11 @@ async fn what_the_state_names_stays_and_the_rest_goes_when_it_is_old() {
     assert_eq!(conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap(), Swept::default());
 
     // A later sweep finds what was released since. The other inquiry still names the manifest.
-    done(&conductor, Command::RemoveInquiry { inquiry: "r".into(), rule: "a test".into(), at: 2 }).await;
+    done(
+        &conductor,
+        Command::RemoveInquiry { inquiry: "r".into(), rule: "a test".into(), at: Timestamp::from_nanos(2) },
+    )
+    .await;
     let bytes = "report".len() as u64;
     assert_eq!(conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap(), Swept { deleted: 1, bytes });
     conductor.blob(&named[0]).await.unwrap();

@@ -9,11 +9,11 @@ use inquisitor_executor::{Guarded, LocalExecutor};
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::revisions::Edits;
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_journal::{Command, Journal, JournalError, now};
+use inquisitor_journal::{Command, Journal, JournalError};
 use inquisitor_report::{AlarmLog, ReportInput};
 use inquisitor_resources::shares::Shares;
 use inquisitor_resources::threads::StopOnDrop;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, InquiryId, Timestamp};
 use tokio::sync::mpsc;
 
 use super::deliver::Destinations;
@@ -61,7 +61,7 @@ impl Concluder {
     /// from the journal where there is none. Returns the reason if the inquiry could not conclude.
     pub(crate) async fn conclude(
         &self,
-        (id, tenant): (&str, &str),
+        (id, tenant): (&InquiryId, &str),
         history: HistoryLocation,
         is_continuous: bool,
         signals: &Signals,
@@ -109,7 +109,7 @@ impl Concluder {
         let behind = behind(self.journal.as_ref(), self.executor.sources(), &inquiry, true).await?;
 
         let log = match inquiry.plan.monitoring.is_some() && is_continuous {
-            true => Some(self.alarm_log(id, None, inquiry.submitted, i64::MAX).await?),
+            true => Some(self.alarm_log(id, None, inquiry.submitted, Timestamp::MAX).await?),
             false => None,
         };
         let pauses = log.as_ref().map(|log| log.pauses.clone()).unwrap_or_default();
@@ -164,7 +164,7 @@ impl Concluder {
             finding: Box::new(finding),
             artifacts,
             inline,
-            at: now(),
+            at: Timestamp::now(),
         };
         match commit(self.journal.as_ref(), "concluding the inquiry", command).await {
             Err(EngineError::Journal(JournalError::Invalid(message))) => {
@@ -177,17 +177,17 @@ impl Concluder {
     /// The alarms and pauses for a report. `until` is exclusive.
     pub(crate) async fn alarm_log(
         &self,
-        id: &str,
+        id: &InquiryId,
         period: Option<String>,
-        from: i64,
-        until: i64,
+        from: Timestamp,
+        until: Timestamp,
     ) -> Result<AlarmLog, EngineError> {
         let (alarms, pauses) = self.journal.lineages()?.log(id, from, until).await?;
         Ok(AlarmLog { period, alarms, pauses })
     }
 
     /// Tells the crash guard that a finding is drawn from now on. An error ends the inquiry.
-    pub(super) async fn begin_drawing(&self, tenant: &str, id: &str) -> Result<Guarded, Stop> {
+    pub(super) async fn begin_drawing(&self, tenant: &str, id: &InquiryId) -> Result<Guarded, Stop> {
         self.executor.crash_guard().begin(tenant, &["finding", id], 0).await.map_err(|times| {
             tracing::error!(times, "the host died while this finding was drawn");
             Stop::NoFinding { message: Failure::HostDied { times }.to_string() }
@@ -197,7 +197,7 @@ impl Concluder {
     /// Commits a change of the lineage in the name of the inquiry that is driven.
     pub(crate) async fn change(
         &self,
-        id: &str,
+        id: &InquiryId,
         doing: &'static str,
         change: LineageChange,
     ) -> Result<(), EngineError> {
@@ -206,11 +206,11 @@ impl Concluder {
     }
 
     /// Has the ledger commit to the rounds that were recorded since it last did.
-    pub(crate) async fn close_rounds(&self, id: &str) -> Result<(), EngineError> {
+    pub(crate) async fn close_rounds(&self, id: &InquiryId) -> Result<(), EngineError> {
         commit(
             self.journal.as_ref(),
             "closing rounds",
-            Command::CloseRounds { inquiry: id.to_owned(), at: now() },
+            Command::CloseRounds { inquiry: id.to_owned(), at: Timestamp::now() },
         )
         .await
         .map(drop)

@@ -5,7 +5,8 @@
 
 use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::saved::{MAX_SAVED, Saved, VerdictNotice};
-use inquisitor_journal::{Applied, Command, Inquiry, Journal, JournalError, now};
+use inquisitor_journal::{Applied, Command, Inquiry, Journal, JournalError};
+use inquisitor_values::Timestamp;
 use parking_lot::Mutex;
 
 use crate::error::EngineError;
@@ -24,16 +25,21 @@ pub(crate) struct Notices<'a> {
 
 impl Notices<'_> {
     /// Queues a verdict with its time, if it has changed. `None` stands for the verdict with which the inquiry ends.
-    pub(crate) async fn queue(&self, interim: Option<(Verdict, i64)>) -> Result<(), EngineError> {
+    pub(crate) async fn queue(&self, interim: Option<(Verdict, Timestamp)>) -> Result<(), EngineError> {
         let (Inquiry { id, plan, bounds, .. }, before, (verdict, at)) =
             (self.inquiry, *self.last.lock(), interim.unzip());
         for webhook in (0..plan.notify.len()).filter(|_| verdict.is_none() || verdict != before) {
             // The names sort in the order of time.
-            let name = format!("{id} {webhook} {:019}", at.unwrap_or(i64::MAX));
+            let name = format!("{id} {webhook} {:019}", at.unwrap_or(Timestamp::MAX).as_nanos());
             let value = VerdictNotice { inquiry: id.clone(), webhook, interim, before };
             let why = match self.journal.propose(Command::save(&bounds.tenant, &name, &value)).await {
                 Err(JournalError::TooEarly(_)) if self.unsaved.lock().len() < MAX_SAVED => {
-                    self.unsaved.lock().push(Saved { tenant: bounds.tenant.clone(), name, at: now(), value });
+                    self.unsaved.lock().push(Saved {
+                        tenant: bounds.tenant.clone(),
+                        name,
+                        at: Timestamp::now(),
+                        value,
+                    });
                     continue;
                 }
                 Err(JournalError::TooEarly(why)) => why,
@@ -41,7 +47,7 @@ impl Notices<'_> {
                 Ok(Applied::Refused(refusal)) => refusal.to_string(),
                 Ok(_) => continue,
             };
-            tracing::warn!(inquiry = id, why, "a notice of the verdict cannot be queued");
+            tracing::warn!(inquiry = id.as_str(), why, "a notice of the verdict cannot be queued");
         }
         *self.last.lock() = verdict;
         Ok(())

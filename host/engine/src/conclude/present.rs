@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use inquisitor_journal::{Inquiry, Status};
 use inquisitor_resources::shares::Shares;
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
@@ -19,8 +20,8 @@ use crate::history::load::{behind, catch_up, keep_history, read_history, reading
 use crate::history::{History, HistoryLocation, Occasion};
 
 /// A finding is reused for this many nanoseconds, or for [`REUSE`] times as long as drawing it took.
-const FRESH: i64 = 1_000_000_000;
-const REUSE: i64 = 10;
+const FRESH: TimeSpan = TimeSpan::SECOND;
+const REUSE: u64 = 10;
 /// What nobody has asked for during this time is dropped. Prometheus asks once a minute by default.
 const IDLE: Duration = Duration::from_secs(90);
 
@@ -30,7 +31,7 @@ pub struct Present {
     /// The finding as JSON.
     pub json: Bytes,
     /// When it was drawn, in nanoseconds since the Unix epoch.
-    pub at: i64,
+    pub at: Timestamp,
 }
 
 /// Locked while its finding is drawn, so that other requests wait for that one.
@@ -39,7 +40,7 @@ type Entry = Arc<tokio::sync::Mutex<Followed>>;
 #[derive(Default)]
 struct Followed {
     /// With the time until which it is reused.
-    drawn: Option<(Present, i64)>,
+    drawn: Option<(Present, Timestamp)>,
     kept: Option<(Arc<Inquiry>, Box<History>)>,
 }
 
@@ -61,8 +62,8 @@ impl Presents {
     pub(crate) async fn get(
         &self,
         concluder: &Concluder,
-        id: &str,
-        stored: i64,
+        id: &InquiryId,
+        stored: Timestamp,
     ) -> Result<Option<Present>, EngineError> {
         let journal = concluder.journal.as_ref();
         if !journal.keeps_series() || concluder.clock.now() < stored + FRESH {
@@ -109,11 +110,11 @@ impl Presents {
         }
         let drawn = json.map(|json| Present { json: json.into(), at });
         followed.drawn =
-            drawn.clone().map(|drawn| (drawn, at + FRESH.max(REUSE * (concluder.clock.now() - at))));
+            drawn.clone().map(|drawn| (drawn, at + FRESH.max(REUSE * concluder.clock.now().since(at))));
         Ok(drawn)
     }
 
-    fn entry(&self, id: &str) -> Entry {
+    fn entry(&self, id: &InquiryId) -> Entry {
         let mut entries = self.entries.lock();
         if entries.is_empty() {
             let entries = Arc::downgrade(&self.entries);
@@ -130,7 +131,7 @@ impl Presents {
             });
         }
         let (asked, entry) =
-            entries.entry(id.to_owned()).or_insert_with(|| (Instant::now(), Entry::default()));
+            entries.entry(id.to_string()).or_insert_with(|| (Instant::now(), Entry::default()));
         *asked = Instant::now();
         entry.clone()
     }

@@ -2,9 +2,10 @@
 //! larger than the memory of the host.
 
 use inquisitor_findings::numbers::Numbers;
-use inquisitor_journal::{BASIS, BlobDigest, InlineReports, Journal};
+use inquisitor_journal::{BASIS, InlineReports, Journal};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::ReportInput;
+use inquisitor_values::Digest;
 use serde::Serialize;
 use tokio::sync::mpsc;
 
@@ -20,7 +21,7 @@ const MAX_INLINE_REPORT_BYTES: usize = 32 << 10;
 #[derive(Default)]
 pub(crate) struct KeptReports {
     /// File names and digests.
-    pub(crate) artifacts: Vec<(String, BlobDigest)>,
+    pub(crate) artifacts: Vec<(String, Digest)>,
     pub(crate) inline: InlineReports,
     /// The size of all of them.
     pub(crate) bytes: u64,
@@ -38,7 +39,7 @@ pub(crate) async fn store(
             && let Ok(text) = str::from_utf8(&bytes)
         {
             room -= bytes.len();
-            let digest = inquisitor_manifest::digest(&bytes);
+            let digest = Digest::of(&bytes);
             kept.inline.insert(digest.clone(), text.to_owned());
             digest
         } else {

@@ -7,8 +7,9 @@ use std::time::Duration;
 use inquisitor_findings::alarm::{Transition, Watch};
 use inquisitor_findings::finding::{SubjectState, Verdict};
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_journal::{Command, Inquiry, JournalError, now};
+use inquisitor_journal::{Command, Inquiry, JournalError};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio_util::sync::CancellationToken;
 
 use super::concluder::Concluder;
@@ -19,12 +20,11 @@ use crate::history::{History, Occasion, Outlook};
 use crate::signals::Stop;
 
 /// Pauses that ended longer ago than this are not looked at, in nanoseconds. It only matters for readings that arrive so late.
-const PAUSES_MATTER: i64 = 31 * 86_400_000_000_000;
-/// A finding whose answers and states have not changed is stored again after this many intervals, within these bounds in
-/// nanoseconds.
-const STORE_AGAIN: (u64, u64, u64) = (60, 60_000_000_000, 600_000_000_000);
+const PAUSES_MATTER: TimeSpan = TimeSpan::from_days(31);
+/// A finding whose answers and states have not changed is stored again after this many intervals, within these bounds.
+const STORE_AGAIN: (u64, TimeSpan, TimeSpan) = (60, TimeSpan::MINUTE, TimeSpan::from_mins(10));
 /// The first finding after an edit waits this long at most for the predecessor's last rounds, and looks at this interval.
-const PREDECESSOR: (i64, Duration) = (10_000_000_000, Duration::from_millis(50));
+const PREDECESSOR: (TimeSpan, Duration) = (TimeSpan::from_secs(10), Duration::from_millis(50));
 
 /// The result of an update.
 pub(crate) struct UpdateOutcome {
@@ -38,7 +38,7 @@ pub(crate) struct UpdateOutcome {
 pub(crate) struct Updated {
     pub(crate) verdict: Verdict,
     /// Nanoseconds since the Unix epoch.
-    pub(crate) at: i64,
+    pub(crate) at: Timestamp,
     pub(crate) states: Vec<SubjectState>,
     outlook: Outlook,
 }
@@ -57,9 +57,9 @@ impl Concluder {
         let (journal, tenant) = (self.journal.as_ref(), &inquiry.bounds.tenant);
         let unchanged = |history| Ok(Ok(UpdateOutcome { history, updated: None }));
         let (intervals, least, most) = STORE_AGAIN;
-        let fresh = plan.longest_interval().saturating_mul(intervals).clamp(least, most);
+        let fresh = (plan.longest_interval() * intervals).clamp(least, most);
         // Members of older releases show only stored findings.
-        let recent = last.filter(|last| journal.keeps_series() && now().abs_diff(last.at) < fresh);
+        let recent = last.filter(|last| journal.keeps_series() && Timestamp::now().abs_diff(last.at) < fresh);
         // Before the wait: a step may catch up meanwhile, and this history would lack that round.
         let behind = behind(journal, self.executor.sources(), inquiry, false).await?;
         if let Some(own) =
@@ -109,8 +109,12 @@ impl Concluder {
         if recent.is_some_and(|last| last.verdict == finding.verdict && last.outlook == outlook) {
             return unchanged(Some(history));
         }
-        let updated =
-            Updated { verdict: finding.verdict, at: now(), states: finding.states().collect(), outlook };
+        let updated = Updated {
+            verdict: finding.verdict,
+            at: Timestamp::now(),
+            states: finding.states().collect(),
+            outlook,
+        };
         let command =
             Command::Update { inquiry: inquiry.id.clone(), finding: Box::new(finding), at: updated.at };
         match commit(journal, "keeping a finding", command).await {
@@ -162,7 +166,7 @@ impl Concluder {
     }
 
     /// Commits the transitions of each topic in order, and those of different topics together.
-    async fn commit_alarms(&self, id: &str, transitions: Vec<Transition>) -> Result<(), EngineError> {
+    async fn commit_alarms(&self, id: &InquiryId, transitions: Vec<Transition>) -> Result<(), EngineError> {
         let mut topics = Vec::new();
         for own in transitions.chunk_by(|a, b| a.topic() == b.topic()) {
             topics.push(async move {
@@ -180,7 +184,7 @@ impl Concluder {
 
     async fn await_predecessor(&self, inquiry: &Inquiry) -> Result<(), EngineError> {
         while self.journal.keeps_series()
-            && self.clock.now().abs_diff(inquiry.submitted) < PREDECESSOR.0.unsigned_abs()
+            && self.clock.now().abs_diff(inquiry.submitted) < PREDECESSOR.0
             && let Some(takeover) = self.journal.lineages()?.lineage(&inquiry.id).await?.0.takeover
             && self.journal.outline(&takeover.predecessor).await?.is_some_and(|one| one.running)
         {

@@ -7,10 +7,11 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use inquisitor_executor::LONGEST_IDLE;
 use inquisitor_findings::loss::SkipReason;
-use inquisitor_journal::{Command, now};
+use inquisitor_journal::Command;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::{Leaving, keeps_listening};
+use inquisitor_values::Timestamp;
 
 use crate::commit::{commit, load};
 use crate::error::EngineError;
@@ -93,7 +94,13 @@ async fn one_more_round(
     for &position in progress.done.keys() {
         let (step, so_far) = (&plan.steps[position], progress.of_step(position));
         if is_chosen(position) && progress.missing_need(step).is_none() {
-            rounds.push(run.step(position, so_far.round + 1, so_far, progress.state(step), Some(i64::MIN)));
+            rounds.push(run.step(
+                position,
+                so_far.round + 1,
+                so_far,
+                progress.state(step),
+                Some(Timestamp::MIN),
+            ));
         }
     }
     futures::future::try_join_all(rounds).await
@@ -144,7 +151,7 @@ async fn read_last_rows(
     }
     if plan.pushed_source().is_some() {
         // From here on the journal refuses rows, also if the inquiry ends because its time is over.
-        let end = Command::Cancel { inquiry: run.inquiry.id.clone(), at: now() };
+        let end = Command::Cancel { inquiry: run.inquiry.id.clone(), at: Timestamp::now() };
         commit(run.journal, "refusing further rows", end).await?;
     }
     // From the journal: rounds that were under way may have been leased or recorded.
@@ -165,7 +172,13 @@ async fn read_last_rows(
                 progress.note(step, &mut recorded);
             }
             let so_far = progress.of_step(position);
-            rounds.push(run.step(position, so_far.round + 1, so_far, progress.state(step), Some(i64::MIN)));
+            rounds.push(run.step(
+                position,
+                so_far.round + 1,
+                so_far,
+                progress.state(step),
+                Some(Timestamp::MIN),
+            ));
         }
         let mut rounds = futures::stream::iter(rounds).buffer_unordered(run.workers());
         while let Some(recorded) = rounds.next().await {

@@ -10,6 +10,7 @@ use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::rounds::{Due, Rounds, missed};
 use inquisitor_sources::keeps_listening;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::ending::has_waiting_messages;
 use super::updates::Updates;
@@ -59,7 +60,7 @@ pub(super) async fn observe(
             };
             let round = match due {
                 Due::At(at) => {
-                    wake = wake.min(Duration::from_nanos(u64::try_from(at.saturating_sub(now)).unwrap_or(0)));
+                    wake = wake.min(at.since(now).into());
                     continue;
                 }
                 Due::Now(_)
@@ -111,7 +112,7 @@ pub(super) async fn observe(
             running.push(Box::pin(run.step(position, round, so_far, progress.state(step), Some(until))));
         }
         let wait = if unclosed < LEDGER_READINGS { LEDGER_INTERVAL.end() } else { LEDGER_INTERVAL.start() };
-        let closes = closed.map_or(now, |closed: i64| closed.saturating_add(wait.as_nanos() as i64));
+        let closes = closed.map_or(now, |closed: Timestamp| closed + TimeSpan::from(*wait));
         if closes <= now || closed > Some(now) {
             if unclosed > 0 && archiver.commits() {
                 archiver.hurry();
@@ -158,7 +159,7 @@ pub(super) async fn observe(
     let stopped = tokio::time::Instant::now();
     while !running.is_empty() && matches!(stop, Stop::HandedBack | Stop::Asked | Stop::TimedOut) {
         let has_messages = busy.keys().any(|position| has_waiting_messages(plan, &plan.steps[*position]));
-        let grace = if has_messages { Duration::from_nanos(LONGEST_IDLE) } else { GRACE };
+        let grace = if has_messages { LONGEST_IDLE.into() } else { GRACE };
         let end = (stop != Stop::HandedBack).then(|| stopped + grace);
         let recorded = tokio::select! {
             recorded = running.next() => recorded,
@@ -188,8 +189,8 @@ fn repeated(run: &Run<'_>) -> BTreeMap<usize, Rounds> {
 }
 
 /// The next round of each idle step, longest wait first. So every step gets its turn, even if there are too few workers.
-fn in_turn(waiting: &BTreeMap<usize, Rounds>, progress: &Progress, now: i64) -> Vec<(usize, Due)> {
-    let mut due: Vec<(i64, usize, Due)> = waiting
+fn in_turn(waiting: &BTreeMap<usize, Rounds>, progress: &Progress, now: Timestamp) -> Vec<(usize, Due)> {
+    let mut due: Vec<(Timestamp, usize, Due)> = waiting
         .iter()
         .map(|(position, rounds)| {
             let so_far = progress.of_step(*position);

@@ -10,6 +10,7 @@ use inquisitor_journal::{Inquiry, KeptState};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::PreflightCheck;
 use inquisitor_sources::keeps_listening;
+use inquisitor_values::InquiryId;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -24,7 +25,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Where successors reach the inquiries that this host drives, by id.
 #[derive(Default)]
-pub(crate) struct Successions(Mutex<HashMap<String, oneshot::Sender<Request>>>);
+pub(crate) struct Successions(Mutex<HashMap<InquiryId, oneshot::Sender<Request>>>);
 
 pub(crate) struct Request {
     successor: Inquiry,
@@ -42,10 +43,10 @@ struct Passed {
 
 impl Successions {
     /// The request of this inquiry's successor, once there is one.
-    pub(crate) fn expect(&self, id: &str) -> oneshot::Receiver<Request> {
+    pub(crate) fn expect(&self, id: &InquiryId) -> oneshot::Receiver<Request> {
         let ((sender, request), mut all) = (oneshot::channel(), self.0.lock());
         all.retain(|_, sender| !sender.is_closed());
-        all.insert(id.to_owned(), sender);
+        all.insert(id.clone(), sender);
         request
     }
 

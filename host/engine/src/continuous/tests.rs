@@ -9,12 +9,13 @@ use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::{Event, Observer, Silent};
 use inquisitor_journal::{Abort, Inquiry, Status, StepResult};
 use inquisitor_testing::{Heard, MemoryJournal, component, plan};
+use inquisitor_values::InquiryId;
 use tokio_util::sync::CancellationToken;
 
 use crate::drive::Drive;
 use crate::engine::Engine;
 use crate::outcomes;
-use crate::testing::{engine, engine_of, runtime};
+use crate::testing::{IT, engine, engine_of, runtime};
 
 /// Position of the step that is observed again: after the self-test.
 const OBSERVED: usize = 1;
@@ -27,7 +28,7 @@ async fn drive_for(engine: &Engine, seconds: u64, stop: impl FnOnce(&Drive)) -> 
         std::future::pending::<()>().await;
     };
     tokio::select! {
-        ended = engine.drive("it", Arc::new(Silent), drive.clone()) => ended.unwrap(),
+        ended = engine.drive(&IT, Arc::new(Silent), drive.clone()) => ended.unwrap(),
         () = stopper => unreachable!(),
     }
 }
@@ -183,7 +184,7 @@ async fn the_time_limit_ends_it_as_if_it_was_stopped() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
     submit(&journal, ", probeInterval: 10s", "execution: { timeout: 35 }");
-    let ended = engine.drive("it", Arc::new(Silent), Drive::continuous()).await.unwrap();
+    let ended = engine.drive(&IT, Arc::new(Silent), Drive::continuous()).await.unwrap();
     assert!(matches!(ended.status, Status::Concluded { .. }));
     assert_eq!(rounds(&ended), [0, 1, 2, 3]);
 }
@@ -193,7 +194,7 @@ async fn once_means_once_also_with_an_interval() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
     submit(&journal, ", probeInterval: 10s", "");
-    let ended = engine.drive("it", Arc::new(Silent), Drive::once()).await.unwrap();
+    let ended = engine.drive(&IT, Arc::new(Silent), Drive::once()).await.unwrap();
     assert!(matches!(ended.status, Status::Concluded { .. }));
     assert_eq!(rounds(&ended), [0]);
 }
@@ -221,7 +222,7 @@ async fn what_never_ran_is_skipped_when_it_is_stopped_at_once() {
     submit(&journal, ", probeInterval: 10s", "");
     let drive = Drive::continuous();
     drive.end.cancel();
-    let ended = engine.drive("it", Arc::new(Silent), drive).await.unwrap();
+    let ended = engine.drive(&IT, Arc::new(Silent), drive).await.unwrap();
     assert!(matches!(ended.status, Status::Concluded { .. }));
     let record = ended.steps[&OBSERVED].record.as_ref().unwrap();
     assert!(matches!(&record.result, StepResult::Skipped { reason: SkipReason::InquiryStopped }));
@@ -235,7 +236,7 @@ async fn an_inquiry_that_runs_once_is_aborted_when_it_is_cancelled() {
     let drive = Drive::continuous();
     drive.end.cancel();
     let heard = Arc::new(Heard::default());
-    let ended = engine.drive("it", heard.clone(), drive).await.unwrap();
+    let ended = engine.drive(&IT, heard.clone(), drive).await.unwrap();
     assert!(matches!(ended.status, Status::Aborted { reason: Abort::Cancelled, .. }));
     let events = heard.0.lock().unwrap();
     assert!(matches!(events.last(), Some(Event::Ended { ending, .. }) if ending.name() == "cancelled"));
@@ -253,7 +254,7 @@ async fn every_attempt_is_told_with_its_plugin() {
         tokio::time::sleep(Duration::from_secs(15)).await;
         end.cancel();
     });
-    engine.drive("it", heard.clone(), drive).await.unwrap();
+    engine.drive(&IT, heard.clone(), drive).await.unwrap();
     let events = heard.0.lock().unwrap();
     let called: Vec<(String, String, &str, u32)> = events
         .iter()
@@ -283,7 +284,7 @@ async fn readings_of_all_rounds_enter_the_finding_and_an_instrument_keeps_its_st
     // A component runs on real threads, so the time is real too: it ends by what happened, not by the clock.
     let drive = Drive::continuous();
     let rounds = Arc::new(EndAfter { calls: AtomicU32::new(0), limit: 7, end: drive.end.clone() });
-    let ended = engine.drive("it", rounds.clone(), drive).await.unwrap();
+    let ended = engine.drive(&IT, rounds.clone(), drive).await.unwrap();
     let calls = rounds.calls.load(Ordering::SeqCst);
     let Status::Concluded { finding, .. } = &ended.status else { panic!("{:?}", ended.status) };
     let state = &ended.steps[&0];
@@ -311,7 +312,7 @@ struct EndAfter {
 }
 
 impl Observer for EndAfter {
-    fn event(&self, _: &str, event: Event) {
+    fn event(&self, _: &InquiryId, event: Event) {
         if matches!(event, Event::Called { .. })
             && self.calls.fetch_add(1, Ordering::SeqCst) + 1 >= self.limit
         {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use inquisitor_findings::finding::{State, SubjectState};
 use inquisitor_journal::events::Event;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::TimeSpan;
 use tokio_util::sync::CancellationToken;
 
 use crate::conclude::{Concluder, Notices, UpdateOutcome, Updated};
@@ -62,11 +63,12 @@ impl<'a> Updates<'a> {
     pub(super) fn new(run: &'a Run<'a>, concluder: &'a Concluder, notices: &'a Notices<'a>) -> Self {
         let plan = Arc::new(run.inquiry.plan.clone());
         let now = tokio::time::Instant::now();
-        let shortest = plan.steps.iter().filter_map(|step| plan.probe_interval(step)).min().unwrap_or(0);
+        let shortest =
+            plan.steps.iter().filter_map(|step| plan.probe_interval(step)).min().unwrap_or(TimeSpan::ZERO);
         let states = run.inquiry.interim.iter().flat_map(|interim| interim.finding.states());
         Self {
             states: states.map(|one| ((one.requirement, one.subject), one.present.state)).collect(),
-            longest_wait: Duration::from_nanos(shortest.saturating_mul(QUIET_INTERVALS)),
+            longest_wait: Duration::from(shortest * QUIET_INTERVALS),
             unseen: BTreeMap::new(),
             max_unseen: (plan.execution.history / 2).max(1),
             is_early: true,

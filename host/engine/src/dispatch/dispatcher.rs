@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
 use inquisitor_journal::events::Observer;
-use inquisitor_journal::{Abort, Command, InquiryId, Outline};
+use inquisitor_journal::{Abort, Command, Outline};
 use inquisitor_resources::shares::Shares;
+use inquisitor_values::{InquiryId, Timestamp};
 use parking_lot::{Mutex, MutexGuard};
 use serde::Serialize;
 use tokio::sync::Notify;
@@ -96,7 +97,7 @@ impl Dispatcher {
     }
 
     /// Drive an inquiry that was submitted. One that is known already changes nothing.
-    pub fn wake(&self, inquiry: &str) {
+    pub fn wake(&self, inquiry: &InquiryId) {
         let mut state = self.0.state();
         if state.stage == DispatcherState::Driving && !state.knows(inquiry) {
             // If the journal is to be read anyway, this inquiry is found there, in its turn.
@@ -108,7 +109,7 @@ impl Dispatcher {
     }
 
     /// End an inquiry whose cancellation was committed: at once if it is being driven, else ahead of those that wait.
-    pub fn cancel(&self, inquiry: &str) {
+    pub fn cancel(&self, inquiry: &InquiryId) {
         let mut state = self.0.state();
         if state.stage != DispatcherState::Driving {
             return;
@@ -193,7 +194,7 @@ impl Dispatcher {
         if tokio::time::timeout(deadline, all_ended).await.is_err() {
             for (inquiry, active) in self.0.state().active.drain() {
                 tracing::warn!(
-                    inquiry,
+                    inquiry = inquiry.as_str(),
                     "dropped while steps were running; they are run again after the next start"
                 );
                 active.task.abort();
@@ -314,10 +315,10 @@ impl Shared {
         state.active.insert(inquiry, active);
     }
 
-    async fn give_up(&self, inquiry: &str) -> Result<(), EngineError> {
+    async fn give_up(&self, inquiry: &InquiryId) -> Result<(), EngineError> {
         let message = "a defect of the host ends it again and again; the host's log says more".to_owned();
         let reason = Abort::NoFinding { message };
-        let command = Command::Abort { inquiry: inquiry.to_owned(), reason, at: inquisitor_journal::now() };
+        let command = Command::Abort { inquiry: inquiry.to_owned(), reason, at: Timestamp::now() };
         commit(self.engine.journal().as_ref(), "giving an inquiry up", command).await.map(drop)
     }
 
@@ -335,16 +336,22 @@ impl Shared {
         let again = match driven {
             Ok(Ok(_)) => false,
             Ok(Err(error @ (EngineError::Destination { .. } | EngineError::NoSuchInquiry(_)))) => {
-                tracing::warn!(inquiry, tenant, %error, "the inquiry has ended");
+                tracing::warn!(inquiry = inquiry.as_str(), tenant, %error, "the inquiry has ended");
                 false
             }
             Err(_) | Ok(Err(EngineError::Defect { .. })) => {
                 let is_last = failures >= MAX_PANICS;
-                tracing::error!(inquiry, tenant, failures, is_last, "driving the inquiry panicked");
+                tracing::error!(
+                    inquiry = inquiry.as_str(),
+                    tenant,
+                    failures,
+                    is_last,
+                    "driving the inquiry panicked"
+                );
                 !is_last || self.give_up(&inquiry).await.is_err()
             }
             Ok(Err(error)) => {
-                tracing::warn!(inquiry, tenant, failures, %error, "the inquiry cannot go on now; trying again");
+                tracing::warn!(inquiry = inquiry.as_str(), tenant, failures, %error, "the inquiry cannot go on now; trying again");
                 true
             }
         };
@@ -359,7 +366,7 @@ impl Shared {
     }
 
     /// Free the slot while this inquiry waits for its next try. False if it is not to be driven any more.
-    fn rest(&self, inquiry: &str, number: u64) -> bool {
+    fn rest(&self, inquiry: &InquiryId, number: u64) -> bool {
         let mut state = self.state();
         let driving = state.stage == DispatcherState::Driving;
         match state.active.get_mut(inquiry).filter(|active| active.number == number) {
@@ -373,7 +380,7 @@ impl Shared {
     }
 
     /// Take note that a drive has ended. If it is to be tried again, `again` says how often it has failed.
-    fn remove(&self, inquiry: &str, number: u64, again: Option<u32>) {
+    fn remove(&self, inquiry: &InquiryId, number: u64, again: Option<u32>) {
         let mut state = self.state();
         if state.active.get(inquiry).is_none_or(|active| active.number != number) {
             return;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use inquisitor_journal::InquiryId;
+use inquisitor_values::InquiryId;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Waiting {
@@ -34,7 +34,7 @@ impl Queue {
         self.by_tenant.get(tenant).map_or(0, VecDeque::len)
     }
 
-    pub(super) fn contains(&self, inquiry: &str) -> bool {
+    pub(super) fn contains(&self, inquiry: &InquiryId) -> bool {
         self.tenants.contains_key(inquiry)
     }
 
@@ -67,10 +67,10 @@ impl Queue {
     }
 
     /// Take one out of its turn.
-    pub(super) fn take(&mut self, inquiry: &str) -> Option<Waiting> {
+    pub(super) fn take(&mut self, inquiry: &InquiryId) -> Option<Waiting> {
         let tenant = self.tenants.remove(inquiry)?;
         let line = self.by_tenant.get_mut(&tenant)?;
-        let position = line.iter().position(|waiting| waiting.inquiry == inquiry)?;
+        let position = line.iter().position(|waiting| waiting.inquiry == *inquiry)?;
         let waiting = line.remove(position);
         if line.is_empty() {
             self.by_tenant.remove(&tenant);
@@ -92,7 +92,7 @@ mod tests {
         let mut queue = Queue::default();
         for (tenant, inquiry) in inquiries {
             queue.push(Waiting {
-                inquiry: (*inquiry).to_owned(),
+                inquiry: InquiryId::new((*inquiry).to_owned()),
                 tenant: (*tenant).to_owned(),
                 failures: 0,
                 slots: 1,
@@ -102,7 +102,7 @@ mod tests {
     }
 
     fn drain(queue: &mut Queue) -> Vec<String> {
-        std::iter::from_fn(|| queue.pop(|_| true)).map(|waiting| waiting.inquiry).collect()
+        std::iter::from_fn(|| queue.pop(|_| true)).map(|waiting| waiting.inquiry.into()).collect()
     }
 
     #[test]
@@ -125,8 +125,8 @@ mod tests {
     fn one_waits_once_and_can_be_taken_out() {
         let mut queue = queue(&[("a", "a1"), ("a", "a1"), ("b", "b1")]);
         assert_eq!(queue.len(), 2);
-        assert_eq!(queue.take("a1").map(|waiting| waiting.inquiry).as_deref(), Some("a1"));
-        assert_eq!(queue.take("a1"), None);
+        assert_eq!(queue.take(&InquiryId::new("a1")).map(|waiting| waiting.inquiry).as_deref(), Some("a1"));
+        assert_eq!(queue.take(&InquiryId::new("a1")), None);
         assert_eq!(drain(&mut queue), ["b1"]);
     }
 }

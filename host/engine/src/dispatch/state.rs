@@ -4,9 +4,9 @@ use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Instant;
 
-use inquisitor_journal::InquiryId;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_resources::shares::share;
+use inquisitor_values::InquiryId;
 use parking_lot::Mutex;
 use tokio::task::AbortHandle;
 
@@ -63,7 +63,7 @@ pub(super) struct Activity {
 }
 
 impl Observer for Activity {
-    fn event(&self, inquiry: &str, event: Event) {
+    fn event(&self, inquiry: &InquiryId, event: Event) {
         if !matches!(event, Event::StepLog { .. } | Event::StepProgress { .. }) {
             *self.last.lock() = Instant::now();
         }
@@ -93,7 +93,7 @@ impl State {
         queue.pop(|tenant| tenants.get(tenant).is_none_or(|has| !is_full && *has < share(slots)))
     }
 
-    pub(super) fn knows(&self, inquiry: &str) -> bool {
+    pub(super) fn knows(&self, inquiry: &InquiryId) -> bool {
         self.active.contains_key(inquiry) || self.once.contains(inquiry) || self.continuous.contains(inquiry)
     }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::{Abort, Command, Journal as _, Status};
 use inquisitor_testing::{EPOCH, MemoryJournal, plan};
+use inquisitor_values::InquiryId;
 
 use super::queue::Waiting;
 use super::state::{DispatcherState, MAX_LINE, State};
@@ -30,7 +31,7 @@ async fn until(holds: impl Fn() -> bool) {
     panic!("it never came to hold");
 }
 
-fn has_ended(journal: &MemoryJournal, id: &str) -> bool {
+fn has_ended(journal: &MemoryJournal, id: &InquiryId) -> bool {
     journal.get(id).status != Status::Running
 }
 
@@ -41,17 +42,17 @@ async fn what_has_not_ended_is_driven_at_the_start_and_what_comes_later_when_it_
         journal.submit(id, "default", plan("", ""));
     }
     dispatcher.start();
-    until(|| ["a", "b", "c"].iter().all(|id| has_ended(&journal, id))).await;
+    until(|| ["a", "b", "c"].iter().all(|id| has_ended(&journal, &InquiryId::new(*id)))).await;
     journal.submit("d", "default", plan("", ""));
-    dispatcher.wake("d");
-    until(|| has_ended(&journal, "d")).await;
+    dispatcher.wake(&InquiryId::new("d"));
+    until(|| has_ended(&journal, &InquiryId::new("d"))).await;
     until(|| dispatcher.counts() == Counts::default()).await;
 }
 
 #[test]
 fn a_tenant_with_too_many_waiting_inquiries_keeps_out_nobody_else() {
     let waiting = |tenant: &str, number: usize| Waiting {
-        inquiry: format!("{tenant}{number}"),
+        inquiry: InquiryId::new(format!("{tenant}{number}")),
         tenant: tenant.to_owned(),
         failures: 0,
         slots: 1,
@@ -77,11 +78,11 @@ async fn continuous_inquiries_have_places_of_their_own() {
     }
     journal.submit("z", "default", plan("", ""));
     dispatcher.start();
-    until(|| has_ended(&journal, "z")).await;
+    until(|| has_ended(&journal, &InquiryId::new("z"))).await;
     until(|| dispatcher.counts() == Counts { queued: 1, running: 0, continuous: 1 }).await;
     journal.propose(Command::Cancel { inquiry: "x".into(), at: EPOCH }).await.unwrap();
-    dispatcher.cancel("x");
-    until(|| has_ended(&journal, "x")).await;
+    dispatcher.cancel(&InquiryId::new("x"));
+    until(|| has_ended(&journal, &InquiryId::new("x"))).await;
     until(|| dispatcher.counts() == Counts { queued: 0, running: 0, continuous: 1 }).await;
 }
 
@@ -95,10 +96,10 @@ async fn one_that_waits_is_cancelled_ahead_of_its_turn() {
     dispatcher.start();
     until(|| dispatcher.counts() == Counts { queued: 1, running: 1, continuous: 0 }).await;
     journal.propose(Command::Cancel { inquiry: "b".into(), at: EPOCH }).await.unwrap();
-    dispatcher.cancel("b");
-    until(|| has_ended(&journal, "b")).await;
+    dispatcher.cancel(&InquiryId::new("b"));
+    until(|| has_ended(&journal, &InquiryId::new("b"))).await;
     assert!(matches!(journal.get("b").status, Status::Aborted { reason: Abort::Cancelled, .. }));
-    assert!(!has_ended(&journal, "a"));
+    assert!(!has_ended(&journal, &InquiryId::new("a")));
 }
 
 #[tokio::test(start_paused = true)]
@@ -107,7 +108,7 @@ async fn a_journal_that_fails_is_tried_again() {
     journal.submit("a", "default", plan("", ""));
     journal.unavailable.store(3, Ordering::SeqCst);
     dispatcher.start();
-    until(|| has_ended(&journal, "a")).await;
+    until(|| has_ended(&journal, &InquiryId::new("a"))).await;
     assert_eq!(journal.unavailable.load(Ordering::SeqCst), 0);
 }
 
@@ -119,7 +120,7 @@ async fn a_member_that_no_longer_leads_drives_nothing_until_it_leads_again() {
     until(|| journal.count("record x 1") >= 2).await;
     dispatcher.pause();
     let before = journal.log.lock().unwrap().len();
-    dispatcher.wake("x");
+    dispatcher.wake(&InquiryId::new("x"));
     tokio::time::sleep(Duration::from_secs(60)).await;
     assert_eq!(journal.log.lock().unwrap().len(), before);
     assert_eq!(dispatcher.counts(), Counts::default());

@@ -6,8 +6,9 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::{Ending, Event, Observer};
-use inquisitor_journal::{Abort, Command, Inquiry, Journal, Status, now};
+use inquisitor_journal::{Abort, Command, Inquiry, Journal, Status};
 use inquisitor_sources::{Leaving, keeps_listening};
+use inquisitor_values::{InquiryId, Timestamp};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
@@ -75,7 +76,7 @@ impl Driver {
 
     pub(crate) async fn drive(
         &self,
-        id: &str,
+        id: &InquiryId,
         observer: Arc<dyn Observer>,
         drive: Drive,
     ) -> Result<Inquiry, EngineError> {
@@ -85,7 +86,7 @@ impl Driver {
         }
         let span = tracing::info_span!(
             "inquiry",
-            inquiry = id,
+            inquiry = id.as_str(),
             tenant = inquiry.bounds.tenant,
             manifest = inquiry.plan.manifest_id
         );
@@ -121,8 +122,8 @@ impl Driver {
             // attempts and hardly waits: for it the limit runs from the submission.
             let now = clock.now();
             let begun = if continuous { inquiry.submitted } else { first_attempt(&inquiry).unwrap_or(now) };
-            let elapsed = u64::try_from(now.saturating_sub(begun)).unwrap_or(0);
-            let left = Duration::from_secs(seconds).saturating_sub(Duration::from_nanos(elapsed));
+
+            let left = Duration::from_secs(seconds).saturating_sub(now.since(begun).into());
             tokio::time::Instant::now() + left
         });
         // Cancels the calls under way when the work ends, also if this future is dropped.
@@ -233,14 +234,14 @@ impl Driver {
         Ok(stop.map(Outcome::from))
     }
 
-    async fn abort(&self, id: &str, reason: Abort) -> Result<(), EngineError> {
-        let command = Command::Abort { inquiry: id.to_owned(), reason, at: now() };
+    async fn abort(&self, id: &InquiryId, reason: Abort) -> Result<(), EngineError> {
+        let command = Command::Abort { inquiry: id.to_owned(), reason, at: Timestamp::now() };
         commit(self.journal(), "ending the inquiry", command).await.map(|_| ())
     }
 }
 
 /// When the first recorded attempt at a step began.
-fn first_attempt(inquiry: &Inquiry) -> Option<i64> {
+fn first_attempt(inquiry: &Inquiry) -> Option<Timestamp> {
     let records = inquiry.steps.values().flat_map(|step| step.earlier.iter().chain(&step.record));
     records.map(|record| record.started).min()
 }
@@ -248,7 +249,7 @@ fn first_attempt(inquiry: &Inquiry) -> Option<i64> {
 /// Drops what is kept for the next rounds when the drive ends, however it ends.
 struct ForgetsAtEnd<'a> {
     executor: &'a LocalExecutor,
-    inquiry: &'a str,
+    inquiry: &'a InquiryId,
 }
 
 impl Drop for ForgetsAtEnd<'_> {
@@ -281,6 +282,6 @@ fn ended_event(inquiry: &Inquiry) -> Option<Event> {
         Status::Concluded { finding, at, .. } => (Ending::Concluded { verdict: finding.verdict }, *at),
         Status::Aborted { reason, at } => (Ending::Aborted { reason: reason.clone() }, *at),
     };
-    let took_ms = u64::try_from(at.saturating_sub(inquiry.submitted) / 1_000_000).unwrap_or(0);
+    let took_ms = at.since(inquiry.submitted).as_millis();
     Some(Event::Ended { ending, took_ms })
 }

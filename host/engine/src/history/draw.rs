@@ -8,6 +8,7 @@ use inquisitor_findings::finding::Finding;
 use inquisitor_findings::{Carryover, Clock, conclude_running, conclude_unless};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::word;
+use inquisitor_values::Timestamp;
 
 use super::History;
 use super::lookout::Lookout;
@@ -17,7 +18,7 @@ use crate::basis::{JudgedRound, RoundsBasis};
 #[derive(Default)]
 pub(crate) struct Occasion {
     /// Nanoseconds since the Unix epoch.
-    pub(crate) now: i64,
+    pub(crate) now: Timestamp,
     /// Whether it is the last finding.
     pub(crate) has_ended: bool,
     /// From [`super::load::behind`].
@@ -63,25 +64,29 @@ impl History {
         // Replace the summary when the next one covers a third more of the time that the kept rounds span. That is seldom enough
         // for the journal, and early enough that no round is forgotten first. More than a third may never settle in a short
         // history. Of steps with different intervals, the one that forgets first decides.
-        let mut oldest: BTreeMap<usize, i64> = BTreeMap::new();
+        let mut oldest: BTreeMap<usize, Timestamp> = BTreeMap::new();
         for ((step, _), observed) in self.rounds.iter().zip(&self.observed) {
             oldest.entry(*step).and_modify(|time| *time = observed.time.min(*time)).or_insert(observed.time);
         }
-        let third = now.saturating_sub(oldest.into_values().max().unwrap_or(since)) / 3;
+        // These lengths are negative after the clock was set back.
+        let signed =
+            |later: Timestamp, earlier: Timestamp| later.as_nanos().saturating_sub(earlier.as_nanos());
+        let third = signed(now, oldest.into_values().max().unwrap_or(since)) / 3;
         // Counted from the summary, not from the oldest round: that jumps to now when a silent instrument comes back.
-        let more = next.settled().unwrap_or(since).saturating_sub(self.memory.settled().unwrap_or(since));
+        let more = signed(next.settled().unwrap_or(since), self.memory.settled().unwrap_or(since));
         let is_judged = !plan.requirements.is_empty() || plan.belief.is_some();
         if is_judged && more > third {
             self.memory = next.clone();
             self.is_news = true;
         }
-        let due = now.saturating_add(if more > third { third } else { third - more });
+        let until_due = if more > third { third } else { third - more };
+        let due = Timestamp::from_nanos(now.as_nanos().saturating_add(until_due));
         self.lookout = Lookout::new(plan, &finding, next, self.observed.make_contiguous(), due);
         Some(finding)
     }
 
     /// Whether [`Self::is_unchanged`] can tell anything at this time.
-    pub(crate) fn has_lookout(&self, now: i64) -> bool {
+    pub(crate) fn has_lookout(&self, now: Timestamp) -> bool {
         self.lookout.as_ref().is_some_and(|lookout| now < lookout.until)
     }
 
@@ -101,7 +106,7 @@ impl History {
     pub(crate) fn is_unchanged(
         &mut self,
         plan: &Plan,
-        now: i64,
+        now: Timestamp,
         watch: Option<Watch>,
         stop: &AtomicBool,
     ) -> bool {
@@ -114,13 +119,9 @@ impl History {
     }
 
     /// The summary with which a successor begins that took over at the time `at`.
-    pub(super) fn hand_over(mut self, before: &Plan, after: &Plan, at: i64) -> Carryover {
+    pub(super) fn hand_over(mut self, before: &Plan, after: &Plan, at: Timestamp) -> Carryover {
         // At this time, all readings up to the takeover have settled.
-        let clock = Clock {
-            since: self.since.unwrap_or(at),
-            now: at.saturating_add_unsigned(before.settling()),
-            has_ended: false,
-        };
+        let clock = Clock { since: self.since.unwrap_or(at), now: at + before.settling(), has_ended: false };
         conclude_running(before, self.observed.make_contiguous(), &[], clock, &self.memory)
             .1
             .handed_over(before, after)

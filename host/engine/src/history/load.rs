@@ -10,6 +10,7 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Shares;
 use inquisitor_sources::Sources;
+use inquisitor_values::Timestamp;
 
 use super::losses::Reported;
 use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts};
@@ -47,7 +48,7 @@ fn reported(plan: &Plan, step: &PlannedStep, record: &StepRecord, number: u32) -
         // The rows of a first round may be from any time.
         previous: interval
             .filter(|_| number > 0)
-            .map_or(0, |interval| record.started.saturating_sub_unsigned(interval)),
+            .map_or(Timestamp::EPOCH, |interval| record.started - interval),
         losses,
         is_of_file: plan.source_of_step(step).is_some_and(Substrate::reads_host_files),
     }
@@ -251,7 +252,7 @@ pub async fn outcome(
         StepResult::Blob { digest, .. } => {
             let bytes = journal.blob(digest).await?;
             Some(decode_readings(&bytes).map_err(|error| EngineError::Corrupt {
-                digest: digest.clone(),
+                digest: digest.to_string(),
                 step: step.name.clone(),
                 message: error.to_string(),
             })?)

@@ -12,6 +12,7 @@ use inquisitor_findings::finding::{Decision, Finding, RequirementFinding, Silenc
 use inquisitor_findings::reading::Observed;
 use inquisitor_findings::{Advanced, Carryover, Clock, advance};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 /// The most memory of all rounds that a lookout takes, in bytes. More could push unsettled rounds out of the history.
 const MAX_MEMORY: usize = super::MAX_KEPT / 4;
@@ -30,7 +31,7 @@ impl Outlook {
 
 pub(super) struct Lookout {
     /// When the history's own summary must move on, in nanoseconds since the Unix epoch.
-    pub(super) until: i64,
+    pub(super) until: Timestamp,
     outlook: Outlook,
     /// Unlike that summary, this one moves on at each look.
     summary: Carryover,
@@ -46,7 +47,7 @@ impl Lookout {
         finding: &Finding,
         summary: Carryover,
         history: &[Observed],
-        until: i64,
+        until: Timestamp,
     ) -> Option<Self> {
         let rounds = needed(plan, &summary, history.iter().collect());
         let memory = rounds.iter().map(|one| one.observation.memory()).sum();
@@ -98,8 +99,8 @@ impl Lookout {
 
 /// The rounds that the summary lacks, those that axioms compare them with, and the last one of each step before those.
 fn needed<R: Borrow<Observed>>(plan: &Plan, summary: &Carryover, mut rounds: Vec<R>) -> Vec<R> {
-    let lead = if plan.falsification.axioms.is_empty() { 0 } else { plan.settling() };
-    let from = summary.settled().map(|settled| settled.saturating_sub_unsigned(lead));
+    let lead = if plan.falsification.axioms.is_empty() { TimeSpan::ZERO } else { plan.settling() };
+    let from = summary.settled().map(|settled| settled - lead);
     let mut steps = HashSet::new();
     let all = rounds.iter().rev().map(Borrow::borrow);
     let mut keeps = Vec::from_iter(all.map(|one: &Observed| {

@@ -2,6 +2,7 @@
 
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_findings::reading::Observation;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::reread::Beginning;
 
@@ -10,8 +11,8 @@ use super::reread::Beginning;
 pub(super) struct Reported {
     pub(super) instrument: String,
     /// When the round began, and when the round before it was due.
-    pub(super) started: i64,
-    pub(super) previous: i64,
+    pub(super) started: Timestamp,
+    pub(super) previous: Timestamp,
     pub(super) losses: Vec<Loss>,
     /// Whether each round reads a file of the host again, which somebody may correct.
     pub(super) is_of_file: bool,
@@ -21,7 +22,7 @@ pub(super) struct Reported {
 #[derive(Default)]
 pub(super) struct StepLosses {
     /// When the last round began that read a whole answer, and whether that had readings.
-    last_read: Option<(i64, bool)>,
+    last_read: Option<(Timestamp, bool)>,
     /// The instrument, and the data that a later round may still read.
     recoverable: Option<(String, Loss)>,
     /// How many rounds ago a record last named that loss.
@@ -75,7 +76,7 @@ impl StepLosses {
             }
             if !loss.is_recoverable {
                 lost.push(loss);
-            } else if loss.what == Part::Page || loss.length() > 0 {
+            } else if loss.what == Part::Page || loss.length() > TimeSpan::ZERO {
                 // A recoverable window without length only marks an orderly handover.
                 self.recoverable = Some((round.instrument.clone(), loss));
                 self.age = 0;
@@ -99,10 +100,10 @@ impl StepLosses {
         let gone = match read {
             Some(observation) => {
                 let earlier = self.unreadable.take().filter(|earlier| {
-                    let first = earlier.rows.iter().map(|row| row.from).min().unwrap_or(i64::MIN);
+                    let first = earlier.rows.iter().map(|row| row.from).min().unwrap_or(Timestamp::MIN);
                     let is_unchanged = earlier.rows.len() == rows.len()
                         && earlier.rows.iter().zip(&rows).all(|(old, new)| old.is_same_as(new));
-                    !is_unchanged && !earlier.file.goes_on_in(observation, first.saturating_add(1))
+                    !is_unchanged && !earlier.file.goes_on_in(observation, first + TimeSpan::NANOSECOND)
                 });
                 self.unreadable = (!rows.is_empty()).then(|| Unreadable {
                     instrument: instrument.to_owned(),
@@ -142,43 +143,55 @@ mod tests {
     }
 
     fn rows(times: &[i64]) -> Observation {
+        let times: Vec<Timestamp> = times.iter().copied().map(Timestamp::from_nanos).collect();
         let values = vec![1.0; times.len()];
         let series = serde_json::json!({ "quantity": "t", "unit": "K", "times": times, "values": values, "confidence": 1 });
         serde_json::from_value(serde_json::json!({ "series": [series] })).unwrap()
     }
 
-    fn round(started: i64, losses: Vec<Loss>) -> Reported {
-        Reported { started, previous: started - 10, losses, ..Reported::default() }
+    fn round(started: Timestamp, losses: Vec<Loss>) -> Reported {
+        Reported { started, previous: started - TimeSpan::from_nanos(10), losses, ..Reported::default() }
     }
 
     #[test]
     fn a_missing_page_is_recovered_only_by_an_answer_that_reaches_back_before_it() {
-        let page = Loss::new(Part::Page, 21, 21, cause("cut"));
-        for (times, lost) in [(&[5, 15, 25][..], vec![]), (&[25], vec![Loss { from: 10, ..page.clone() }])] {
+        let page = Loss::new(Part::Page, Timestamp::from_nanos(21), Timestamp::from_nanos(21), cause("cut"));
+        for (times, lost) in [
+            (&[5, 15, 25][..], vec![]),
+            (&[25], vec![Loss { from: Timestamp::from_nanos(10), ..page.clone() }]),
+        ] {
             let mut step = StepLosses::default();
-            assert_eq!(step.next(&round(10, vec![]), Some(&rows(&[5])), 9), []);
+            assert_eq!(step.next(&round(Timestamp::from_nanos(10), vec![]), Some(&rows(&[5])), 9), []);
             assert_eq!(
-                step.next(&round(20, vec![Loss { is_recoverable: true, ..page.clone() }]), None, 9),
+                step.next(
+                    &round(Timestamp::from_nanos(20), vec![Loss { is_recoverable: true, ..page.clone() }]),
+                    None,
+                    9
+                ),
                 []
             );
             assert!(step.recoverable.is_some());
-            assert_eq!(step.next(&round(30, vec![]), Some(&rows(times)), 9), lost);
+            assert_eq!(step.next(&round(Timestamp::from_nanos(30), vec![]), Some(&rows(times)), 9), lost);
             assert!(step.recoverable.is_none());
         }
     }
 
     #[test]
     fn a_page_that_is_still_missing_becomes_final_before_its_record_is_forgotten() {
-        let page = Loss { is_recoverable: true, ..Loss::new(Part::Page, 10, 10, cause("cut")) };
+        let page = Loss {
+            is_recoverable: true,
+            ..Loss::new(Part::Page, Timestamp::from_nanos(10), Timestamp::from_nanos(10), cause("cut"))
+        };
         let mut step = StepLosses::default();
-        let lost = [vec![page], vec![], vec![]].map(|losses| step.next(&round(10, losses), None, 4).len());
+        let lost = [vec![page], vec![], vec![]]
+            .map(|losses| step.next(&round(Timestamp::from_nanos(10), losses), None, 4).len());
         assert_eq!(lost, [0, 0, 1]);
     }
 
     #[test]
     fn an_unreadable_row_of_a_file_counts_until_it_is_corrected() {
-        let cell = Loss::new(Part::Message, 2, 2, cause("E04"));
-        let of_file = |losses| Reported { is_of_file: true, ..round(10, losses) };
+        let cell = Loss::new(Part::Message, Timestamp::from_nanos(2), Timestamp::from_nanos(2), cause("E04"));
+        let of_file = |losses| Reported { is_of_file: true, ..round(Timestamp::from_nanos(10), losses) };
         let pending = |step: &StepLosses| Vec::from_iter(step.pending().flat_map(|(_, losses)| losses));
         let (corrected, begun_anew) = (Some(rows(&[1, 2, 3, 4])), Some(rows(&[5, 6, 7, 8])));
         for (later, lost) in
@@ -196,10 +209,18 @@ mod tests {
     #[test]
     fn the_oldest_round_of_a_history_loses_one_interval_and_not_all_time_before_it() {
         let lost = StepLosses::default().next(
-            &round(500, vec![Loss::new(Part::Round, 500, 501, cause(""))]),
+            &round(
+                Timestamp::from_nanos(500),
+                vec![Loss::new(
+                    Part::Round,
+                    Timestamp::from_nanos(500),
+                    Timestamp::from_nanos(501),
+                    cause(""),
+                )],
+            ),
             None,
             9,
         );
-        assert_eq!(lost[0].from, 490);
+        assert_eq!(lost[0].from, Timestamp::from_nanos(490));
     }
 }

@@ -18,6 +18,8 @@ use inquisitor_findings::{Carryover, StepFailure};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::shares::Share;
+use inquisitor_values::Timestamp;
+
 use losses::{Reported, StepLosses};
 use reread::{Beginning, is_read_again};
 
@@ -41,7 +43,7 @@ pub(crate) struct Round {
     /// The readings, or why there are none.
     outcome: Result<Observed, String>,
     /// When it failed on rows that had reached the host, if it would do so again.
-    broken_at: Option<i64>,
+    broken_at: Option<Timestamp>,
     reported: Reported,
 }
 
@@ -72,14 +74,14 @@ pub(crate) struct History {
     /// Follows the rounds since the last finding, as long as they cannot call for another one.
     lookout: Option<Lookout>,
     /// Steps that had a broken round, each with the time of the first, and what the round before read.
-    broken: BTreeMap<usize, (i64, Beginning)>,
+    broken: BTreeMap<usize, (Timestamp, Beginning)>,
     /// For those with a good round since: whether the file was mended, and not begun anew.
     mended: BTreeMap<usize, bool>,
     losses: BTreeMap<usize, StepLosses>,
     /// For each step, the time of the latest forgotten round that had readings.
-    forgotten: BTreeMap<usize, i64>,
+    forgotten: BTreeMap<usize, Timestamp>,
     /// How many of the rounds in `observed` have each time.
-    times: HashMap<i64, usize>,
+    times: HashMap<Timestamp, usize>,
     /// How many rounds of each step are kept.
     kept: BTreeMap<usize, usize>,
     /// For each step, whether each of its rounds reads the whole source.
@@ -92,7 +94,7 @@ pub(crate) struct History {
     /// The latter, when the history was kept for the next finding.
     kept_with: usize,
     /// When a continuous inquiry began; `None` if every step runs once.
-    since: Option<i64>,
+    since: Option<Timestamp>,
     /// A summary of the forgotten rounds.
     memory: Carryover,
     /// Whether the journal lacks the current `memory`.
@@ -107,7 +109,7 @@ pub(crate) struct History {
 
 impl History {
     /// An empty history. `since` is when a continuous inquiry began; `None` if every step runs once.
-    pub(crate) fn new(plan: &Plan, since: Option<i64>) -> Self {
+    pub(crate) fn new(plan: &Plan, since: Option<Timestamp>) -> Self {
         let depth = usize::try_from(plan.execution.history).unwrap_or(usize::MAX).max(1);
         Self {
             rounds: VecDeque::new(),

@@ -1,6 +1,7 @@
 //! Compares what two rounds read from a file, an API or a database.
 
 use inquisitor_findings::reading::{Observation, Series};
+use inquisitor_values::Timestamp;
 
 /// So many different values do not come again in the same order by chance.
 const MIN_DISTINCT: usize = 8;
@@ -10,7 +11,7 @@ const MIN_DISTINCT: usize = 8;
 pub(super) struct Beginning {
     readings: usize,
     /// Time and value of the first reading.
-    time: Option<i64>,
+    time: Option<Timestamp>,
     value: Option<f64>,
 }
 
@@ -25,7 +26,7 @@ impl Beginning {
     }
 
     /// Whether a later observation is of the file that could not be read at `broken_at`, and not of one that was begun anew.
-    pub(super) fn goes_on_in(&self, later: &Observation, broken_at: i64) -> bool {
+    pub(super) fn goes_on_in(&self, later: &Observation, broken_at: Timestamp) -> bool {
         let later = Self::of(later);
         if self.readings == 0 {
             return later.time.is_some_and(|first| first < broken_at);

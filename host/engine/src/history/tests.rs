@@ -1,4 +1,5 @@
 use inquisitor_findings::reading::{Observation, Series};
+use inquisitor_values::TimeSpan;
 
 use super::*;
 
@@ -9,7 +10,7 @@ fn history(depth: usize) -> History {
     History { depth, ..History::new(&inquisitor_testing::plan("", ""), None) }
 }
 
-fn round(position: usize, number: u32, time: i64, readings: usize) -> Round {
+fn round(position: usize, number: u32, time: Timestamp, readings: usize) -> Round {
     let series = Series {
         quantity: "t".into(),
         unit: "K".into(),
@@ -38,9 +39,13 @@ fn failed(position: usize, number: u32) -> Round {
 #[test]
 fn each_step_keeps_its_last_rounds_failed_ones_included() {
     let mut history = history(3);
-    history.push(round(7, 0, 0, 1));
+    history.push(round(7, 0, Timestamp::EPOCH, 1));
     for number in 0..5 {
-        history.push(if number == 3 { failed(0, 3) } else { round(0, number, i64::from(number), 2) });
+        history.push(if number == 3 {
+            failed(0, 3)
+        } else {
+            round(0, number, Timestamp::from_nanos(i64::from(number)), 2)
+        });
     }
     assert_eq!(history.rounds, [(7, 0), (0, 2), (0, 4)]);
     assert_eq!(history.failed, [(0, 3, "gone".to_owned())]);
@@ -51,10 +56,10 @@ fn each_step_keeps_its_last_rounds_failed_ones_included() {
 fn data_that_did_not_change_are_observed_once() {
     let mut history = history(3);
     for (position, number) in [(0, 0), (0, 1), (0, 2), (0, 3), (0, 4), (1, 0)] {
-        history.push(round(position, number, 7, 2));
+        history.push(round(position, number, Timestamp::from_nanos(7), 2));
     }
     assert_eq!((history.rounds.clone(), history.memory_of_readings), ([(1, 0)].into(), 2 * READING));
-    history.push(round(1, 1, 8, 2));
+    history.push(round(1, 1, Timestamp::from_nanos(8), 2));
     assert_eq!(history.rounds, [(1, 0), (1, 1)], "written anew");
 }
 
@@ -62,32 +67,35 @@ fn data_that_did_not_change_are_observed_once() {
 fn past_the_bound_the_oldest_rounds_of_all_steps_go_first_and_the_last_of_each_stays() {
     let mut history = history(100);
     let half = MAX_KEPT / READING / 2;
-    history.push(round(0, 0, 10, half));
-    history.push(round(1, 0, 5, 1));
-    history.push(round(1, 1, 20, half - 1));
+    history.push(round(0, 0, Timestamp::from_nanos(10), half));
+    history.push(round(1, 0, Timestamp::from_nanos(5), 1));
+    history.push(round(1, 1, Timestamp::from_nanos(20), half - 1));
     assert_eq!(history.memory_of_readings, MAX_KEPT);
-    history.push(round(1, 2, 30, 1));
+    history.push(round(1, 2, Timestamp::from_nanos(30), 1));
     assert_eq!(history.rounds, [(0, 0), (1, 1), (1, 2)], "round 0 of the second step is the oldest");
-    history.push(round(1, 3, 40, MAX_KEPT / READING));
+    history.push(round(1, 3, Timestamp::from_nanos(40), MAX_KEPT / READING));
     assert_eq!(history.rounds, [(0, 0), (1, 3)]);
 }
 
 #[test]
 fn no_round_is_forgotten_before_the_summary_has_it_when_a_silent_instrument_comes_back() {
-    const SECOND: i64 = 1_000_000_000;
+    const SECOND: TimeSpan = TimeSpan::SECOND;
     let more = "execution: { history: 16 }\nrequirements: [{ id: r, quantity: t, unit: K, max: 1 }]";
     let plan = inquisitor_testing::plan(", probeInterval: 1s", more);
     for back in 20..36 {
-        let mut history = History::new(&plan, Some(0));
+        let mut history = History::new(&plan, Some(Timestamp::EPOCH));
         for number in 0..60 {
-            let now = i64::from(number) * SECOND;
+            let now = Timestamp::from_secs(number.into());
             history.push(round(0, number, now, 1));
             history.push(if number < back { failed(1, number) } else { round(1, number, now, 2) });
-            assert!(history.memory.settled().unwrap_or(0) >= now - 16 * SECOND, "{back} {number}");
+            assert!(
+                history.memory.settled().unwrap_or(Timestamp::EPOCH) >= now - 16 * SECOND,
+                "{back} {number}"
+            );
             history
                 .update(
                     &plan,
-                    Occasion { now, ..Occasion::default() },
+                    Occasion { now: now, ..Occasion::default() },
                     &std::sync::atomic::AtomicBool::new(false),
                 )
                 .unwrap();
@@ -99,9 +107,9 @@ fn no_round_is_forgotten_before_the_summary_has_it_when_a_silent_instrument_come
 fn pushed_rows_that_are_forgotten_before_the_summary_has_them_are_lost_for_every_later_driver() {
     let mut plan = inquisitor_testing::plan(", probeInterval: 1s", "");
     let step = plan.steps.iter().position(counts).unwrap();
-    let mut history = History::new(&plan, Some(0));
-    history.push(round(step, 0, 1, MAX_KEPT / READING));
-    history.push(round(step, 1, 2, 1));
+    let mut history = History::new(&plan, Some(Timestamp::EPOCH));
+    history.push(round(step, 0, Timestamp::from_nanos(1), MAX_KEPT / READING));
+    history.push(round(step, 1, Timestamp::from_nanos(2), 1));
     history.note_unjudged(&plan, &[]);
     assert_eq!(history.news(), None, "other data are read again");
     plan.substrate = Some(Substrate::Push { parameters: Default::default() });
@@ -117,15 +125,15 @@ fn a_file_with_an_unreadable_row_can_be_mended_but_not_begun_anew() {
     plan.substrate = Some(Substrate::File { path: "log.csv".into(), parameters: Default::default() });
     let step = plan.steps.iter().position(counts).unwrap();
     for (readings, first, lost) in [(12, 0, 0), (2, 0, 1), (12, 1, 1), (10, 0, 1)] {
-        let mut history = History::new(&plan, Some(0));
+        let mut history = History::new(&plan, Some(Timestamp::EPOCH));
         let mut after = |round| {
             history.push(round);
             history.note_unjudged(&plan, &[]);
             (history.memory.behind.len(), history.memory.lost.len())
         };
-        assert_eq!(after(round(step, 0, 0, 10)), (0, 0));
-        assert_eq!(after(Round { broken_at: Some(1), ..failed(step, 1) }), (1, 0));
-        assert_eq!(after(counting(round(step, 2, 2, readings), first)), (0, lost));
+        assert_eq!(after(round(step, 0, Timestamp::EPOCH, 10)), (0, 0));
+        assert_eq!(after(Round { broken_at: Some(Timestamp::from_nanos(1)), ..failed(step, 1) }), (1, 0));
+        assert_eq!(after(counting(round(step, 2, Timestamp::from_nanos(2), readings), first)), (0, lost));
     }
 }
 
@@ -133,9 +141,9 @@ fn a_file_with_an_unreadable_row_can_be_mended_but_not_begun_anew() {
 fn rows_without_times_that_come_again_are_no_new_measurements() {
     for (readings, times) in [(40, &[1][..]), (2, &[1, 2])] {
         let mut history = History { rereads: vec![true], ..history(9) };
-        history.push(counting(round(0, 0, 1, readings), 0));
-        history.push(counting(round(0, 1, 2, readings), 0));
-        assert_eq!(history.observed.iter().map(|one| one.time).collect::<Vec<_>>(), times);
+        history.push(counting(round(0, 0, Timestamp::from_nanos(1), readings), 0));
+        history.push(counting(round(0, 1, Timestamp::from_nanos(2), readings), 0));
+        assert_eq!(history.observed.iter().map(|one| one.time.as_nanos()).collect::<Vec<_>>(), times);
     }
 }
 
@@ -143,9 +151,9 @@ fn rows_without_times_that_come_again_are_no_new_measurements() {
 fn a_file_that_had_no_rows_is_mended_only_with_rows_from_before_it_broke() {
     for (first, is_mended) in [(4, true), (6, false)] {
         let mut history = History { rereads: vec![true], ..history(9) };
-        history.push(Round { broken_at: Some(5), ..failed(0, 0) });
-        let mut later = round(0, 1, 7, 1);
-        later.outcome.as_mut().unwrap().observation.series[0].times = vec![first];
+        history.push(Round { broken_at: Some(Timestamp::from_nanos(5)), ..failed(0, 0) });
+        let mut later = round(0, 1, Timestamp::from_nanos(7), 1);
+        later.outcome.as_mut().unwrap().observation.series[0].times = vec![Timestamp::from_nanos(first)];
         history.push(later);
         assert_eq!(history.mended[&0], is_mended);
     }

@@ -7,7 +7,7 @@ use inquisitor_findings::format::time;
 use inquisitor_findings::{CLOCK_TOLERANCE, lead_in};
 use inquisitor_journal::Status;
 use inquisitor_journal::lineage::Chunks;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio::sync::mpsc;
 
 use super::draw::{Drawing, DrawnPeriod, Extent, draw};
@@ -22,7 +22,7 @@ pub struct SeriesRange {
     /// The name that reports give it.
     pub name: String,
     /// Nanoseconds since the Unix epoch.
-    pub times: Range<i64>,
+    pub times: Range<Timestamp>,
     /// `None` stands for all instruments.
     pub instrument: Option<String>,
 }
@@ -43,7 +43,7 @@ pub type Answer = (DrawnPeriod, Option<Vec<u8>>);
 
 pub(crate) async fn running_period(
     concluder: &Concluder,
-    id: &str,
+    id: &InquiryId,
     purpose: Purpose,
 ) -> Result<Option<Answer>, EngineError> {
     let (journal, now) = (concluder.journal.as_ref(), concluder.clock.now());
@@ -55,12 +55,12 @@ pub(crate) async fn running_period(
         return Ok(None);
     };
     let reader = SeriesReader::open(journal, &span.revisions, Chunks::Open, None).await?;
-    let times = span.from..now.max(span.from + 1);
+    let times = span.from..now.max(span.from + TimeSpan::NANOSECOND);
     let remark = Some(Remark::PeriodOpen);
     let drawing = Drawing {
         span: span.ending_at(times.end),
         reader,
-        extent: Extent::Period { open: open_from..i64::MAX },
+        extent: Extent::Period { open: open_from..Timestamp::MAX },
         reaches_now: true,
         remark,
     };
@@ -76,7 +76,7 @@ pub(crate) async fn range(
     purpose: Purpose,
 ) -> Result<Answer, EngineError> {
     let SeriesRange { name, times, instrument } = range;
-    let (id, began) = (revisions.newest.id.clone(), revisions.at(i64::MIN).submitted);
+    let (id, began) = (revisions.newest.id.clone(), revisions.at(Timestamp::MIN).submitted);
     let ended = match revisions.newest.status {
         Status::Running => concluder.clock.now(),
         Status::Concluded { at, .. } | Status::Aborted { at, .. } => at,
@@ -88,19 +88,12 @@ pub(crate) async fn range(
             message: format!("the range lies outside the record, which {verb} at {}", time(at)),
         });
     }
-    let is_cut = ![i64::MIN, from].contains(&times.start) || ![i64::MAX, until].contains(&times.end);
-    let remark = if is_cut {
-        Some(Remark::RangePartlyCovered {
-            from: Timestamp::from_nanos(from),
-            until: Timestamp::from_nanos(until),
-        })
-    } else {
-        None
-    };
-    let lead = revisions.iter().map(|one| lead_in(&one.plan)).max().unwrap_or(0);
+    let is_cut =
+        ![Timestamp::MIN, from].contains(&times.start) || ![Timestamp::MAX, until].contains(&times.end);
+    let remark = if is_cut { Some(Remark::RangePartlyCovered { from, until }) } else { None };
+    let lead = revisions.iter().map(|one| lead_in(&one.plan)).max().unwrap_or(TimeSpan::ZERO);
     let reaches_now = revisions.newest.status == Status::Running && until > ended - CLOCK_TOLERANCE;
-    let wanted =
-        Chunks::Touching(from.saturating_sub_unsigned(lead)..if reaches_now { i64::MAX } else { until });
+    let wanted = Chunks::Touching(from - lead..if reaches_now { Timestamp::MAX } else { until });
     let reader =
         SeriesReader::open(concluder.journal.as_ref(), &revisions, wanted, instrument.as_deref()).await?;
     let extent = Extent::Range { instrument, is_chart: purpose == Purpose::Chart };
@@ -115,7 +108,7 @@ pub(crate) async fn range(
 
 async fn answer(
     concluder: &Concluder,
-    id: &str,
+    id: &InquiryId,
     drawing: Drawing,
     purpose: Purpose,
 ) -> Result<Answer, EngineError> {

@@ -4,6 +4,7 @@ use inquisitor_findings::finding::Remark;
 use inquisitor_journal::lineage::{
     Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, StoredReadings,
 };
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio::sync::mpsc;
 
 use super::draw::{Drawing, DrawnPeriod, Extent, draw};
@@ -17,9 +18,9 @@ use crate::series::spans::Span;
 /// Stores the finding, the reports and the readings of a span. Readings from its end up to `horizon` stay for the next period.
 pub(super) async fn close(
     concluder: &Concluder,
-    id: &str,
+    id: &InquiryId,
     span: Span,
-    horizon: i64,
+    horizon: Timestamp,
     remark: Option<Remark>,
 ) -> Result<(), EngineError> {
     let journal = concluder.journal.as_ref();
@@ -66,15 +67,15 @@ pub(super) async fn close(
 
 /// Writes the reports of the periods that the destinations lack, each into a folder of its own. Reports are committed before they
 /// are delivered, so a second delivery writes the same bytes.
-pub(super) async fn deliver(concluder: &Concluder, id: &str) -> Result<(), EngineError> {
+pub(super) async fn deliver(concluder: &Concluder, id: &InquiryId) -> Result<(), EngineError> {
     let store = concluder.journal.lineages()?;
     let delivered = store.lineage(id).await?.1.delivered;
-    let periods = store.periods(id, delivered + 1..i64::MAX, usize::MAX).await?;
+    let periods = store.periods(id, delivered + TimeSpan::NANOSECOND..Timestamp::MAX, usize::MAX).await?;
     if periods.is_empty() {
         return Ok(());
     }
     // The present manifest has the present destinations.
-    let inquiry = store.definition(id).await?.ok_or_else(|| EngineError::NoSuchInquiry(id.to_owned()))?;
+    let inquiry = store.definition(id).await?.ok_or_else(|| EngineError::NoSuchInquiry(id.to_string()))?;
     let (mut outcome, mut until) = (Ok(()), None);
     for period in periods.into_iter().rev() {
         let Some(PeriodFinding { inline, .. }) = store.period_finding(id, period.until).await? else {

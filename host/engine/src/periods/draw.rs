@@ -15,7 +15,7 @@ use inquisitor_journal::BASIS;
 use inquisitor_journal::lineage::Period;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::{AlarmLog, ReportInput, StepOutcome, StepStatus, word};
-use inquisitor_values::Failure;
+use inquisitor_values::{Digest, Failure, InquiryId, TimeSpan, Timestamp};
 use tokio::sync::mpsc;
 
 use super::judge::{Judged, judge, lead_from, lead_in_of, question};
@@ -57,7 +57,7 @@ pub(super) struct Drawing {
 /// Which readings the reader of a drawing has.
 pub(super) enum Extent {
     /// Those that are in no closed period. Readings outside `open` are late, or from a clock that is far ahead.
-    Period { open: Range<i64> },
+    Period { open: Range<Timestamp> },
     /// Those of the span and its lead-in. A chart shows no losses, and reading them takes long.
     Range { instrument: Option<String>, is_chart: bool },
 }
@@ -79,7 +79,7 @@ pub struct DrawnPeriod {
 /// Draws the finding, and sends the wanted reports to `rendered`. `id` is any inquiry of the lineage.
 pub(super) async fn draw(
     concluder: &Concluder,
-    id: &str,
+    id: &InquiryId,
     drawing: Drawing,
     is_wanted: impl Fn(&str) -> bool + Send + 'static,
     rendered: mpsc::Sender<Report>,
@@ -97,9 +97,9 @@ pub(super) async fn draw(
         _ => of_rounds(concluder, &span).await?,
     };
     let (wanted, most) = match extent {
-        Extent::Period { .. } => (i64::MIN..i64::MAX, u64::MAX),
+        Extent::Period { .. } => (Timestamp::MIN..Timestamp::MAX, u64::MAX),
         Extent::Range { .. } => (
-            lead_from(&question.plan, &times)..if reaches_now { i64::MAX } else { times.end },
+            lead_from(&question.plan, &times)..if reaches_now { Timestamp::MAX } else { times.end },
             max_readings(concluder),
         ),
     };
@@ -217,13 +217,18 @@ async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcom
 /// The lead-in from closed periods, as far as they are kept and fit into memory, and those periods.
 async fn earlier_readings(
     concluder: &Concluder,
-    id: &str,
+    id: &InquiryId,
     plan: &Plan,
-    span: &Range<i64>,
+    span: &Range<Timestamp>,
 ) -> Result<(Archive, Vec<EarlierPeriod>), EngineError> {
     let (store, mut lead, mut earlier) = (concluder.journal.lineages()?, Archive::default(), Vec::new());
-    for Period { until, .. } in
-        store.periods(id, lead_from(plan, span) + 1..span.start + 1, MAX_LEAD_IN_PERIODS).await?
+    for Period { until, .. } in store
+        .periods(
+            id,
+            lead_from(plan, span) + TimeSpan::NANOSECOND..span.start + TimeSpan::NANOSECOND,
+            MAX_LEAD_IN_PERIODS,
+        )
+        .await?
     {
         let Some(chunk) = store.period_readings(id, until).await? else { break };
         earlier.push(EarlierPeriod { until, readings: chunk.digest() });
@@ -247,7 +252,7 @@ fn unread_in(mut unread: Carryover, span: &Span, plan: &Plan, own: &Archive) -> 
     let failed: BTreeSet<&str> = steps.filter_map(|step| step.action.instrument()).collect();
     unread.lost.retain(|id| failed.contains(id.as_str()));
     unread.behind.retain(|id| failed.contains(id.as_str()));
-    unread.losses.retain_between(span.from, span.until - 1);
+    unread.losses.retain_between(span.from, span.until - TimeSpan::NANOSECOND);
     unread
 }
 
@@ -290,6 +295,6 @@ fn summary(span: &Span, plan: &Plan, finding: &Finding, own: &[Observed], log: &
         alarms: log.alarms.len() as u64,
         readings_bytes: None,
         report_bytes: 0,
-        artifacts: reports::names(plan).into_iter().map(|name| (name, String::new())).collect(),
+        artifacts: reports::names(plan).into_iter().map(|name| (name, Digest::default())).collect(),
     }
 }

@@ -9,6 +9,7 @@ use inquisitor_findings::revisions::{Combined, Replaced};
 use inquisitor_findings::{Carryover, Draft, conclude_period, lead_in};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 pub(crate) struct Judged {
     /// Without the host's remarks on the bounds of the period.
@@ -18,12 +19,12 @@ pub(crate) struct Judged {
 }
 
 /// The plan whose requirements cover the span. Their `until` is inclusive, so it is a nanosecond before the next period.
-pub(crate) fn question(newest: &Plan, replaced: &[Replaced], span: &Range<i64>) -> Combined {
+pub(crate) fn question(newest: &Plan, replaced: &[Replaced], span: &Range<Timestamp>) -> Combined {
     let mut question = Combined::of(newest, replaced);
     let plan = &mut question.plan;
     for asked in &mut plan.requirements {
         asked.from = asked.from.max(Some(span.start));
-        asked.until = Some(asked.until.unwrap_or(i64::MAX).min(span.end.saturating_sub(1)));
+        asked.until = Some(asked.until.unwrap_or(Timestamp::MAX).min(span.end - TimeSpan::NANOSECOND));
     }
     plan.requirements.retain(|asked| asked.from <= asked.until);
     if plan.reporting.artifacts.is_empty() {
@@ -34,12 +35,17 @@ pub(crate) fn question(newest: &Plan, replaced: &[Replaced], span: &Range<i64>) 
 }
 
 /// When the lead-in of the span begins.
-pub(super) fn lead_from(plan: &Plan, span: &Range<i64>) -> i64 {
-    span.start.saturating_sub_unsigned(lead_in(plan))
+pub(super) fn lead_from(plan: &Plan, span: &Range<Timestamp>) -> Timestamp {
+    span.start - lead_in(plan)
 }
 
 /// The part of the lead-in that is among the readings of the earlier period that ends at `until`.
-pub(crate) fn lead_in_of(plan: &Plan, span: &Range<i64>, until: i64, readings: &Archive) -> Archive {
+pub(crate) fn lead_in_of(
+    plan: &Plan,
+    span: &Range<Timestamp>,
+    until: Timestamp,
+    readings: &Archive,
+) -> Archive {
     let times = lead_from(plan, span)..until;
     readings.filtered(|time| times.contains(&time))
 }
@@ -47,7 +53,7 @@ pub(crate) fn lead_in_of(plan: &Plan, span: &Range<i64>, until: i64, readings: &
 /// `own` is the part of `readings` that lies in the span. The result is `None` if `stop` was set.
 pub(crate) fn judge(
     question: &Combined,
-    span: &Range<i64>,
+    span: &Range<Timestamp>,
     own: Archive,
     readings: &Archive,
     mut lead: Archive,

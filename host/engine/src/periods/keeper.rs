@@ -5,6 +5,7 @@ use std::time::Duration;
 use inquisitor_findings::finding::Remark;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_journal::{Inquiry, Status};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::close::{close, deliver};
 use super::draw::max_readings;
@@ -34,11 +35,7 @@ impl Keeper<'_> {
             return std::future::pending().await;
         }
         // After a restart, the instruments first read what has waited for them.
-        let earliest = self
-            .concluder
-            .clock
-            .now()
-            .saturating_add_unsigned(self.inquiry.plan.longest_interval().saturating_mul(2));
+        let earliest = self.concluder.clock.now() + self.inquiry.plan.longest_interval() * 2;
 
         loop {
             // A report that cannot be written must not stop the rounds and their alarms.
@@ -55,7 +52,7 @@ impl Keeper<'_> {
     }
 
     /// Closes the next period if it is due, and returns how long to wait before the next look.
-    async fn close_next(&self, earliest: i64) -> Result<Duration, EngineError> {
+    async fn close_next(&self, earliest: Timestamp) -> Result<Duration, EngineError> {
         let (store, id) = (self.concluder.journal.lineages()?, &self.inquiry.id);
         let (link, lineage) = store.lineage(id).await?;
         let Some(mut span) =
@@ -64,41 +61,39 @@ impl Keeper<'_> {
             return Ok(MAX_SLEEP);
         };
         let (now, settling) = (self.concluder.clock.now(), span.revisions.newest.plan.settling());
-        let (settled, most) = (now.saturating_sub_unsigned(settling), max_readings(self.concluder));
+        let (settled, most) = (now - settling, max_readings(self.concluder));
         let mut remark = None;
-        if lineage.open_readings > most
-            && (span.from.saturating_add_unsigned(settling)..span.until).contains(&settled)
-        {
+        if lineage.open_readings > most && (span.from + settling..span.until).contains(&settled) {
             span = span.ending_at(settled);
             remark = Some(Remark::PeriodFull { max_readings: most });
         }
-        let due = span.until.saturating_add_unsigned(settling).max(earliest);
+        let due = (span.until + settling).max(earliest);
         if now < due {
-            return Ok(Duration::from_nanos(due.abs_diff(now)).min(MAX_SLEEP));
+            return Ok(Duration::from(due.abs_diff(now)).min(MAX_SLEEP));
         }
         if span.revisions.iter().any(|one| one.id != *id && one.status == Status::Running) {
             return Ok(PREDECESSOR);
         }
         if lineage.open_readings <= most && self.awaits_upload(&span, now).await? {
-            return Ok(Duration::from_nanos(self.inquiry.plan.settling()).min(MAX_SLEEP));
+            return Ok(Duration::from(self.inquiry.plan.settling()).min(MAX_SLEEP));
         }
         self.archiver.archive().await?;
         self.concluder.close_rounds(id).await?;
-        close(self.concluder, id, span, now.saturating_add_unsigned(settling), remark).await?;
+        close(self.concluder, id, span, now + settling, remark).await?;
         Ok(Duration::ZERO)
     }
 
     /// Whether an instrument has no reading from after the span, and `max_gap` still allows that. A logger that uploads in batches
     /// may then hold the last readings of the span.
-    async fn awaits_upload(&self, span: &Span, now: i64) -> Result<bool, EngineError> {
+    async fn awaits_upload(&self, span: &Span, now: Timestamp) -> Result<bool, EngineError> {
         let max_gap = span.revisions.newest.plan.requirements.iter().filter_map(|asked| asked.max_gap).max();
-        if now >= span.until.saturating_add_unsigned(max_gap.unwrap_or(0)) {
+        if now >= span.until + max_gap.unwrap_or(TimeSpan::ZERO) {
             return Ok(false);
         }
-        let (journal, later) = (self.concluder.journal.as_ref(), span.until..i64::MAX);
+        let (journal, later) = (self.concluder.journal.as_ref(), span.until..Timestamp::MAX);
         let revisions = Revisions::of(journal.lineages()?, &self.inquiry.id, &later).await?;
         let reader = SeriesReader::open(journal, &revisions, Chunks::Open, None).await?;
-        let readings = reader.read(journal, span.until..now + 1, u64::MAX).await?;
+        let readings = reader.read(journal, span.until..now + TimeSpan::NANOSECOND, u64::MAX).await?;
         let mut instruments = self.inquiry.plan.instruments.iter();
         Ok(instruments.any(|(id, planned)| {
             planned.probe_interval.is_some() && readings.numeric().all(|shape| shape.instrument != *id)

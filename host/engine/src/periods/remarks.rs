@@ -40,16 +40,16 @@ pub(super) async fn edits(
                 Origin::Declared { file } => Editor::File { file: file.clone() },
                 Origin::Local => Editor::LocalUser,
             };
-            let at = Timestamp::from_nanos(inquiry.submitted).round_down(TimeSpan::SECOND);
+            let at = inquiry.submitted.round_down(TimeSpan::SECOND);
             remarks.push(match number {
-                0 => Remark::PeriodBeginsWithEdit { predecessor, editor, changes },
+                0 => Remark::PeriodBeginsWithEdit { predecessor: predecessor.to_string(), editor, changes },
                 _ => Remark::Edit { number, at, editor, changes },
             });
         }
         if let Some(successor) = link.successor.filter(|_| number == span.revisions.earlier.len())
             && store.definition(&successor).await?.is_some_and(|next| next.submitted == span.until)
         {
-            remarks.push(Remark::TakenOver { successor });
+            remarks.push(Remark::TakenOver { successor: successor.to_string() });
         }
     }
     Ok(remarks)
@@ -70,8 +70,8 @@ pub(super) fn carried(finding: &Finding, span: &Span) -> Option<Remark> {
 }
 
 /// Counts the readings that belong to no open period.
-pub(super) fn strays(readings: &Archive, open: &Range<i64>) -> Option<Remark> {
+pub(super) fn strays(readings: &Archive, open: &Range<Timestamp>) -> Option<Remark> {
     let strays = readings.filtered(|time| !open.contains(&time));
-    let times = || strays.entries().map(|entry| Timestamp::from_nanos(entry.time));
+    let times = || strays.entries().map(|entry| entry.time);
     Some(Remark::StrayReadings { readings: strays.readings(), from: times().min()?, until: times().max()? })
 }

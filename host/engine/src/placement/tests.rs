@@ -20,7 +20,7 @@ use tokio::sync::Notify;
 
 use crate::drive::Drive;
 use crate::engine::Engine;
-use crate::testing::engine;
+use crate::testing::{IT, engine};
 
 /// What an executor makes of an attempt.
 enum Does {
@@ -90,7 +90,7 @@ fn offer(engine: &Engine, name: &str, executor: &Arc<impl Executor + 'static>, s
 }
 
 async fn driven(engine: &Engine, observer: Arc<dyn Observer>) -> Inquiry {
-    engine.drive("it", observer, Drive::once()).await.unwrap()
+    engine.drive(&IT, observer, Drive::once()).await.unwrap()
 }
 
 /// Executor and number of the last attempt at a step.
@@ -211,7 +211,7 @@ async fn an_attempt_elsewhere_ends_when_the_inquiry_does() {
         b.begun.notified().await;
         drive.end.cancel();
     };
-    let (ended, ()) = tokio::join!(engine.drive("it", Arc::new(Silent), drive.clone()), cancel);
+    let (ended, ()) = tokio::join!(engine.drive(&IT, Arc::new(Silent), drive.clone()), cancel);
     assert!(matches!(ended.unwrap().status, Status::Aborted { reason: Abort::Cancelled, .. }));
     assert_eq!((b.calls(), b.dropped.load(Ordering::SeqCst)), (1, 1));
 }
@@ -273,7 +273,7 @@ async fn a_round_whose_executor_is_lost_when_its_time_is_over_is_recorded_as_fai
         tokio::time::sleep(Duration::from_secs(60)).await;
         drive.end.cancel();
     };
-    let (ended, ()) = tokio::join!(engine.drive("it", Arc::new(Silent), drive.clone()), play);
+    let (ended, ()) = tokio::join!(engine.drive(&IT, Arc::new(Silent), drive.clone()), play);
     let ended = ended.unwrap();
     let failed = ended.steps[&1].history.iter().find_map(|(round, record)| match &record.result {
         StepResult::Failed(Failure::Host { message }) if message.contains("the executor `b` was lost") => {
@@ -298,7 +298,7 @@ async fn a_step_that_waits_for_a_place_is_handed_back_at_once() {
         tokio::time::sleep(Duration::from_secs(1)).await;
         drive.hand_back.cancel();
     };
-    let (left, ()) = tokio::join!(engine.drive("it", Arc::new(Silent), drive.clone()), hand_back);
+    let (left, ()) = tokio::join!(engine.drive(&IT, Arc::new(Silent), drive.clone()), hand_back);
     assert_eq!(left.unwrap().status, Status::Running);
     assert_eq!(journal.count("lease"), 0);
 }

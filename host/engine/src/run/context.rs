@@ -7,6 +7,7 @@ use inquisitor_executor::LocalExecutor;
 use inquisitor_findings::Carryover;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::{Inquiry, Journal};
+use inquisitor_values::InquiryId;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
@@ -42,7 +43,7 @@ pub(crate) struct Run<'a> {
 
 /// Where the connections of a step come from.
 pub(crate) struct Inherited {
-    pub(crate) predecessor: String,
+    pub(crate) predecessor: InquiryId,
     /// See [`Inquiry::subscription`].
     pub(crate) subscription: Option<String>,
 }

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_values::{TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// The rounds of all inquiries are proposed at multiples of this many nanoseconds, so that they share a commit.
-const TICK: i64 = 500_000_000;
+const TICK: TimeSpan = TimeSpan::from_millis(500);
 
 #[derive(Default)]
 pub(crate) struct Leases {
@@ -40,12 +40,12 @@ impl Leases {
     }
 
     /// Waits for the next tick, unless the step's next round is due soon after it.
-    pub(super) async fn tick(&self, now: i64, next_round: i64) {
-        let wait = TICK - now.rem_euclid(TICK);
+    pub(super) async fn tick(&self, now: Timestamp, next_round: Timestamp) {
+        let wait = TICK - now.since(now.round_down(TICK));
         if now + wait + TICK / 4 <= next_round {
             let _waits = self.waiting.clone();
             self.freed.notify_one();
-            tokio::time::sleep(Duration::from_nanos(wait.unsigned_abs())).await;
+            tokio::time::sleep(wait.into()).await;
         }
     }
 

@@ -35,7 +35,7 @@ impl LogLines {
         let plugin =
             instrument.and_then(|id| inquiry.plan.instruments.get(id)).map(|planned| &planned.plugin);
         tracing::info!(
-            inquiry = inquiry.id,
+            inquiry = inquiry.id.as_str(),
             tenant = inquiry.bounds.tenant,
             step = step.name,
             plugin,
@@ -49,7 +49,7 @@ impl LogLines {
         if self.ends.check().is_ok() {
             let tenant = &inquiry.bounds.tenant;
             tracing::info!(
-                inquiry = inquiry.id,
+                inquiry = inquiry.id.as_str(),
                 tenant,
                 outcome = ending.name(),
                 took_ms,

@@ -5,11 +5,12 @@ use inquisitor_journal::{Inquiry, StepRecord, StepResult};
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::keeps_listening;
+use inquisitor_values::Timestamp;
 
 pub(super) struct RoundLosses {
     /// Whether each attempt listens to a broker for a window of its own. No later attempt gets those messages.
     has_windows: bool,
-    submitted: i64,
+    submitted: Timestamp,
     earlier: Vec<Loss>,
 }
 
@@ -56,7 +57,14 @@ mod tests {
     use super::*;
 
     fn failed(losses: Vec<Loss>) -> StepRecord {
-        StepRecord { losses, ..StepRecord::without_call(StepResult::Failed(Failure::Cancelled), 10, 20) }
+        StepRecord {
+            losses,
+            ..StepRecord::without_call(
+                StepResult::Failed(Failure::Cancelled),
+                Timestamp::from_nanos(10),
+                Timestamp::from_nanos(20),
+            )
+        }
     }
 
     fn cause(message: &str) -> Cause {
@@ -64,13 +72,20 @@ mod tests {
     }
 
     fn completed() -> StepRecord {
-        StepRecord::without_call(StepResult::Inline(Default::default()), 30, 40)
+        StepRecord::without_call(
+            StepResult::Inline(Default::default()),
+            Timestamp::from_nanos(30),
+            Timestamp::from_nanos(40),
+        )
     }
 
     #[test]
     fn a_missing_page_stays_a_loss_until_an_attempt_reads_the_answer() {
-        let page = Loss { is_recoverable: true, ..Loss::new(Part::Page, 15, 15, cause("cut")) };
-        let mut round = RoundLosses { has_windows: false, submitted: 0, earlier: Vec::new() };
+        let page = Loss {
+            is_recoverable: true,
+            ..Loss::new(Part::Page, Timestamp::from_nanos(15), Timestamp::from_nanos(15), cause("cut"))
+        };
+        let mut round = RoundLosses { has_windows: false, submitted: Timestamp::EPOCH, earlier: Vec::new() };
         let mut records = [failed(vec![page.clone()]), failed(Vec::new()), completed()];
         records.iter_mut().for_each(|record| round.carry(record, false));
         assert_eq!(records.map(|record| record.losses), [vec![page.clone()], vec![page], vec![]]);
@@ -78,8 +93,12 @@ mod tests {
 
     #[test]
     fn unreadable_rows_of_one_moment_are_all_carried() {
-        let rows = ["line 2", "line 3"].map(|why| Loss::new(Part::Message, 15, 15, cause(why))).to_vec();
-        let mut round = RoundLosses { has_windows: false, submitted: 0, earlier: Vec::new() };
+        let rows = ["line 2", "line 3"]
+            .map(|why| {
+                Loss::new(Part::Message, Timestamp::from_nanos(15), Timestamp::from_nanos(15), cause(why))
+            })
+            .to_vec();
+        let mut round = RoundLosses { has_windows: false, submitted: Timestamp::EPOCH, earlier: Vec::new() };
         let mut records = [failed(rows.clone()), failed(Vec::new()), failed(rows.clone())];
         records.iter_mut().for_each(|record| round.carry(record, false));
         assert!(records.iter().all(|record| record.losses == rows));
@@ -87,13 +106,13 @@ mod tests {
 
     #[test]
     fn a_later_window_does_not_replace_one_that_was_heard() {
-        let mut round = RoundLosses { has_windows: true, submitted: 0, earlier: Vec::new() };
+        let mut round = RoundLosses { has_windows: true, submitted: Timestamp::EPOCH, earlier: Vec::new() };
         let (mut first, mut second) = (failed(Vec::new()), completed());
         first.usage.peak_memory = 1;
         round.carry(&mut first, false);
         round.carry(&mut second, true);
         assert_eq!(
-            Vec::from_iter(second.losses.iter().map(|loss| (loss.from, loss.until))),
+            Vec::from_iter(second.losses.iter().map(|loss| (loss.from.as_nanos(), loss.until.as_nanos()))),
             [(10, 20), (0, 30)]
         );
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_journal::{Inquiry, KeptState, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, PlannedStep};
+use inquisitor_values::Timestamp;
 
 use crate::history::{Added, HistoryLocation};
 
@@ -19,7 +20,7 @@ pub(crate) struct StepProgress {
     /// Whether an earlier driver leased that round and left no final record.
     pub(crate) is_unrecorded: bool,
     /// When its last record ended, in nanoseconds since the Unix epoch.
-    pub(crate) ended: i64,
+    pub(crate) ended: Timestamp,
 }
 
 impl StepProgress {
@@ -80,7 +81,7 @@ impl Progress {
                 attempts: state.token.attempt,
                 leased: (state.round, u32::try_from(state.earlier.len()).unwrap_or(u32::MAX)),
                 is_unrecorded: state.record.is_none(),
-                ended: state.record.as_ref().map_or(0, |record| record.ended),
+                ended: state.record.as_ref().map_or(Timestamp::EPOCH, |record| record.ended),
             };
             progress.steps.insert(*position, so_far);
             let result = state.record.as_ref().or_else(|| state.history.last().map(|(_, record)| record));

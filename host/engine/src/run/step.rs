@@ -8,13 +8,13 @@ use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage, Scope};
 use inquisitor_journal::{
-    Applied, Command, JournalError, KeptState, StepRecord, StepResult, StepState, Token, now,
+    Applied, Command, JournalError, KeptState, StepRecord, StepResult, StepState, Token,
 };
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::keeps_listening;
-use inquisitor_values::Failure;
 use inquisitor_values::text::bounded;
+use inquisitor_values::{Digest, Failure, TimeSpan, Timestamp};
 
 use super::context::Run;
 use super::leases::is_poll;
@@ -44,7 +44,7 @@ impl Run<'_> {
         round: u32,
         so_far: StepProgress,
         state: Option<KeptState>,
-        until: Option<i64>,
+        until: Option<Timestamp>,
     ) -> Result<Option<Recorded>, EngineError> {
         let execution = &self.inquiry.plan.execution;
         let step = &self.inquiry.plan.steps[position];
@@ -110,7 +110,7 @@ impl Run<'_> {
                         Failure::Host { message }
                     };
                     // Every round needs a record, so the driver writes it: it still holds the lease.
-                    let at = now();
+                    let at = Timestamp::now();
                     StepRecord::without_call(StepResult::Failed(failure), at, at)
                 }
             };
@@ -131,7 +131,7 @@ impl Run<'_> {
             let stored = StepRecord { state: named, ..record.clone() };
             if renews {
                 tokio::select! {
-                    () = self.leases.tick(self.clock.now(), until.unwrap_or(i64::MIN)) => {}
+                    () = self.leases.tick(self.clock.now(), until.unwrap_or(Timestamp::MIN)) => {}
                     _ = self.signals.stopped() => {}
                 }
                 let (inquiry, record) = (self.inquiry.id.clone(), self.with_summary(position, stored));
@@ -196,7 +196,7 @@ impl Run<'_> {
         let crashes = self.suspects.get(position).crashes;
         let outcome = match (&slot.refusal, &slot.elsewhere) {
             (Some(failure), _) => {
-                let at = now();
+                let at = Timestamp::now();
                 Ok(StepRecord::without_call(StepResult::Failed(failure.clone()), at, at))
             }
             (None, None) => {
@@ -241,7 +241,7 @@ impl Run<'_> {
     }
 
     /// What an attempt at the step may use.
-    fn scope(&self, step: &PlannedStep, state: Option<&String>) -> Scope {
+    fn scope(&self, step: &PlannedStep, state: Option<&Digest>) -> Scope {
         let plan = &self.inquiry.plan;
         let plugin = step.action.instrument().and_then(|id| plan.instruments.get(id)).map(|one| &one.digest);
         let files = plan.source_of_step(step).into_iter().flat_map(Substrate::files);
@@ -264,9 +264,9 @@ impl Run<'_> {
         tracing::info_span!("step", step = step.name, instrument, plugin, attempt, round, executor)
     }
 
-    fn begins_before(&self, wait: Duration, until: i64) -> bool {
-        let wait = i64::try_from(wait.as_nanos()).unwrap_or(i64::MAX);
-        self.clock.now().saturating_add(wait) < until
+    fn begins_before(&self, wait: Duration, until: Timestamp) -> bool {
+        let wait = TimeSpan::from(wait);
+        self.clock.now() + wait < until
     }
 
     /// A skipped round is leased and recorded like any other, so that its one record says why it never ran. A round that has
@@ -287,7 +287,7 @@ impl Run<'_> {
         let suspected = self.suspects.get(position).executor.map(|(executor, _)| executor);
         let executor = suspected.unwrap_or_else(|| self.executor.name().to_owned());
         let token = self.lease(position, round, number, executor).await?;
-        let at = now();
+        let at = Timestamp::now();
         let record = StepRecord::without_call(result, at, at);
         self.record(position, round, token, record.clone(), true).await?;
         self.recorded(position, round, number, record).await
@@ -320,8 +320,14 @@ impl Run<'_> {
         attempt: u32,
         executor: String,
     ) -> Result<Token, EngineError> {
-        let command =
-            Command::Lease { inquiry: self.inquiry.id.clone(), step, round, attempt, executor, at: now() };
+        let command = Command::Lease {
+            inquiry: self.inquiry.id.clone(),
+            step,
+            round,
+            attempt,
+            executor,
+            at: Timestamp::now(),
+        };
         match commit(self.journal, "leasing a step", command).await? {
             Applied::Leased(token) => {
                 if self.journal.keeps_series() && is_poll(&self.inquiry.plan, &self.inquiry.plan.steps[step])
@@ -372,17 +378,17 @@ fn recorded_event(step: &PlannedStep, round: u32, record: &StepRecord) -> Event 
         StepResult::Failed(failure) => (None, Some(failure.to_string())),
         StepResult::Skipped { reason } => (None, Some(format!("skipped: {reason}"))),
     };
-    let took_ms = u64::try_from((record.ended - record.started) / 1_000_000).unwrap_or(0);
+    let took_ms = record.ended.since(record.started).as_millis();
     Event::StepRecorded { step: step.name.clone(), round, readings, failure: failure.map(bounded), took_ms }
 }
 
 /// When the next attempt at a step begins after a failed one, in nanoseconds since the Unix epoch; `None` if no retry is due.
-pub fn next_attempt(plan: &Plan, step: &StepState) -> Option<i64> {
+pub fn next_attempt(plan: &Plan, step: &StepState) -> Option<Timestamp> {
     let (last, before) = step.earlier.split_last().filter(|_| step.record.is_none())?;
     let StepResult::Failed(failure) = &last.result else { return None };
     let before = u32::try_from(before.len()).unwrap_or(u32::MAX);
     let wait = wait_before_retry(failure, before, plan.execution.backoff_factor)?;
-    Some(last.ended.saturating_add(i64::try_from(wait.as_nanos()).unwrap_or(i64::MAX)))
+    Some(last.ended + wait.into())
 }
 
 /// How long to wait before another attempt; `None` if another attempt is pointless.
@@ -392,7 +398,7 @@ fn wait_before_retry(failure: &Failure, failed_before: u32, backoff_factor: f64)
     }
     let backoff = backoff_factor * f64::from(2_u32.saturating_pow(failed_before));
     let asked = match failure {
-        Failure::Unavailable { retry_after: Some(nanoseconds), .. } => Duration::from_nanos(*nanoseconds),
+        Failure::Unavailable { retry_after: Some(wait), .. } => Duration::from(*wait),
         _ => Duration::ZERO,
     };
     let backoff = Duration::try_from_secs_f64(backoff).unwrap_or(MAX_WAIT);
@@ -408,7 +414,8 @@ mod tests {
         let gone = Failure::Unavailable { message: String::new(), retry_after: None };
         assert_eq!(wait_before_retry(&gone, 0, 1.0), Some(Duration::from_secs(1)));
         assert_eq!(wait_before_retry(&gone, 2, 0.5), Some(Duration::from_secs(2)));
-        let later = Failure::Unavailable { message: String::new(), retry_after: Some(7_000_000_000) };
+        let later =
+            Failure::Unavailable { message: String::new(), retry_after: Some(TimeSpan::from_secs(7)) };
         assert_eq!(wait_before_retry(&later, 0, 1.0), Some(Duration::from_secs(7)));
         assert_eq!(wait_before_retry(&gone, 31, 10.0), Some(MAX_WAIT));
         assert_eq!(wait_before_retry(&gone, 200, 10.0), Some(MAX_WAIT));

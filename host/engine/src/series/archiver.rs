@@ -7,6 +7,7 @@ use inquisitor_codec::archive::Archive;
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::{Chunk, LineageChange};
 use inquisitor_manifest::spec::MIN_PERIOD_HISTORY;
+use inquisitor_values::TimeSpan;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -19,7 +20,7 @@ use crate::history::counts;
 /// Rounds of the history that stay free for those that end an inquiry.
 const RESERVE: u32 = MIN_PERIOD_HISTORY / 2;
 /// Chunks are merged when the first is a day old, in nanoseconds, or when there are so many chunks or readings.
-const SEAL_AFTER: i64 = 86_400_000_000_000;
+const SEAL_AFTER: TimeSpan = TimeSpan::DAY;
 const SEAL_CHUNKS: usize = 256;
 const SEAL_READINGS: u64 = 250_000;
 

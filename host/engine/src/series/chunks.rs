@@ -8,8 +8,8 @@ use inquisitor_journal::lineage::{Chunk, ChunkData, Lineage};
 use inquisitor_journal::{AttemptStore, Inquiry, Journal, StepResult};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
-use inquisitor_values::DataFormat;
 use inquisitor_values::text::bounded;
+use inquisitor_values::{DataFormat, Timestamp};
 
 use crate::error::EngineError;
 use crate::history::counts;
@@ -39,7 +39,8 @@ pub(super) async fn collect(
     lineage: &Lineage,
     batch: u32,
 ) -> Result<Collected, EngineError> {
-    let open_from = lineage.closed.as_ref().map_or(i64::MIN, |(_, until)| *until).max(inquiry.submitted);
+    let open_from =
+        lineage.closed.as_ref().map_or(Timestamp::MIN, |(_, until)| *until).max(inquiry.submitted);
     let (mut archive, mut readings) = (Archive::default(), 0);
     for (position, step) in
         inquiry.plan.steps.iter().enumerate().filter(|(_, step)| {
@@ -97,7 +98,7 @@ pub(crate) struct Encoded {
     readings: usize,
     bytes: Vec<u8>,
     /// `None` before data format 9.
-    span: Option<(i64, i64)>,
+    span: Option<(Timestamp, Timestamp)>,
 }
 
 impl Encoded {

@@ -4,6 +4,7 @@ use inquisitor_codec::archive::{Archive, Commitment};
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_values::TimeSpan;
 
 use super::chunks::{problem, read_chunk};
 use super::spans::Spans;
@@ -26,7 +27,7 @@ pub(super) async fn prepare(
     if inquiry.plan.sources().any(Substrate::is_read_again) {
         for chunk in journal
             .lineages()?
-            .chunks(&inquiry.id, Chunks::Touching(first..last.saturating_add(1)))
+            .chunks(&inquiry.id, Chunks::Touching(first..last + TimeSpan::NANOSECOND))
             .await?
             .chunks
         {

@@ -7,6 +7,7 @@ use inquisitor_codec::archive::Archive;
 use inquisitor_journal::Journal;
 use inquisitor_journal::lineage::{Chunk, Chunks, StoredReadings};
 use inquisitor_resources::blocking::spawn_blocking;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::chunks::{Collected, collect, problem, read_chunk};
 use super::revisions::Revisions;
@@ -64,17 +65,17 @@ impl SeriesReader {
     }
 
     /// No range has more readings than this.
-    pub fn at_most(&self, times: &Range<i64>) -> u64 {
+    pub fn at_most(&self, times: &Range<Timestamp>) -> u64 {
         self.chunks.iter().filter(|chunk| chunk.touches(times)).map(|chunk| chunk.readings).sum::<u64>()
             + self.unarchived.readings() as u64
     }
 
     /// Divides a range into parts that fit into memory, oldest first.
-    pub fn windows(&self, times: &Range<i64>) -> Vec<Range<i64>> {
-        let mut ends: Vec<(i64, u64)> = self
+    pub fn windows(&self, times: &Range<Timestamp>) -> Vec<Range<Timestamp>> {
+        let mut ends: Vec<(Timestamp, u64)> = self
             .chunks
             .iter()
-            .filter_map(|chunk| Some((chunk.span()?.1.saturating_add(1), chunk.readings)))
+            .filter_map(|chunk| Some((chunk.span()?.1 + TimeSpan::NANOSECOND, chunk.readings)))
             .collect();
         ends.sort_unstable();
         let (mut windows, mut from, mut readings) = (Vec::new(), times.start, 0);
@@ -96,7 +97,7 @@ impl SeriesReader {
     pub async fn read(
         &self,
         journal: &dyn Journal,
-        times: Range<i64>,
+        times: Range<Timestamp>,
         most: u64,
     ) -> Result<Archive, EngineError> {
         let within = |archive: Archive| {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use inquisitor_findings::revisions::Replaced;
 use inquisitor_journal::{Inquiry, LineageStore};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::error::EngineError;
 
@@ -22,7 +23,11 @@ impl Revisions {
     ///
     /// # Errors
     /// If the journal cannot be read, or has no such inquiry.
-    pub async fn of(store: &dyn LineageStore, id: &str, times: &Range<i64>) -> Result<Self, EngineError> {
+    pub async fn of(
+        store: &dyn LineageStore,
+        id: &InquiryId,
+        times: &Range<Timestamp>,
+    ) -> Result<Self, EngineError> {
         let (mut all, mut next) = (Vec::<Arc<Inquiry>>::new(), Some(id.to_owned()));
         while let Some(id) = next
             && let Some(inquiry) = store.definition(&id).await?
@@ -37,7 +42,10 @@ impl Revisions {
             all.retain(|later| later.submitted < times.end);
             all.insert(0, Arc::new(inquiry));
         }
-        Ok(Self { newest: all.pop().ok_or_else(|| EngineError::NoSuchInquiry(id.to_owned()))?, earlier: all })
+        Ok(Self {
+            newest: all.pop().ok_or_else(|| EngineError::NoSuchInquiry(id.to_string()))?,
+            earlier: all,
+        })
     }
 
     /// All of them, oldest first.
@@ -46,7 +54,7 @@ impl Revisions {
     }
 
     /// The one that ran at a time, or else the oldest.
-    pub fn at(&self, time: i64) -> &Inquiry {
+    pub fn at(&self, time: Timestamp) -> &Inquiry {
         self.iter().rfind(|one| one.submitted <= time).or(self.earlier.first()).unwrap_or(&self.newest)
     }
 

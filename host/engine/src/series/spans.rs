@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use inquisitor_journal::{Inquiry, Journal};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::Revisions;
 use crate::error::EngineError;
@@ -11,16 +12,16 @@ use crate::error::EngineError;
 #[derive(Clone)]
 pub(crate) struct Span {
     pub(crate) name: String,
-    pub(crate) from: i64,
+    pub(crate) from: Timestamp,
     /// Exclusive.
-    pub(crate) until: i64,
+    pub(crate) until: Timestamp,
     /// The inquiries that ran at the time.
     pub(crate) revisions: Revisions,
 }
 
 impl Span {
     /// The span without its part from `end` on.
-    pub(crate) fn ending_at(mut self, end: i64) -> Self {
+    pub(crate) fn ending_at(mut self, end: Timestamp) -> Self {
         self.until = self.until.min(end);
         while self.revisions.newest.submitted >= self.until
             && let Some(before) = self.revisions.earlier.pop()
@@ -36,14 +37,14 @@ pub(crate) struct Spans {
     /// The inquiries with periods that cover this time, oldest first.
     inquiries: Vec<Arc<Inquiry>>,
     /// The name and the end of the period before the next one.
-    last: Option<(String, i64)>,
+    last: Option<(String, Timestamp)>,
     /// Before data format 9, every edit ends a period.
     spans_edits: bool,
 }
 
 impl Spans {
     /// The spans up to this inquiry's own. It is empty if the inquiry has no periods.
-    pub(crate) async fn of(journal: &dyn Journal, id: &str) -> Result<Self, EngineError> {
+    pub(crate) async fn of(journal: &dyn Journal, id: &InquiryId) -> Result<Self, EngineError> {
         let store = journal.lineages()?;
         let last = store.lineage(id).await?.1.closed;
         let (mut inquiries, mut next) = (Vec::new(), Some(id.to_owned()));

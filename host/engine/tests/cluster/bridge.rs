@@ -10,10 +10,9 @@ use inquisitor_journal::lineage::{
     Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
 };
 use inquisitor_journal::{
-    Applied, AttemptStore, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Journal, JournalError,
-    LineageStore, StepRecord,
+    Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, LineageStore, StepRecord,
 };
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use tokio::runtime::Handle;
 
 /// Runs work on another runtime. A paused clock stands still while a blocking task runs.
@@ -41,17 +40,17 @@ impl AttemptStore for Bridge {
         on(&self.real, async move { member.use_format(format).await }).await
     }
 
-    async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
+    async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.inquiry(&id).await }).await
     }
 
-    async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError> {
+    async fn put_blob(&self, bytes: Vec<u8>) -> Result<Digest, JournalError> {
         let member = self.member.clone();
         on(&self.real, async move { member.put_blob(bytes).await }).await
     }
 
-    async fn blob(&self, id: &str) -> Result<Vec<u8>, JournalError> {
+    async fn blob(&self, id: &Digest) -> Result<Vec<u8>, JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.blob(&id).await }).await
     }
@@ -81,29 +80,34 @@ impl Journal for Bridge {
 
 #[async_trait]
 impl LineageStore for Bridge {
-    async fn lineage(&self, id: &str) -> Result<(Link, Lineage), JournalError> {
+    async fn lineage(&self, id: &InquiryId) -> Result<(Link, Lineage), JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.lineage(&id).await }).await
     }
 
-    async fn definition(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
+    async fn definition(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.definition(&id).await }).await
     }
 
-    async fn watch(&self, id: &str, since: i64) -> Result<Watch, JournalError> {
+    async fn watch(&self, id: &InquiryId, since: Timestamp) -> Result<Watch, JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.watch(&id, since).await }).await
     }
 
-    async fn log(&self, id: &str, from: i64, until: i64) -> Result<(Vec<Alarm>, Vec<Pause>), JournalError> {
+    async fn log(
+        &self,
+        id: &InquiryId,
+        from: Timestamp,
+        until: Timestamp,
+    ) -> Result<(Vec<Alarm>, Vec<Pause>), JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.log(&id, from, until).await }).await
     }
 
     async fn rounds(
         &self,
-        id: &str,
+        id: &InquiryId,
         step: usize,
         first: u32,
     ) -> Result<Vec<(u32, StepRecord)>, JournalError> {
@@ -111,12 +115,12 @@ impl LineageStore for Bridge {
         on(&self.real, async move { member.rounds(&id, step, first).await }).await
     }
 
-    async fn chunks(&self, id: &str, wanted: Chunks) -> Result<StoredReadings, JournalError> {
+    async fn chunks(&self, id: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.chunks(&id, wanted).await }).await
     }
 
-    async fn unsealed(&self, id: &str) -> Result<Vec<SeriesChunk>, JournalError> {
+    async fn unsealed(&self, id: &InquiryId) -> Result<Vec<SeriesChunk>, JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.unsealed(&id).await }).await
     }
@@ -125,17 +129,26 @@ impl LineageStore for Bridge {
         self.member.key_name(id)
     }
 
-    async fn periods(&self, id: &str, ends: Range<i64>, limit: usize) -> Result<Vec<Period>, JournalError> {
+    async fn periods(
+        &self,
+        id: &InquiryId,
+        ends: Range<Timestamp>,
+        limit: usize,
+    ) -> Result<Vec<Period>, JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.periods(&id, ends, limit).await }).await
     }
 
-    async fn period_finding(&self, id: &str, until: i64) -> Result<Option<PeriodFinding>, JournalError> {
+    async fn period_finding(
+        &self,
+        id: &InquiryId,
+        until: Timestamp,
+    ) -> Result<Option<PeriodFinding>, JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.period_finding(&id, until).await }).await
     }
 
-    async fn period_readings(&self, id: &str, until: i64) -> Result<Option<Chunk>, JournalError> {
+    async fn period_readings(&self, id: &InquiryId, until: Timestamp) -> Result<Option<Chunk>, JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
         on(&self.real, async move { member.period_readings(&id, until).await }).await
     }

@@ -15,11 +15,11 @@ use inquisitor_journal::{
     AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
 };
 use inquisitor_runtime::{Runtime, RuntimeConfig};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
 use tokio::runtime::Handle;
 
 use crate::bridge::{Bridge, on};
-use crate::seasons::{MINUTE, START, drawn};
+use crate::seasons::{START, drawn, time_at};
 use crate::support::{open, submit};
 
 /// Each answers a few milliseconds late, with one decimal and 1 K of noise.
@@ -30,7 +30,7 @@ impl Executor for Sensors {
     async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
         let noise = drawn(assignment.step as u64, assignment.round.into(), 5_000_000);
         let (time, value) = (
-            START + i64::from(assignment.round) * MINUTE + noise,
+            time_at(assignment.round.into()) + TimeSpan::from_nanos(noise.unsigned_abs()),
             Value::Number((45 + noise % 10) as f64 / 10.0),
         );
         let reading = Reading {
@@ -95,11 +95,16 @@ async fn growth_of_a_day(real: &Handle) -> [u64; 3] {
         let before = stored(&journal).await;
         tokio::time::sleep(Duration::from_secs(24 * 3600)).await;
         let after = stored(&journal).await;
-        assert_eq!(journal.periods("it", 0..i64::MAX, 1).await.unwrap()[0].readings, 14_400);
+        assert_eq!(
+            journal.periods(&InquiryId::new("it"), Timestamp::EPOCH..Timestamp::MAX, 1).await.unwrap()[0]
+                .readings,
+            14_400
+        );
         [0, 1, 2].map(|part| after[part] - before[part])
     };
+    let id = InquiryId::new("it");
     tokio::select! {
-        ended = engine.drive("it", Arc::new(Silent), Drive::continuous()) => panic!("{:?}", ended.map(|inquiry| inquiry.status)),
+        ended = engine.drive(&id, Arc::new(Silent), Drive::continuous()) => panic!("{:?}", ended.map(|inquiry| inquiry.status)),
         grown = measure => grown,
     }
 }

@@ -22,7 +22,7 @@ use inquisitor_journal::{
 };
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 
@@ -30,9 +30,8 @@ use crate::bridge::{Bridge, on};
 use crate::harness::Cluster;
 use crate::support::submit;
 
-pub(crate) const MINUTE: i64 = 60_000_000_000;
 /// Midnight in Berlin on 27 March 2026. Summer time begins two days later.
-pub(crate) const START: i64 = 1_774_566_000_000_000_000;
+pub(crate) const START: Timestamp = Timestamp::from_secs(1_774_566_000);
 const LOGGERS: [&str; 4] = ["probe", "b", "c", "d"];
 /// In minutes. The incidents repeat after this time.
 const CYCLE: i64 = 4 * 1440;
@@ -61,6 +60,16 @@ reporting: { artifacts: [{ type: executive_summary }] }";
     inquisitor_testing::plan(", probeInterval: 1h", &(others + questions))
 }
 
+/// The time at which a minute of the simulation begins.
+pub(crate) fn time_at(minute: i64) -> Timestamp {
+    Timestamp::from_secs(START.as_secs() + 60 * minute)
+}
+
+/// The minute of the simulation in which a time lies.
+fn minute_of(time: Timestamp) -> i64 {
+    (time.as_secs() - START.as_secs()) / 60
+}
+
 /// A reading with one decimal. Each logger has a defrost of 20 minutes a day, which the allowance covers.
 fn value(logger: usize, minute: i64) -> Option<f64> {
     let lasts = |(of, _, first, length): &&(usize, AlarmCause, i64, i64)| {
@@ -81,7 +90,7 @@ fn value(logger: usize, minute: i64) -> Option<f64> {
 
 fn readings(logger: usize, minutes: std::ops::RangeInclusive<i64>) -> Observation {
     let (times, values) =
-        minutes.filter_map(|minute| Some((START + minute * MINUTE, value(logger, minute)?))).unzip();
+        minutes.filter_map(|minute| Some((time_at(minute), value(logger, minute)?))).unzip();
     let series = Series {
         quantity: "t".into(),
         unit: "Cel".into(),
@@ -118,7 +127,7 @@ impl Executor for Loggers {
             ),
             _ => Observation::default(),
         };
-        let time = START + minute * MINUTE;
+        let time = time_at(minute);
         Ok(StepRecord::without_call(StepResult::Inline(observation), time, time))
     }
 }
@@ -150,14 +159,13 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
     if seed.is_some() {
         bridge(&cluster, &name).use_format(DataFormat::V9).await.unwrap();
     }
-    let (start, mut id) = (Instant::now(), "it".to_owned());
+    let (start, mut id) = (Instant::now(), InquiryId::new("it"));
     let end = start + Duration::from_secs(days as u64 * 86_400 + 12 * 3600);
     for is_crash in [false, true].into_iter().cycle().take_while(|_| Instant::now() < end) {
         let journal = Arc::new(bridge(&cluster, &name));
         let config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new(&name) };
         let executor = LocalExecutor::new(journal.clone(), runtime.clone(), Arc::default(), config);
-        let engine =
-            Engine::simulated(journal.clone(), Arc::new(executor), START + start.elapsed().as_nanos() as i64);
+        let engine = Engine::simulated(journal.clone(), Arc::new(executor), START + start.elapsed().into());
         engine.pool().offer("loggers", Arc::new(Loggers(plan.clone(), seed)), Offer { slots: 100, busy: 0 });
         let hours = start.elapsed().as_secs() / 3600;
         let edit = seed.map(|seed| hours + 2 + drawn(seed, hours as i64, 24) as u64);
@@ -167,10 +175,8 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
                 (Duration::from_secs(hour * 3600) - Duration::from_millis(hour), Drive::continuous());
             let mut submission = submit(&hour.to_string(), &blob, plan.clone());
             if let Command::Submit { at, takeover, .. } = &mut submission {
-                (*at, *takeover) = (
-                    START + after.as_nanos() as i64,
-                    Some(Takeover { predecessor: id.clone(), changes: Vec::new() }),
-                );
+                (*at, *takeover) =
+                    (START + after.into(), Some(Takeover { predecessor: id.clone(), changes: Vec::new() }));
             }
             let replace = async {
                 tokio::time::sleep_until(start + after).await;
@@ -178,7 +184,7 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
                 ending.end.cancel();
             };
             tokio::join!(engine.drive(&id, Arc::new(Silent), ending.clone()), replace).0.unwrap();
-            id = hour.to_string();
+            id = InquiryId::new(hour.to_string());
             check_range(&engine, &id, hour as i64).await;
         }
         let drive = Drive::continuous();
@@ -224,7 +230,8 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
 /// What `run` finds in the whole record, with the period's `from` and `until`.
 fn as_run(record: &[Observed], period: &Period) -> Finding {
     let mut plan = plan();
-    (plan.requirements[0].from, plan.requirements[0].until) = (Some(period.from), Some(period.until - 1));
+    (plan.requirements[0].from, plan.requirements[0].until) =
+        (Some(period.from), Some(period.until - TimeSpan::NANOSECOND));
     inquisitor_report::word(inquisitor_findings::conclude(&plan, record, &[]))
 }
 
@@ -232,16 +239,16 @@ fn record(minutes: i64) -> Vec<Observed> {
     let observed = |(logger, id): (usize, &str)| Observed {
         instrument: id.to_owned(),
         step: format!("execution/{id}"),
-        time: START + minutes * MINUTE,
+        time: time_at(minutes),
         observation: readings(logger, 0..=minutes - 1),
     };
     LOGGERS.into_iter().enumerate().map(observed).collect()
 }
 
 /// A range across closed periods, edits and the latest rounds is judged like the whole record.
-async fn check_range(engine: &Engine, id: &str, hour: i64) {
+async fn check_range(engine: &Engine, id: &InquiryId, hour: i64) {
     let minutes = (hour * 60 - 3333).max(0)..hour * 60 - 110;
-    let times = START + minutes.start * MINUTE..START + minutes.end * MINUTE;
+    let times = time_at(minutes.start)..time_at(minutes.end);
     let revisions = Revisions::of(engine.journal().lineages().unwrap(), id, &times).await.unwrap();
     let (drawn, _) = engine
         .range(revisions, SeriesRange { name: String::new(), times, instrument: None }, Purpose::Finding)
@@ -255,20 +262,21 @@ async fn check_range(engine: &Engine, id: &str, hour: i64) {
 }
 
 async fn check(journal: &Bridge, days: i64) -> Vec<Period> {
-    let mut periods = journal.periods("it", 0..i64::MAX, usize::MAX).await.unwrap();
+    let mut periods =
+        journal.periods(&InquiryId::new("it"), Timestamp::EPOCH..Timestamp::MAX, usize::MAX).await.unwrap();
     periods.reverse();
     assert_eq!(periods.len() as i64, days);
     assert!(periods[0].from == START && periods.windows(2).all(|pair| pair[0].until == pair[1].from));
     assert_eq!(
-        (periods[2].name.as_str(), periods[2].until - periods[2].from),
-        ("2026-03-29", 23 * 60 * MINUTE)
+        (periods[2].name.as_str(), periods[2].until.since(periods[2].from)),
+        ("2026-03-29", TimeSpan::from_hours(23))
     );
 
-    let minutes = (periods.last().unwrap().until - START) / MINUTE;
+    let minutes = minute_of(periods.last().unwrap().until);
     let record = record(minutes);
     let mut stored = 0;
     for period in &periods {
-        let json = journal.period_finding("it", period.until).await.unwrap().unwrap().json;
+        let json = journal.period_finding(&InquiryId::new("it"), period.until).await.unwrap().unwrap().json;
         let (finding, expected): (Finding, _) =
             (serde_json::from_str(&json).unwrap(), as_run(&record, period));
         assert_eq!(
@@ -277,7 +285,7 @@ async fn check(journal: &Bridge, days: i64) -> Vec<Period> {
             "{}",
             period.name
         );
-        let chunk = journal.period_readings("it", period.until).await.unwrap().unwrap();
+        let chunk = journal.period_readings(&InquiryId::new("it"), period.until).await.unwrap().unwrap();
         assert_eq!(read_chunk(journal, &chunk, None).await.unwrap().readings() as u64, period.readings);
         stored += period.readings_bytes.unwrap();
     }
@@ -291,11 +299,11 @@ async fn check(journal: &Bridge, days: i64) -> Vec<Period> {
     let reports: u64 = periods.iter().map(|period| period.report_bytes).sum();
     println!("{count} readings in {stored} bytes; {reports} bytes of findings and reports");
 
-    let (alarms, _) = journal.log("it", START, START + minutes * MINUTE).await.unwrap();
+    let (alarms, _) = journal.log(&InquiryId::new("it"), START, time_at(minutes)).await.unwrap();
     let mut found: Vec<_> = alarms
         .iter()
         .map(|alarm| &alarm.incident)
-        .map(|one| ((one.since - START) / MINUTE + 1, one.topic.subject.as_str(), one.topic.cause))
+        .map(|one| (minute_of(one.since) + 1, one.topic.subject.as_str(), one.topic.cause))
         .collect();
     found.sort_unstable();
     let cycles = (0..minutes).step_by(CYCLE as usize);

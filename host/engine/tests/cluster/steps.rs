@@ -18,6 +18,7 @@ use inquisitor_journal::{Attached, AttemptStore as _, Inquiry, Status, StepRecor
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 use inquisitor_testing::thermometer;
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::harness::*;
 use crate::support::*;
@@ -57,7 +58,11 @@ impl Executor for Double {
         let member = self.member.upgrade().ok_or_else(|| Lost::new("gone"))?;
         let transcript = format!("what step {} saw", assignment.step).into_bytes();
         let transcript = member.put_blob(transcript).await.map_err(|error| Lost::new(error.to_string()))?;
-        let mut record = StepRecord::without_call(StepResult::Inline(Observation::default()), 1, 2);
+        let mut record = StepRecord::without_call(
+            StepResult::Inline(Observation::default()),
+            Timestamp::from_nanos(1),
+            Timestamp::from_nanos(2),
+        );
         record.transcript = Some(Attached::Blob(transcript));
         dropped.1 = true;
         Ok(record)
@@ -124,7 +129,7 @@ struct Driver {
 struct Heard(Mutex<Vec<Event>>);
 
 impl Observer for Heard {
-    fn event(&self, _: &str, event: Event) {
+    fn event(&self, _: &InquiryId, event: Event) {
         self.0.lock().unwrap().push(event);
     }
 }
@@ -152,7 +157,9 @@ impl Driver {
 
     fn drive(&self, inquiry: &str) -> tokio::task::JoinHandle<Inquiry> {
         let (engine, heard, inquiry) = (self.engine.clone(), self.heard.clone(), inquiry.to_owned());
-        tokio::spawn(async move { engine.drive(&inquiry, heard, Drive::once()).await.unwrap() })
+        tokio::spawn(
+            async move { engine.drive(&InquiryId::new(&inquiry), heard, Drive::once()).await.unwrap() },
+        )
     }
 }
 
@@ -167,7 +174,7 @@ impl Drop for Follows {
 /// Checks that each step has one final record in the ledger. Returns the executors of the last leases.
 async fn recorded_once(cluster: &Cluster, inquiry: &str, steps: usize) -> BTreeSet<String> {
     let member = cluster.members.values().next().unwrap();
-    let entries = member.inquiry_entries(inquiry, 0, 1000).await.unwrap();
+    let entries = member.inquiry_entries(&InquiryId::new(inquiry), 0, 1000).await.unwrap();
     let mut recorded = Vec::new();
     for (_, entry) in entries {
         let entry: serde_json::Value = serde_json::from_slice(&entry).unwrap();
@@ -177,7 +184,7 @@ async fn recorded_once(cluster: &Cluster, inquiry: &str, steps: usize) -> BTreeS
     }
     recorded.sort_unstable();
     assert_eq!(recorded, (0..steps).collect::<Vec<_>>());
-    let inquiry = member.inquiry(inquiry).await.unwrap().unwrap();
+    let inquiry = member.inquiry(&InquiryId::new(inquiry)).await.unwrap().unwrap();
     inquiry.steps.values().map(|step| step.executor.clone()).collect()
 }
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use inquisitor_manifest::PluginInfo;
 use inquisitor_policy::PluginRecord;
 use inquisitor_runtime::Plugin;
+use inquisitor_values::Timestamp;
 
 use super::built_in::BuiltIn;
 
@@ -33,7 +34,7 @@ pub enum Source {
         /// The tenant that has it; `None` if everybody has it.
         tenant: Option<String>,
         /// When, in nanoseconds since the Unix epoch.
-        uploaded: i64,
+        uploaded: Timestamp,
         /// Id of the key that uploaded it.
         uploaded_by: String,
         /// Bytes of the component.

@@ -29,6 +29,7 @@ use inquisitor_manifest::{
 };
 use inquisitor_policy::{DEFAULT_TENANT, PluginRecord};
 use inquisitor_runtime::{Plugin, Runtime};
+use inquisitor_values::Digest;
 use inquisitor_values::text::bounded;
 use lru::LruCache;
 use parking_lot::{Mutex, RwLock};
@@ -277,13 +278,13 @@ impl Catalogue {
         &self,
         runtime: &Runtime,
         store: &dyn AttemptStore,
-        digest: &str,
+        digest: &Digest,
     ) -> Result<Plugin, String> {
         if let Some(installed) = self.now().by_digest(digest) {
             return Ok(installed.plugin.clone());
         }
         // Attempts that need the same plugin at the same time share one load.
-        let planned = self.planned.lock().get_or_insert(digest.to_owned(), Arc::default).clone();
+        let planned = self.planned.lock().get_or_insert(digest.to_string(), Arc::default).clone();
         planned.get_or_try_init(|| load_blob(runtime, store, digest)).await.cloned()
     }
 }
@@ -330,7 +331,7 @@ impl inquisitor_manifest::Catalogue for Catalogue {
     }
 }
 
-async fn load_blob(runtime: &Runtime, store: &dyn AttemptStore, digest: &str) -> Result<Plugin, String> {
+async fn load_blob(runtime: &Runtime, store: &dyn AttemptStore, digest: &Digest) -> Result<Plugin, String> {
     let bytes = store.blob(digest).await.map_err(|error| error.to_string())?;
     runtime.load(&bytes).await.map_err(|error| bounded(error.to_string()))
 }

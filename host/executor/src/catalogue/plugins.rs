@@ -8,6 +8,7 @@ use std::time::SystemTime;
 use inquisitor_manifest::{PluginInfo, Quantity, WantedCapability};
 use inquisitor_policy::PluginRecord;
 use inquisitor_runtime::{Capability, Description, Plugin};
+use inquisitor_values::Digest;
 
 use super::built_in::BuiltIn;
 use super::entry::{Broken, Installed, Source};
@@ -119,7 +120,7 @@ impl Plugins {
 }
 
 pub(super) fn key(record: &PluginRecord) -> UploadKey {
-    (record.digest.clone(), record.tenant.clone())
+    (record.digest.to_string(), record.tenant.clone())
 }
 
 impl Installed {
@@ -134,7 +135,7 @@ fn info(plugin: &Plugin) -> PluginInfo {
     PluginInfo {
         name: description.name.clone(),
         version: description.version.clone(),
-        digest: plugin.digest().to_owned(),
+        digest: Digest::from_hex(plugin.digest()),
         aliases: description.aliases.clone(),
         parameters_schema: serde_json::Value::Object(description.parameters_schema.clone()).into(),
         step_parameters_schema: serde_json::Value::Object(description.step_parameters_schema.clone()).into(),

@@ -5,25 +5,26 @@ use std::path::PathBuf;
 use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::{Catalogue as _, ResolveError};
 use inquisitor_testing::{MemoryJournal, component};
+use inquisitor_values::Timestamp;
 
 use super::*;
 use crate::testing::runtime;
 
 fn record(digest: &str, tenant: Option<&str>) -> PluginRecord {
     PluginRecord {
-        digest: digest.to_owned(),
+        digest: Digest::from_hex(digest.to_owned()),
         name: "plain".into(),
         version: "1.0.0".into(),
         size: 1,
         tenant: tenant.map(str::to_owned),
         uploaded_by: "key".into(),
-        uploaded: 7,
+        uploaded: Timestamp::from_nanos(7),
         pulled: None,
     }
 }
 
 fn found(view: &View, reference: &str) -> Result<String, ResolveError> {
-    view.resolve(&reference.parse().unwrap()).map(|info| info.digest.clone())
+    view.resolve(&reference.parse().unwrap()).map(|info| info.digest.to_string())
 }
 
 #[tokio::test]
@@ -82,7 +83,7 @@ async fn syncing_makes_the_uploads_those_of_the_registry_and_running_inquiries_k
     assert!(catalogue.sync(&runtime, &journal, &records[1..2]).await.is_empty());
     let left: Vec<String> =
         catalogue.installed().iter().map(|installed| installed.plugin.digest().to_owned()).collect();
-    assert_eq!(left, [records[1].digest.clone()]);
+    assert_eq!(left, [records[1].digest.as_str()]);
     let removed = catalogue.plugin(&runtime, &journal, &records[0].digest).await.unwrap();
-    assert_eq!(removed.digest(), records[0].digest);
+    assert_eq!(removed.digest(), records[0].digest.as_str());
 }

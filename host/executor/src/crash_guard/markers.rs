@@ -8,12 +8,12 @@ use std::io::{self, Read as _};
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
-use inquisitor_journal::now;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 /// The length of every line. It divides the size of a page, so that a crash never tears a line.
 const LINE: usize = 128;
 /// Older markers are of work that nobody runs any more. In nanoseconds.
-const MAX_AGE: i64 = 30 * 86_400_000_000_000;
+const MAX_AGE: TimeSpan = TimeSpan::from_days(30);
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Marker {
@@ -67,7 +67,7 @@ impl Markers {
     }
 
     pub(super) fn set(&self, line: usize, name: &str, Marker { crashes, was_alone }: Marker) {
-        self.write(line, &format!("{name} {crashes} {was_alone} {}", now()));
+        self.write(line, &format!("{name} {crashes} {was_alone} {}", Timestamp::now().as_nanos()));
     }
 
     pub(super) fn remove(&mut self, line: usize) {
@@ -91,5 +91,6 @@ fn parse(line: &[u8]) -> Option<(&str, Marker)> {
         words.next()?,
         Marker { crashes: words.next()?.parse().ok()?, was_alone: words.next()?.parse().ok()? },
     );
-    (now().saturating_sub(words.next()?.parse().ok()?) < MAX_AGE).then_some((name, marker))
+    let written = Timestamp::from_nanos(words.next()?.parse().ok()?);
+    if Timestamp::now().since(written) < MAX_AGE { Some((name, marker)) } else { None }
 }

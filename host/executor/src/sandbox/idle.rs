@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use inquisitor_resources::shares::Share;
 use inquisitor_runtime::Session;
+use inquisitor_values::InquiryId;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
@@ -25,7 +26,7 @@ pub(super) struct IdleSessions {
 }
 
 /// Inquiry and step.
-pub(super) type Owner = (String, String);
+pub(super) type Owner = (InquiryId, String);
 
 /// A session that waits for its next round.
 pub(super) struct Idle {
@@ -91,7 +92,7 @@ impl IdleSessions {
         sessions.len() < before
     }
 
-    pub(super) fn close(&self, inquiry: &str) {
+    pub(super) fn close(&self, inquiry: &InquiryId) {
         self.sessions().retain(|(of, _), _| of != inquiry);
     }
 

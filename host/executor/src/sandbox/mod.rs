@@ -6,14 +6,14 @@ mod small_first;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use inquisitor_journal::Usage;
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_journal::rounds::Rounds;
-use inquisitor_journal::{Usage, now};
 use inquisitor_net::HANDOVER;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};
 use inquisitor_runtime::{Plugin, Runtime, Session};
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 
 use self::idle::{Idle, IdleSessions, Owner};
 use self::small_first::SmallFirst;
@@ -28,7 +28,7 @@ use crate::secrets::redact_report;
 
 /// Longest interval between two rounds, in nanoseconds, for which an instrument stays connected. Many devices serve one client
 /// at a time; one that is observed seldom should be free for others meanwhile.
-pub const LONGEST_IDLE: u64 = 60_000_000_000;
+pub const LONGEST_IDLE: TimeSpan = TimeSpan::MINUTE;
 
 /// A round may be this late, or one interval if that is longer, and still find its session open. Closing sooner would make a busy
 /// host connect again in every round. Waiting longer would keep a device from the host that the step has moved to.
@@ -128,20 +128,20 @@ impl Sandbox {
         report
     }
 
-    pub(crate) fn close(&self, inquiry: &str, step: &str) {
-        self.idle.take(&(inquiry.to_owned(), step.to_owned()));
+    pub(crate) fn close(&self, inquiry: &InquiryId, step: &str) {
+        self.idle.take(&(inquiry.clone(), step.to_owned()));
     }
 
     /// Gives the idle session of a step to the same step of a successor.
-    pub(crate) fn pass_on(&self, predecessor: &str, successor: &str, step: &str) {
-        if let Some(mut idle) = self.idle.take(&(predecessor.to_owned(), step.to_owned())) {
+    pub(crate) fn pass_on(&self, predecessor: &InquiryId, successor: &InquiryId, step: &str) {
+        if let Some(mut idle) = self.idle.take(&(predecessor.clone(), step.to_owned())) {
             idle.session.forget_attempts();
-            self.idle.keep((successor.to_owned(), step.to_owned()), idle);
+            self.idle.keep((successor.clone(), step.to_owned()), idle);
         }
     }
 
     /// Closes the sessions that an inquiry keeps open between its rounds.
-    pub(crate) fn forget(&self, inquiry: &str) {
+    pub(crate) fn forget(&self, inquiry: &InquiryId) {
         self.idle.close(inquiry);
     }
 
@@ -216,7 +216,7 @@ impl Sandbox {
         let memory = self.retained_memory.take(Some(tenant), memory, "KiB");
         let files = self.runtime.files().take(Some(tenant), open.connections(), "connections");
         if let (Ok(memory), Ok(files)) = (memory, files) {
-            let until = tokio::time::Instant::now() + idle_time(rounds, attempt.round, now());
+            let until = tokio::time::Instant::now() + idle_time(rounds, attempt.round, Timestamp::now());
             self.idle.keep(
                 owner(attempt),
                 Idle {
@@ -258,9 +258,9 @@ fn kept_rounds(attempt: &Attempt<'_>) -> Option<Rounds> {
 }
 
 /// How long a session waits for the next round, if `round` ends at the time `now`.
-fn idle_time(rounds: Rounds, round: u32, now: i64) -> Duration {
-    let until_due = u64::try_from(rounds.start(round.saturating_add(1)).saturating_sub(now)).unwrap_or(0);
-    Duration::from_nanos(until_due) + Duration::from_nanos(rounds.interval).max(MAX_LATENESS)
+fn idle_time(rounds: Rounds, round: u32, now: Timestamp) -> Duration {
+    let until_due = rounds.start(round.saturating_add(1)).since(now);
+    Duration::from(until_due) + Duration::from(rounds.interval).max(MAX_LATENESS)
 }
 
 #[cfg(test)]
@@ -270,8 +270,12 @@ mod tests {
     #[test]
     fn a_session_waits_for_a_late_round_however_long_its_own_round_took() {
         let idle = |interval_ms: u64, ended_ms: i64| {
-            idle_time(Rounds { anchor: 0, interval: interval_ms * 1_000_000 }, 0, ended_ms * 1_000_000)
-                .as_millis()
+            idle_time(
+                Rounds { anchor: Timestamp::EPOCH, interval: TimeSpan::from_millis(interval_ms) },
+                0,
+                Timestamp::from_nanos(ended_ms * 1_000_000),
+            )
+            .as_millis()
         };
         assert_eq!(idle(100, 30), 10_070);
         assert_eq!(idle(100, 25_000), 10_000);

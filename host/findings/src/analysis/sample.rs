@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::parameters::TestParameters;
 use super::{MAX_GROUPS, NamedValues};
@@ -175,9 +176,9 @@ impl<'t, 'a> Samples<'t, 'a> {
     }
 
     fn against_time(&self, group: &Group) -> (Vec<f64>, Vec<f64>, Regressor) {
-        let first = group.rows.first().map_or(0, |row| self.table.time[*row as usize]);
+        let first = group.rows.first().map_or(Timestamp::EPOCH, |row| self.table.time[*row as usize]);
         #[allow(clippy::cast_precision_loss)]
-        let seconds = |row: &Row| self.table.time[*row as usize].abs_diff(first) as f64 / 1e9;
+        let seconds = |row: &Row| self.table.time[*row as usize].abs_diff(first).as_secs_f64();
         let x = group.rows.iter().map(seconds).collect();
         let y = group.rows.iter().map(|row| self.table.value[*row as usize]).collect();
         (x, y, Regressor::Time { y_unit: self.unit.to_owned() })
@@ -267,8 +268,8 @@ fn by_moment(table: &Table<'_>, a: &Group, b: &Group) -> (Vec<f64>, Vec<f64>) {
 /// Pairs of two quantities of one instrument: each reading of `a` with the nearest one of `b`, at most half of `b`'s
 /// interval away. Each reading of `b` is used once, with the nearest one of `a`.
 fn by_time(table: &Table<'_>, a: &Group, b: &Group) -> (Vec<f64>, Vec<f64>) {
-    let tolerance = b.interval(table).unwrap_or(0) / 2;
-    let mut nearest: BTreeMap<Row, (u64, Row)> = BTreeMap::new();
+    let tolerance = b.interval(table).unwrap_or(TimeSpan::ZERO) / 2;
+    let mut nearest: BTreeMap<Row, (TimeSpan, Row)> = BTreeMap::new();
     for row in &a.rows {
         let time = mean_time(table, &[*row]);
         if let Some(other) = b.nearest(table, time, tolerance) {

@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use cel::common::types::{CelDouble, CelInt, CelNull, CelString};
 use cel::common::value::CowVal;
 use cel::context::VariableResolver;
+use inquisitor_values::TimeSpan;
 
 use super::judged::Judged;
 use super::language::{Compiled, with_stack};
@@ -165,13 +166,14 @@ struct Neighbour<'g> {
     name: &'g str,
     group: Option<&'g Group>,
     /// Half of the median distance of its times; zero if it has only one.
-    tolerance: u64,
+    tolerance: TimeSpan,
 }
 
 impl<'g> Neighbour<'g> {
     fn of(table: &Table<'_>, groups: &'g [Group], name: &'g str, quantity: u32, instrument: u32) -> Self {
         let group = of_quantity(groups, quantity).iter().find(|group| group.instrument == instrument);
-        let tolerance = group.and_then(|group| group.interval(table)).map_or(0, |interval| interval / 2);
+        let tolerance =
+            group.and_then(|group| group.interval(table)).map_or(TimeSpan::ZERO, |interval| interval / 2);
         Self { name, group, tolerance }
     }
 
@@ -272,7 +274,7 @@ impl VariableResolver for Scope<'_, '_> {
                 });
             }
             "confidence" => return Some(CowVal::owned(CelDouble::from(table.confidence[i]))),
-            "time" => return Some(CowVal::owned(CelInt::from(table.time[i]))),
+            "time" => return Some(CowVal::owned(CelInt::from(table.time[i].as_nanos()))),
             "previous" => return value_of(table, self.previous?),
             "attributes" => {
                 let map: std::collections::HashMap<String, cel::Value> = table

@@ -3,12 +3,14 @@
 //! A run of equal readings is excluded once it lasts as long as the axiom says. This includes its first reading: a
 //! sensor that dies often jumps to the value that it then repeats.
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use super::judged::Judged;
 use crate::groups::group;
 use crate::table::Table;
 
 /// Exclude readings of runs that last at least `longest` nanoseconds.
-pub(super) fn judge(table: &Table<'_>, quantity: &str, longest: u64, rule: u32, judged: &mut Judged) {
+pub(super) fn judge(table: &Table<'_>, quantity: &str, longest: TimeSpan, rule: u32, judged: &mut Judged) {
     let Some(quantity) = table.quantity_named(quantity) else { return };
     let groups = group(table, |row| {
         table.numeric[row as usize] && table.quantity[row as usize] == quantity && judged.survives(row)
@@ -16,7 +18,10 @@ pub(super) fn judge(table: &Table<'_>, quantity: &str, longest: u64, rule: u32, 
     for group in &groups {
         for run in group.rows.chunk_by(|a, b| table.raw[*a as usize] == table.raw[*b as usize]) {
             let time = |row: &u32| table.time[*row as usize];
-            let lasted = run.last().map_or(0, time).abs_diff(run.first().map_or(0, time));
+            let lasted = run
+                .last()
+                .map_or(Timestamp::EPOCH, time)
+                .abs_diff(run.first().map_or(Timestamp::EPOCH, time));
             if run.len() > 1 && lasted >= longest {
                 run.iter().for_each(|row| judged.exclude(*row, rule, None));
             }

@@ -1,9 +1,11 @@
 //! Values that no reading can have, whatever the manifest says. Devices report such values for a broken sensor.
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use crate::finding::Rule;
 
 /// How far a device's clock may be ahead of the host's, in nanoseconds: a day, as some have a wrong time zone.
-const AHEAD: i64 = 86_400_000_000_000;
+const AHEAD: TimeSpan = TimeSpan::DAY;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Range {
@@ -37,8 +39,8 @@ impl Range {
 }
 
 /// Whether a reading's time is more than [`AHEAD`] after the time at which it was given.
-pub(super) fn is_of_the_future(time: i64, given: i64) -> bool {
-    time > given.saturating_add(AHEAD)
+pub(super) fn is_of_the_future(time: Timestamp, given: Timestamp) -> bool {
+    time > given + AHEAD
 }
 
 #[cfg(test)]

@@ -19,6 +19,8 @@
 //! and the others are excluded. If none is reachable, they wait as one suspect with their mean. The margin of an
 //! excluded reading is the excess over the allowed change from the anchor it was compared with, in the axiom's unit.
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use super::comparable::comparable;
 use super::judged::Judged;
 use crate::arithmetic::mean;
@@ -33,16 +35,16 @@ pub struct Limit {
     /// Largest change, zero or more.
     pub max_rate: f64,
     /// The time in which this change is allowed, in nanoseconds, above zero.
-    pub per: u64,
+    pub per: TimeSpan,
 }
 
 impl Limit {
     /// By how much the change from one reading to a later one exceeds the limit; `None` if it does not.
-    pub fn exceeded(&self, from: (i64, f64), to: (i64, f64)) -> Option<f64> {
+    pub fn exceeded(&self, from: (Timestamp, f64), to: (Timestamp, f64)) -> Option<f64> {
         #[allow(clippy::cast_precision_loss)]
-        let elapsed = to.0.abs_diff(from.0) as f64;
+        let elapsed = to.0.abs_diff(from.0).as_nanos_f64();
         #[allow(clippy::cast_precision_loss)]
-        let allowed = self.max_rate * (elapsed / self.per.max(1) as f64);
+        let allowed = self.max_rate * (elapsed / self.per.max(TimeSpan::NANOSECOND).as_nanos_f64());
         let excess = (to.1 - from.1).abs() - allowed;
         // A hair of rounding is no violation: a steady climb at the limit passes.
         let rounding = 8.0 * f64::EPSILON * (to.1.abs().max(from.1.abs()) + allowed);
@@ -61,7 +63,7 @@ pub(super) fn judge(
 ) {
     let Some((groups, converter)) = comparable(table, units, quantity, unit, rule, judged) else { return };
     for group in &groups {
-        let points: Vec<(i64, f64)> = group
+        let points: Vec<(Timestamp, f64)> = group
             .rows
             .iter()
             .map(|row| (table.time[*row as usize], converter.value(table.value[*row as usize])))
@@ -78,12 +80,12 @@ pub(super) fn judge(
 struct Instant {
     from: usize,
     until: usize,
-    at: (i64, f64),
+    at: (Timestamp, f64),
 }
 
 /// The positions and margins of an instrument's readings that changed too fast. `points` are (time, value) in time
 /// order. The module describes the algorithm.
-pub fn judge_times(points: &[(i64, f64)], limit: Limit) -> Vec<(usize, f64)> {
+pub fn judge_times(points: &[(Timestamp, f64)], limit: Limit) -> Vec<(usize, f64)> {
     let mut walk =
         Walk { limit, anchor: None, accepted: Vec::new(), suspects: Vec::new(), excluded: Vec::new() };
     let mut from = 0;
@@ -101,7 +103,7 @@ pub fn judge_times(points: &[(i64, f64)], limit: Limit) -> Vec<(usize, f64)> {
 struct Walk {
     limit: Limit,
     /// Time and value of the last accepted reading.
-    anchor: Option<(i64, f64)>,
+    anchor: Option<(Timestamp, f64)>,
     /// Readings that support the anchor since the walk began or was last re-anchored. At most [`REANCHOR`] are kept, as
     /// more cannot be outvoted.
     accepted: Vec<Instant>,
@@ -110,13 +112,13 @@ struct Walk {
 }
 
 impl Walk {
-    fn step(&mut self, points: &[(i64, f64)], from: usize, until: usize) {
+    fn step(&mut self, points: &[(Timestamp, f64)], from: usize, until: usize) {
         let whole = Instant { from, until, at: middle(&points[from..until]) };
         let Some(anchor) = self.anchor else {
             self.accept(whole);
             return;
         };
-        let reachable: Vec<(i64, f64)> = points[from..until]
+        let reachable: Vec<(Timestamp, f64)> = points[from..until]
             .iter()
             .filter(|point| self.limit.exceeded(anchor, **point).is_none())
             .copied()
@@ -149,13 +151,13 @@ impl Walk {
         }
     }
 
-    fn drop_suspects(&mut self, points: &[(i64, f64)], anchor: (i64, f64)) {
+    fn drop_suspects(&mut self, points: &[(Timestamp, f64)], anchor: (Timestamp, f64)) {
         for suspect in std::mem::take(&mut self.suspects) {
             self.exclude(points, suspect, anchor);
         }
     }
 
-    fn exclude(&mut self, points: &[(i64, f64)], instant: Instant, against: (i64, f64)) {
+    fn exclude(&mut self, points: &[(Timestamp, f64)], instant: Instant, against: (Timestamp, f64)) {
         for (i, point) in points.iter().enumerate().take(instant.until).skip(instant.from) {
             // Its own margin, or that of the mean with which it was judged.
             let margin = self.limit.exceeded(against, *point).or(self.limit.exceeded(against, instant.at));
@@ -163,7 +165,7 @@ impl Walk {
         }
     }
 
-    fn reanchor(&mut self, points: &[(i64, f64)], anchor: (i64, f64)) {
+    fn reanchor(&mut self, points: &[(Timestamp, f64)], anchor: (Timestamp, f64)) {
         let run = std::mem::take(&mut self.suspects);
         let (first, last) = (run[0], run[run.len() - 1]);
         if self.accepted.len() < REANCHOR {
@@ -177,7 +179,7 @@ impl Walk {
         self.anchor = Some(last.at);
     }
 
-    fn end(&mut self, points: &[(i64, f64)]) {
+    fn end(&mut self, points: &[(Timestamp, f64)]) {
         let Some(anchor) = self.anchor else { return };
         if self.suspects.len() > self.accepted.len() {
             let first = self.suspects[0];
@@ -191,12 +193,12 @@ impl Walk {
 }
 
 /// Time and mean value of readings of one time.
-fn middle(points: &[(i64, f64)]) -> (i64, f64) {
+fn middle(points: &[(Timestamp, f64)]) -> (Timestamp, f64) {
     if let [only] = points {
         return *only;
     }
     let values: Vec<f64> = points.iter().map(|point| point.1).collect();
-    let time = points.first().map_or(0, |point| point.0);
+    let time = points.first().map_or(Timestamp::EPOCH, |point| point.0);
     (time, mean(&values).unwrap_or(f64::NAN))
 }
 
@@ -204,10 +206,11 @@ fn middle(points: &[(i64, f64)]) -> (i64, f64) {
 mod tests {
     use super::*;
 
-    const LIMIT: Limit = Limit { max_rate: 1.0, per: 1 };
+    const LIMIT: Limit = Limit { max_rate: 1.0, per: TimeSpan::NANOSECOND };
 
     fn excluded(values: &[f64]) -> Vec<usize> {
-        let points: Vec<(i64, f64)> = (0..).zip(values.iter().copied()).collect();
+        let points: Vec<(Timestamp, f64)> =
+            (0..).map(Timestamp::from_nanos).zip(values.iter().copied()).collect();
         judge_times(&points, LIMIT).into_iter().map(|(i, _)| i).collect()
     }
 
@@ -237,8 +240,16 @@ mod tests {
 
     #[test]
     fn time_that_passes_allows_more() {
-        assert!(judge_times(&[(0, 0.0), (100, 99.0)], LIMIT).is_empty());
-        assert_eq!(judge_times(&[(0, 0.0), (0, 0.0), (100, 101.5)], LIMIT), [(2, 1.5)]);
+        assert!(
+            judge_times(&[(Timestamp::EPOCH, 0.0), (Timestamp::from_nanos(100), 99.0)], LIMIT).is_empty()
+        );
+        assert_eq!(
+            judge_times(
+                &[(Timestamp::EPOCH, 0.0), (Timestamp::EPOCH, 0.0), (Timestamp::from_nanos(100), 101.5)],
+                LIMIT
+            ),
+            [(2, 1.5)]
+        );
     }
 
     #[test]
@@ -250,14 +261,17 @@ mod tests {
     #[test]
     fn repeated_readings_of_one_time_are_judged_against_the_anchor() {
         let points = [(0, 5.0), (1, 5.0), (1, 50.0), (2, 5.0)];
-        assert_eq!(judge_times(&points, LIMIT), [(2, 44.0)]);
+        assert_eq!(
+            judge_times(&points.map(|(time, value)| (Timestamp::from_nanos(time), value)), LIMIT),
+            [(2, 44.0)]
+        );
     }
 
     #[test]
     fn a_steady_climb_at_the_limit_passes() {
-        let limit = Limit { max_rate: 0.1, per: 1_000_000_000 };
-        let points: Vec<(i64, f64)> =
-            (0..1000).map(|i| (i * 1_000_000_000, 1000.0 + 0.1 * i as f64)).collect();
+        let limit = Limit { max_rate: 0.1, per: TimeSpan::from_secs(1) };
+        let points: Vec<(Timestamp, f64)> =
+            (0..1000).map(|i| (Timestamp::from_secs(i), 1000.0 + 0.1 * i as f64)).collect();
         assert!(judge_times(&points, limit).is_empty());
     }
 }

@@ -1,6 +1,7 @@
 //! What a running inquiry remembers of its belief: once another state than the asserted one was decided of settled time,
 //! it stays decided, also when its readings are no longer kept.
 
+use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::Believed;
@@ -20,8 +21,8 @@ pub(crate) struct Departures {
 /// asserted state.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Covered {
-    pub(crate) known_until: Option<i64>,
-    pub(crate) settled: Option<i64>,
+    pub(crate) known_until: Option<Timestamp>,
+    pub(crate) settled: Option<Timestamp>,
     pub(crate) asserted: Option<(f64, f64)>,
 }
 
@@ -31,7 +32,7 @@ impl Departures {
         let finding = &mut believed.finding;
         let mut next = self.clone();
         if has_departed(finding) {
-            let settled = covered.settled.unwrap_or(i64::MIN);
+            let settled = covered.settled.unwrap_or(Timestamp::MIN);
             for one in finding.departures.iter().filter(|one| one.from <= settled) {
                 next.add(Departure { until: one.until.min(settled), ..one.clone() }, covered, MAX_KEPT);
             }

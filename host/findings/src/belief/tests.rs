@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_values::Timestamp;
+
 use super::*;
 use crate::units::UnitError;
 
@@ -20,7 +22,7 @@ fn cold_chain() -> Belief {
         ]),
         decide_at: 0.95,
         max_loss: None,
-        per: 100,
+        per: TimeSpan::from_nanos(100),
     }
 }
 
@@ -28,7 +30,7 @@ fn course(values: &[f64], u: f64) -> Vec<Moment> {
     (0..)
         .zip(values)
         .map(|(time, value)| Moment {
-            time,
+            time: Timestamp::from_nanos(time),
             value: *value,
             standard_uncertainty: u,
             degrees_of_freedom: None,
@@ -50,7 +52,7 @@ fn the_probability_of_a_range() {
 
 #[test]
 fn a_good_record_is_asserted() {
-    let believed = believe(&cold_chain(), "Cel", &course(&[5.0; 100], 0.1), 0).unwrap().finding;
+    let believed = believe(&cold_chain(), "Cel", &course(&[5.0; 100], 0.1), TimeSpan::ZERO).unwrap().finding;
     assert_eq!(believed.decision.as_deref(), Some("compliant"));
     assert!(believed.held_throughout > 0.99);
     assert!(believed.departures.is_empty());
@@ -62,25 +64,25 @@ fn an_excursion_is_found_with_its_extreme() {
     values[40] = 9.0;
     values[41] = 12.0;
     values[42] = 10.0;
-    let believed = believe(&cold_chain(), "Cel", &course(&values, 0.1), 0).unwrap().finding;
+    let believed = believe(&cold_chain(), "Cel", &course(&values, 0.1), TimeSpan::ZERO).unwrap().finding;
     assert_eq!(believed.decision.as_deref(), Some("excursion"));
     assert!(believed.held_throughout < 1e-6);
     assert_eq!(believed.departures.len(), 1);
     let departure = &believed.departures[0];
-    assert_eq!((departure.from, departure.until, departure.extreme), (40, 42, 12.0));
+    assert_eq!((departure.from.as_nanos(), departure.until.as_nanos(), departure.extreme), (40, 42, 12.0));
 }
 
 #[test]
 fn what_is_not_sure_is_not_decided() {
     // On the limit, so either state is as likely at that moment.
-    let believed = believe(&cold_chain(), "Cel", &course(&[8.0], 0.5), 0).unwrap().finding;
+    let believed = believe(&cold_chain(), "Cel", &course(&[8.0], 0.5), TimeSpan::ZERO).unwrap().finding;
     assert_eq!(believed.decision, None);
     assert!((believed.held_throughout - 0.5).abs() < 1e-9);
 }
 
 #[test]
 fn a_single_estimate_gives_its_own_probability() {
-    let believed = believe(&cold_chain(), "K", &course(&[278.15], 1.0), 0).unwrap().finding;
+    let believed = believe(&cold_chain(), "K", &course(&[278.15], 1.0), TimeSpan::ZERO).unwrap().finding;
     let expected = within((275.15, 281.15), 278.15, 1.0);
     assert!((believed.held_throughout - expected).abs() < 1e-9);
     assert!((believed.final_probabilities[0].1 - expected).abs() < 1e-9);
@@ -120,7 +122,8 @@ fn forwards_and_backwards_agree_with_the_sum_over_all_paths() {
 fn one_error_holds_for_the_whole_record() {
     // Φ((8 − 7.85)/0.17), however many readings there are.
     for n in [1, 10, 1000] {
-        let believed = believe(&cold_chain(), "Cel", &course(&vec![7.85; n], 0.17), 0).unwrap().finding;
+        let believed =
+            believe(&cold_chain(), "Cel", &course(&vec![7.85; n], 0.17), TimeSpan::ZERO).unwrap().finding;
         assert!((believed.held_throughout - 0.811).abs() < 0.004, "{n}: {}", believed.held_throughout);
         assert_eq!(believed.decision, None);
     }
@@ -129,9 +132,9 @@ fn one_error_holds_for_the_whole_record() {
 #[test]
 fn transitions_count_time_and_not_moments() {
     let model = Model::new(&cold_chain(), "Cel").unwrap();
-    let whole = model.over(100);
+    let whole = model.over(TimeSpan::from_nanos(100));
     assert!((whole[0][1] - 0.01).abs() < 1e-3, "{whole:?}");
-    let half = model.over(50);
+    let half = model.over(TimeSpan::from_nanos(50));
     let twice = half[0][0] * half[0][1] + half[0][1] * half[1][1];
     assert!((twice - whole[0][1]).abs() < 1e-9);
 }
@@ -141,13 +144,14 @@ fn without_transitions_an_excursion_is_one_all_the_same() {
     let belief = Belief { transition: BTreeMap::new(), ..cold_chain() };
     let mut values = vec![5.0; 100];
     values[40..50].fill(12.0);
-    let believed = believe(&belief, "Cel", &course(&values, 0.1), 0).unwrap().finding;
+    let believed = believe(&belief, "Cel", &course(&values, 0.1), TimeSpan::ZERO).unwrap().finding;
     assert_eq!(believed.decision.as_deref(), Some("excursion"));
 }
 
 #[test]
 fn time_that_nobody_saw_is_not_known_to_be_good() {
-    let believed = believe(&cold_chain(), "Cel", &course(&[5.0; 100], 0.1), 1).unwrap().finding;
+    let believed =
+        believe(&cold_chain(), "Cel", &course(&[5.0; 100], 0.1), TimeSpan::NANOSECOND).unwrap().finding;
     assert_eq!(believed.decision, None);
 }
 
@@ -157,9 +161,12 @@ fn a_model_that_is_none_is_refused() {
     belief.transition.insert("compliant".to_owned(), BTreeMap::from([("excursion".to_owned(), 1.5)]));
     let state = "compliant".to_owned();
     assert_eq!(
-        believe(&belief, "Cel", &[], 0),
+        believe(&belief, "Cel", &[], TimeSpan::ZERO),
         Err(InvalidBelief::NotProbabilities { state: state.clone() })
     );
     let error = UnitError::NotComparable { from: "Cel".to_owned(), to: "m".to_owned() };
-    assert_eq!(believe(&cold_chain(), "m", &[], 0), Err(InvalidBelief::RangeInWrongUnit { state, error }));
+    assert_eq!(
+        believe(&cold_chain(), "m", &[], TimeSpan::ZERO),
+        Err(InvalidBelief::RangeInWrongUnit { state, error })
+    );
 }

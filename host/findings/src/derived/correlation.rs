@@ -12,6 +12,8 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_values::TimeSpan;
+
 use crate::arithmetic::{self, Spread, Squared, count};
 use crate::coverage::Uncertainty;
 use crate::estimate::Estimated;
@@ -105,7 +107,8 @@ impl<'a> Measured<'a> {
 
 /// The values of `y` nearest in time to the moments of `x`, within half of the shorter interval.
 pub(super) fn at_the_moments_of(x: &[Moment], y: &[Moment]) -> Vec<Option<f64>> {
-    let interval = |of: &[Moment]| trace::interval(of.iter().map(|moment| moment.time)).unwrap_or(0);
+    let interval =
+        |of: &[Moment]| trace::interval(of.iter().map(|moment| moment.time)).unwrap_or(TimeSpan::ZERO);
     let same_moment = interval(x).min(interval(y)) / 2;
     let mut next = 0;
     let nearest = |moment: &Moment| {

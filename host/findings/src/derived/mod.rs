@@ -234,11 +234,11 @@ fn calculate_one(
         Ok(Input { value: known.estimate.value + apart, uncertainty })
     };
     let inputs: Vec<Input> = used.iter().enumerate().map(input).collect::<Result<_, NoResult>>()?;
-    if let Some(Together { whole, missed, .. }) = common.filter(|common| common.missed > 0) {
+    if let Some(Together { whole, missed, .. }) = common.filter(|common| common.missed > TimeSpan::ZERO) {
         notes.push(DerivedNote::PartOfRecord {
             quantity: quantity.to_owned(),
-            covered: TimeSpan::from_nanos(whole.saturating_sub(missed)),
-            whole: TimeSpan::from_nanos(whole),
+            covered: whole - missed,
+            whole,
         });
     }
     let mut results = Results::new(&formula, course.as_ref(), &inputs);

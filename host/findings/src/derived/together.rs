@@ -4,6 +4,8 @@
 //! together: if one of two temperatures is missing while both are low, their difference would seem larger than it ever
 //! was. A formula over courses is therefore calculated at common moments alone.
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use super::correlation::{Measured, at_the_moments_of};
 use crate::estimate::MIN_COURSE;
 use crate::finding::{Moment, NoResult};
@@ -13,15 +15,15 @@ use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP};
 /// Common moments of several courses.
 pub(super) struct Together {
     /// In order.
-    pub(super) times: Vec<i64>,
+    pub(super) times: Vec<Timestamp>,
     /// The values of all quantities at each moment.
     pub(super) rows: Vec<Vec<f64>>,
     /// For each quantity, its mean at these moments minus its mean over its whole course.
     pub(super) apart: Vec<f64>,
     /// Nanoseconds from the first to the last reading of any quantity.
-    pub(super) whole: u64,
+    pub(super) whole: TimeSpan,
     /// The part of `whole` in which at least one quantity was read, but not all of them.
-    pub(super) missed: u64,
+    pub(super) missed: TimeSpan,
 }
 
 impl Together {
@@ -39,7 +41,8 @@ impl Together {
             let values = columns.iter().map(|column| column[i]).collect::<Option<Vec<f64>>>();
             Some((moment.time, values?))
         };
-        let (times, rows): (Vec<i64>, Vec<Vec<f64>>) = fewest.iter().enumerate().filter_map(row).unzip();
+        let (times, rows): (Vec<Timestamp>, Vec<Vec<f64>>) =
+            fewest.iter().enumerate().filter_map(row).unzip();
         let first = courses.iter().filter_map(|course| course.first()).map(|moment| moment.time).min();
         let last = courses.iter().filter_map(|course| course.last()).map(|moment| moment.time).max();
         let (first, last) = (first.unwrap_or_default(), last.unwrap_or_default());
@@ -53,7 +56,8 @@ impl Together {
         }
         let apart = |(i, course): (usize, &&[Moment])| {
             let here: Vec<f64> = rows.iter().map(|row| row[i]).collect();
-            let (at, all): (Vec<i64>, Vec<f64>) = course.iter().map(|one| (one.time, one.value)).unzip();
+            let (at, all): (Vec<Timestamp>, Vec<f64>) =
+                course.iter().map(|one| (one.time, one.value)).unzip();
             mean_over_time(timed(&times, &here), LONGEST_GAP) - mean_over_time(timed(&at, &all), LONGEST_GAP)
         };
         let apart = courses.iter().enumerate().map(apart).collect();
@@ -64,9 +68,9 @@ impl Together {
 
 /// Nanoseconds of the gaps between common moments in which a quantity was read all the same. If none was, the
 /// instruments only read less often there.
-fn missed(times: &[i64], courses: &[&[Moment]], (first, last): (i64, i64)) -> u64 {
-    let interval = trace::interval(times.iter().copied()).unwrap_or(0);
-    let was_read = |from: i64, until: i64| {
+fn missed(times: &[Timestamp], courses: &[&[Moment]], (first, last): (Timestamp, Timestamp)) -> TimeSpan {
+    let interval = trace::interval(times.iter().copied()).unwrap_or(TimeSpan::ZERO);
+    let was_read = |from: Timestamp, until: Timestamp| {
         courses.iter().any(|course| {
             let next = course.partition_point(|moment| moment.time <= from);
             course.get(next).is_some_and(|moment| moment.time < until)
@@ -74,14 +78,13 @@ fn missed(times: &[i64], courses: &[&[Moment]], (first, last): (i64, i64)) -> u6
     };
     // Instruments do not read at exactly the same time.
     let margin = interval / 2;
-    let is_missed = |from: i64, until: i64| {
-        from.abs_diff(until) > INTERVALS_SEEN.saturating_mul(interval)
-            && was_read(from.saturating_add_unsigned(margin), until.saturating_sub_unsigned(margin))
+    let is_missed = |from: Timestamp, until: Timestamp| {
+        from.abs_diff(until) > INTERVALS_SEEN * interval && was_read(from + margin, until - margin)
     };
     let ends = [times.first().map(|start| (first, *start)), times.last().map(|end| (*end, last))];
     // At the ends of the record, some quantity was read by definition.
     let at_ends = ends.into_iter().flatten().map(|(from, until)| from.abs_diff(until));
-    let at_ends = at_ends.filter(|gap| *gap > INTERVALS_SEEN.saturating_mul(interval));
+    let at_ends = at_ends.filter(|gap| *gap > INTERVALS_SEEN * interval);
     let between =
         times.windows(2).map(|pair| (pair[0], pair[1])).filter(|(from, until)| is_missed(*from, *until));
     at_ends.chain(between.map(|(from, until)| from.abs_diff(until))).sum()

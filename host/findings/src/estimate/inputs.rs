@@ -1,5 +1,7 @@
 //! Reduces the readings of each instrument to one input of the arbitration: a value with its uncertainty.
 
+use inquisitor_values::TimeSpan;
+
 use super::estimator::Errors;
 use crate::arbitration::Input;
 use crate::arithmetic::{self, Squared, count, mean};
@@ -43,7 +45,7 @@ pub(super) fn distances(
     meaning: Meaning,
 ) -> (Vec<Input>, Result<Uncertainty, TooShort>) {
     let common = common_course(aligned);
-    let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(0);
+    let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(TimeSpan::ZERO);
     let center = mean_over_time(aligned.times.iter().zip(common.iter()), max_gap);
     if let (Meaning::Record, [only]) = (meaning, errors) {
         return (vec![only.input(center, None)], Ok(Uncertainty::NONE));

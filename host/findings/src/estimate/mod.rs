@@ -27,6 +27,8 @@ mod moments;
 
 use std::collections::BTreeMap;
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use self::budget::with_rounding;
 pub(crate) use self::estimator::{Errors, Estimator};
 pub use self::inputs::MIN_COURSE;
@@ -144,12 +146,12 @@ impl Estimator<'_, '_> {
                 .contains(&combined.value)
         {
             // An instrument that is outvoted at each moment moves the mean of all, which no interval covers here.
-            let (times, values): (Vec<i64>, Vec<f64>) = course.points().unzip();
-            let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(0);
+            let (times, values): (Vec<Timestamp>, Vec<f64>) = course.points().unzip();
+            let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(TimeSpan::ZERO);
             combined.value = mean_over_time(timed(&times, &values), max_gap);
         }
-        let spot = |point: Option<(i64, f64)>| {
-            let (time, value) = point.unwrap_or((0, combined.value));
+        let spot = |point: Option<(Timestamp, f64)>| {
+            let (time, value) = point.unwrap_or((Timestamp::EPOCH, combined.value));
             Spot { time, value }
         };
         let estimate = Estimate {

@@ -1,5 +1,7 @@
 //! Arbitrates the instruments of a quantity at each moment.
 
+use inquisitor_values::Timestamp;
+
 use super::estimator::{Errors, Estimator};
 use crate::arbitration::{self, Input, Quorum};
 use crate::arithmetic::{self, Squared, count};
@@ -90,7 +92,7 @@ impl Estimator<'_, '_> {
     }
 
     /// The standard uncertainty that an instrument states at each of the times; `None` if it is constant.
-    fn stated_at(&self, trace: &Trace<'_>, times: &Column<'_, i64>) -> Option<Column<'static, f64>> {
+    fn stated_at(&self, trace: &Trace<'_>, times: &Column<'_, Timestamp>) -> Option<Column<'static, f64>> {
         self.stated_varies(trace).then(|| trace.at(times, |point| self.table.uncertainty[point.row as usize]))
     }
 
@@ -109,7 +111,7 @@ impl Estimator<'_, '_> {
         traces: &[Trace<'_>],
         quorum: Quorum,
         needed: usize,
-    ) -> Vec<(i64, Option<Moment>)> {
+    ) -> Vec<(Timestamp, Option<Moment>)> {
         let errors: Vec<Errors> = traces.iter().map(|trace| self.errors(quantity, trace)).collect();
         let aligned = Aligned::with_lost(traces);
         aligned.times.iter().zip(self.moments(&aligned, traces, &errors, quorum, needed)).collect()

@@ -26,7 +26,7 @@ pub struct BeliefFinding {
     pub moments: usize,
     /// Nanoseconds without usable readings. If there are any, the asserted state cannot be decided.
     #[serde(default)]
-    pub unassessed: u64,
+    pub unassessed: TimeSpan,
 }
 
 /// A stretch of time in another state than the asserted one.
@@ -35,9 +35,9 @@ pub struct Departure {
     /// The state.
     pub state: String,
     /// First moment, nanoseconds since the Unix epoch.
-    pub from: i64,
+    pub from: Timestamp,
     /// Last moment.
-    pub until: i64,
+    pub until: Timestamp,
     /// Largest probability of the state in the stretch.
     pub probability: f64,
     /// The most extreme estimate in the stretch.

@@ -3,6 +3,7 @@
 mod budget;
 mod refusal;
 
+use inquisitor_values::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -70,14 +71,14 @@ pub struct Estimate {
     /// Set if a continuous inquiry has forgotten older readings: the figures here begin at this time, in nanoseconds since the
     /// Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub since: Option<i64>,
+    pub since: Option<Timestamp>,
 }
 
 /// A value at a moment.
 #[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Spot {
     /// Nanoseconds since the Unix epoch.
-    pub time: i64,
+    pub time: Timestamp,
     /// The value.
     pub value: f64,
 }
@@ -86,7 +87,7 @@ pub struct Spot {
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Moment {
     /// Nanoseconds since the Unix epoch.
-    pub time: i64,
+    pub time: Timestamp,
     /// The estimate.
     pub value: f64,
     /// Standard uncertainty.

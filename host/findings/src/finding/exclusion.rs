@@ -4,6 +4,7 @@ mod expression_error;
 mod notes;
 mod rule;
 
+use inquisitor_values::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -29,7 +30,7 @@ pub struct Exclusion {
     /// UCUM code of the reading's unit.
     pub unit: String,
     /// Nanoseconds since the Unix epoch.
-    pub time: i64,
+    pub time: Timestamp,
     /// Position of the axiom in the manifest, from 0; `None` for a rule of the host, such as `minimum_confidence`.
     pub axiom: Option<usize>,
     /// The rule in words, such as `temperature within [-273.15, 100] °C`.

@@ -17,6 +17,7 @@ mod statistics;
 mod subject_reason;
 mod unjudged;
 
+use inquisitor_values::{TimeSpan, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -156,7 +157,7 @@ pub struct Silence {
     /// Id of the instrument.
     pub instrument: String,
     /// Time of its last reading, nanoseconds since the Unix epoch; `None` if it gave none.
-    pub since: Option<i64>,
+    pub since: Option<Timestamp>,
 }
 
 /// What one instrument contributed to the inquiry.
@@ -173,7 +174,7 @@ pub struct InstrumentSummary {
     pub latest: Vec<LatestReading>,
     /// In a running inquiry, the nanoseconds by which the instrument's clock is ahead of the host's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub clock_ahead: Option<u64>,
+    pub clock_ahead: Option<TimeSpan>,
 }
 
 /// The last reading of a quantity that an instrument gave.

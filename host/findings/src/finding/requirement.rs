@@ -1,5 +1,6 @@
 //! The answer to one requirement, with every number that its rule uses.
 
+use inquisitor_values::{TimeSpan, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -32,9 +33,9 @@ pub struct RequirementFinding {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_mkt: Option<f64>,
     /// Beginning of the period, nanoseconds since the Unix epoch.
-    pub from: i64,
+    pub from: Timestamp,
     /// Its end.
-    pub until: i64,
+    pub until: Timestamp,
     /// Largest probability of a false statement; `None` for simple acceptance, which does not bound it.
     pub risk: Option<f64>,
     /// The worst answer of `subjects`; undecided if there are none.
@@ -52,7 +53,7 @@ pub struct RequirementFinding {
     pub allowances: Vec<Permitted>,
     /// The longest loss of data that is tolerated, in nanoseconds. It is 0 if data were lost and the manifest tolerates no loss.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub max_loss: Option<u64>,
+    pub max_loss: Option<TimeSpan>,
     /// The records that were judged.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub records: Vec<RecordFinding>,
@@ -105,16 +106,16 @@ pub struct Permitted {
     pub down_to: Option<f64>,
     /// Longest duration of each excursion.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub per_excursion: Option<u64>,
+    pub per_excursion: Option<TimeSpan>,
     /// Longest duration of all excursions together.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub in_total: Option<u64>,
+    pub in_total: Option<TimeSpan>,
     /// A duration that may mean either.
     #[serde(rename = "for", skip_serializing_if = "Option::is_none")]
-    pub either: Option<u64>,
+    pub either: Option<TimeSpan>,
     /// The greatest mean kinetic temperature, and the window over which it is taken.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub mean_kinetic_temperature: Option<(f64, u64)>,
+    pub mean_kinetic_temperature: Option<(f64, TimeSpan)>,
 }
 
 /// One instrument's readings of one quantity.
@@ -125,7 +126,7 @@ pub struct RecordFinding {
     /// Name of the quantity.
     pub quantity: String,
     /// Longest time between two readings that counts as seen, in nanoseconds; `None` for rows without times.
-    pub max_gap: Option<u64>,
+    pub max_gap: Option<TimeSpan>,
     /// Whether each reading holds until the next one, because the sensor reports only changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub holds: bool,
@@ -189,10 +190,10 @@ pub struct SubjectFinding {
     pub reasons_details: Vec<SubjectReason>,
     /// Start of the subject's own period, in nanoseconds since the Unix epoch, if its record starts late.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub from: Option<i64>,
+    pub from: Option<Timestamp>,
     /// End of the subject's own period, if its record ends early.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub until: Option<i64>,
+    pub until: Option<Timestamp>,
     /// Probability that, while it was seen, the value was always within the limits or the widest permitted excursion.
     /// `None` if nothing was seen or the accuracy is unknown.
     pub probability: Option<f64>,
@@ -203,17 +204,17 @@ pub struct SubjectFinding {
     pub latest: Option<f64>,
     /// In a running inquiry, the time of that value, in nanoseconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub latest_time: Option<i64>,
+    pub latest_time: Option<Timestamp>,
     /// The least value that was seen.
     pub least: Option<Extreme>,
     /// The greatest value that was seen.
     pub greatest: Option<Extreme>,
     /// Nanoseconds with usable readings.
-    pub assessed: u64,
+    pub assessed: TimeSpan,
     /// Nanoseconds without usable readings.
-    pub unassessed: u64,
+    pub unassessed: TimeSpan,
     /// Nanoseconds beyond the limits, as measured.
-    pub out_of_range: u64,
+    pub out_of_range: TimeSpan,
     /// The longest stretches without usable readings, at most [`MAX_STRETCHES`], in time order.
     pub gaps: Vec<Gap>,
     /// The latest times in which its alarms were paused, at most [`MAX_STRETCHES`]. The answer does not depend on them.
@@ -245,7 +246,7 @@ pub struct SubjectFinding {
     pub readings_out_of_range: Option<u64>,
     /// The part of `out_of_range` above `max`. The rest is below `min`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub time_above: Option<u64>,
+    pub time_above: Option<TimeSpan>,
     /// The means over the period.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mean: Option<Mean>,
@@ -274,7 +275,7 @@ pub struct Mean {
     /// Set if the means begin later than the period, in nanoseconds since the Unix epoch. A continuous inquiry may have been
     /// started by a version of the host that kept no sums.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub since: Option<i64>,
+    pub since: Option<Timestamp>,
 }
 
 /// The time that counts against an allowance, in nanoseconds. Each pair has the duration beyond limit + guard band, and then
@@ -284,9 +285,9 @@ pub struct AllowanceUse {
     /// Position in [`RequirementFinding::allowances`], from 0.
     pub allowance: usize,
     /// The longest excursion.
-    pub longest: (u64, u64),
+    pub longest: (TimeSpan, TimeSpan),
     /// All excursions together.
-    pub total: (u64, u64),
+    pub total: (TimeSpan, TimeSpan),
 }
 
 /// Gaps and excursions that a finding lists for each subject; the others are counted.
@@ -296,7 +297,7 @@ pub const MAX_STRETCHES: usize = 100;
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Extreme {
     /// Nanoseconds since the Unix epoch.
-    pub time: i64,
+    pub time: Timestamp,
     /// The value.
     pub value: f64,
     /// Expanded uncertainty, 95 %; `None` if the accuracy is unknown.
@@ -307,18 +308,18 @@ pub struct Extreme {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Gap {
     /// Nanoseconds since the Unix epoch.
-    pub from: i64,
+    pub from: Timestamp,
     /// End, nanoseconds since the Unix epoch.
-    pub until: i64,
+    pub until: Timestamp,
 }
 
 /// A stretch of time beyond the limits.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Excursion {
     /// Nanoseconds since the Unix epoch.
-    pub from: i64,
+    pub from: Timestamp,
     /// End, nanoseconds since the Unix epoch.
-    pub until: i64,
+    pub until: Timestamp,
     /// The value farthest beyond the limit.
     pub extreme: f64,
 }

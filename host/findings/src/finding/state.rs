@@ -1,5 +1,6 @@
 //! The present state of a requirement's subject, which a running inquiry has beside its verdict.
 
+use inquisitor_values::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -35,7 +36,7 @@ pub struct Present {
     /// The state.
     pub state: State,
     /// The time of the first reading in this state, in nanoseconds since the Unix epoch. For `no_data`, the start of the gap.
-    pub since: i64,
+    pub since: Timestamp,
 }
 
 /// The present state of one subject under one requirement.

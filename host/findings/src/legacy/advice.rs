@@ -86,7 +86,7 @@ pub fn setting(field: &str, value: &str) -> Option<Setting> {
 }
 
 fn length(value: &str) -> Option<TimeSpan> {
-    inquisitor_manifest::duration(value).map(TimeSpan::from_nanos)
+    inquisitor_manifest::duration(value)
 }
 
 fn time(value: &str) -> Option<Timestamp> {

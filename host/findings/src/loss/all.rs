@@ -44,13 +44,7 @@ pub struct LostData {
 
 impl From<&Loss> for LostData {
     fn from(loss: &Loss) -> Self {
-        Self {
-            what: loss.what,
-            from: Timestamp::from_nanos(loss.from),
-            until: Timestamp::from_nanos(loss.until),
-            count: loss.count,
-            longest: loss.longest.map(TimeSpan::from_nanos),
-        }
+        Self { what: loss.what, from: loss.from, until: loss.until, count: loss.count, longest: loss.longest }
     }
 }
 
@@ -77,7 +71,7 @@ pub(crate) struct Span {
     pub(crate) loss: Loss,
     /// In a summary, the length of the longest loss. It is stored here and not in `loss`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    longest: Option<u64>,
+    longest: Option<TimeSpan>,
 }
 
 impl From<Loss> for Span {
@@ -88,12 +82,12 @@ impl From<Loss> for Span {
 
 impl Span {
     /// The length that `max_loss` must tolerate, in nanoseconds.
-    pub(crate) fn longest(&self) -> u64 {
+    pub(crate) fn longest(&self) -> TimeSpan {
         self.longest.unwrap_or(self.loss.length())
     }
 
     pub(crate) fn lost_data(&self) -> LostData {
-        LostData { longest: self.longest.map(TimeSpan::from_nanos), ..LostData::from(&self.loss) }
+        LostData { longest: self.longest, ..LostData::from(&self.loss) }
     }
 
     /// The loss as a finding lists it.
@@ -154,7 +148,7 @@ impl Losses {
     }
 
     /// Keeps only the losses that touch this span of time.
-    pub fn retain_between(&mut self, from: i64, until: i64) {
+    pub fn retain_between(&mut self, from: Timestamp, until: Timestamp) {
         self.0.values_mut().for_each(|spans| spans.retain(|span| span.loss.touches(from, until)));
         self.0.retain(|_, spans| !spans.is_empty());
     }
@@ -188,7 +182,7 @@ impl Losses {
     pub(crate) fn beyond(
         &self,
         instrument: &str,
-        max_loss: Option<u64>,
+        max_loss: Option<TimeSpan>,
     ) -> impl Iterator<Item = &Span> + use<'_> {
         self.of(instrument).iter().filter(move |span| Some(span.longest()) > max_loss)
     }
@@ -280,30 +274,39 @@ mod tests {
         Cause::Reported { message: message.to_owned() }
     }
 
-    fn window(from: i64, until: i64) -> Loss {
+    fn window(from: Timestamp, until: Timestamp) -> Loss {
         Loss::new(Part::Window, from, until, reported("cut"))
     }
 
     #[test]
     fn an_outage_that_is_reported_in_pieces_is_one_loss() {
         let mut losses = Losses::default();
-        assert!(losses.add("a", window(10, 20)) && losses.add("a", window(20, 30)));
-        assert!(!losses.add("a", window(10, 20)), "a record that is read again is no news");
-        assert_eq!(losses.beyond("a", Some(19)).count(), 1);
-        assert_eq!(losses.beyond("a", Some(20)).count(), 0);
+        assert!(
+            losses.add("a", window(Timestamp::from_nanos(10), Timestamp::from_nanos(20)))
+                && losses.add("a", window(Timestamp::from_nanos(20), Timestamp::from_nanos(30)))
+        );
+        assert!(
+            !losses.add("a", window(Timestamp::from_nanos(10), Timestamp::from_nanos(20))),
+            "a record that is read again is no news"
+        );
+        assert_eq!(losses.beyond("a", Some(TimeSpan::from_nanos(19))).count(), 1);
+        assert_eq!(losses.beyond("a", Some(TimeSpan::from_nanos(20))).count(), 0);
     }
 
     #[test]
     fn many_short_losses_stay_tolerated() {
         let mut losses = Losses::default();
         for number in 0..1000 {
-            losses.add("a", window(number * 100, number * 100 + 5));
+            losses.add(
+                "a",
+                window(Timestamp::from_nanos(number * 100), Timestamp::from_nanos(number * 100 + 5)),
+            );
         }
         assert_eq!(losses.of("a").len(), MAX_LOSSES);
-        assert_eq!(losses.beyond("a", Some(5)).count(), 0);
+        assert_eq!(losses.beyond("a", Some(TimeSpan::from_nanos(5))).count(), 0);
     }
 
-    fn row(line: i64, at: i64) -> Loss {
+    fn row(line: i64, at: Timestamp) -> Loss {
         Loss::new(Part::Message, at, at, reported(&format!("line {line}")))
     }
 
@@ -311,7 +314,11 @@ mod tests {
     fn outline(losses: &Losses) -> (u64, Vec<Cause>, bool) {
         let listed = losses.listed();
         let first = listed.iter().take(3).map(|one| one.loss.cause.clone()).collect();
-        (listed.iter().map(|one| one.loss.number()).sum(), first, losses.beyond("a", Some(1)).count() == 0)
+        (
+            listed.iter().map(|one| one.loss.number()).sum(),
+            first,
+            losses.beyond("a", Some(TimeSpan::NANOSECOND)).count() == 0,
+        )
     }
 
     #[test]
@@ -320,7 +327,8 @@ mod tests {
         // Rows without times all have the time of their file.
         for step in [0, 60] {
             let (mut record, mut losses) = (Vec::new(), Losses::default());
-            (0..100).for_each(|line| row(line, 1000 + line * step).append_to(&mut record));
+            (0..100)
+                .for_each(|line| row(line, Timestamp::from_nanos(1000 + line * step)).append_to(&mut record));
             assert_eq!(record.len(), MAX_LOSSES);
             assert!(losses.add_all("a", record.clone()));
             assert!(!losses.add_all("a", record), "a file that is read again is no news");
@@ -328,9 +336,9 @@ mod tests {
         }
         let (mut rounds, mut kept) = (Losses::default(), Losses::default());
         for line in 0..100 {
-            rounds.add("a", row(line, 1000 + line));
+            rounds.add("a", row(line, Timestamp::from_nanos(1000 + line)));
             if line > 70 {
-                kept.add("a", row(line, 1000 + line));
+                kept.add("a", row(line, Timestamp::from_nanos(1000 + line)));
             }
         }
         assert_eq!((rounds.of("a").len(), outline(&rounds)), (MAX_LOSSES, expected.clone()));
@@ -345,14 +353,14 @@ mod tests {
             for round in spans.chunks(round) {
                 let mut record = Vec::new();
                 for (from, length, is_row) in round {
-                    let loss = if *is_row { Loss { until: from + length, ..row(*from, *from) } } else { window(*from, from + length) };
+                    let loss = if *is_row { Loss { until: Timestamp::from_nanos(from + length), ..row(*from, Timestamp::from_nanos(*from)) } } else { window(Timestamp::from_nanos(*from), Timestamp::from_nanos(from + length)) };
                     loss.append_to(&mut record);
                 }
                 losses.add_all("a", record);
             }
             for (from, length, is_row) in spans {
                 let covers = |span: &Span| {
-                    span.loss.is_of_rows() == is_row && span.loss.from <= from && from + length <= span.loss.until && span.longest() >= length.unsigned_abs()
+                    span.loss.is_of_rows() == is_row && span.loss.from <= Timestamp::from_nanos(from) && Timestamp::from_nanos(from + length) <= span.loss.until && span.longest() >= TimeSpan::from_nanos(length.unsigned_abs())
                 };
                 prop_assert!(losses.of("a").iter().any(covers));
             }

@@ -1,5 +1,6 @@
 //! One loss, as a source or an instrument reports it.
 
+use inquisitor_values::{TimeSpan, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -15,9 +16,9 @@ pub struct Loss {
     /// What was not read.
     pub what: Part,
     /// The earliest time that the data may be from, in nanoseconds since the Unix epoch.
-    pub from: i64,
+    pub from: Timestamp,
     /// The latest such time.
-    pub until: i64,
+    pub until: Timestamp,
     /// Why the data were not read.
     #[serde(flatten, with = "legacy::losses")]
     #[schemars(with = "legacy::losses::StoredCause")]
@@ -30,7 +31,7 @@ pub struct Loss {
     pub count: Option<u64>,
     /// If the entry sums up several losses, the length of the longest in nanoseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub longest: Option<u64>,
+    pub longest: Option<TimeSpan>,
 }
 
 /// The part of a source's data that was not read.
@@ -49,12 +50,12 @@ pub enum Part {
 
 impl Loss {
     /// Data from this span of time that will never be read.
-    pub fn new(what: Part, from: i64, until: i64, cause: Cause) -> Self {
+    pub fn new(what: Part, from: Timestamp, until: Timestamp, cause: Cause) -> Self {
         Self { what, from, until: until.max(from), cause, is_recoverable: false, count: None, longest: None }
     }
 
     /// The length of the span in nanoseconds.
-    pub fn length(&self) -> u64 {
+    pub fn length(&self) -> TimeSpan {
         self.from.abs_diff(self.until)
     }
 
@@ -106,7 +107,7 @@ impl Loss {
     }
 
     /// Whether the span has a moment in common with another one.
-    pub(crate) fn touches(&self, from: i64, until: i64) -> bool {
+    pub(crate) fn touches(&self, from: Timestamp, until: Timestamp) -> bool {
         self.from <= until && from <= self.until
     }
 
@@ -125,7 +126,12 @@ mod tests {
 
     #[test]
     fn a_loss_is_stored_with_its_sentence_and_read_with_or_without_its_fields() {
-        let loss = Loss::new(Part::Window, 1, 2, Cause::Burst { max_queued: 9 });
+        let loss = Loss::new(
+            Part::Window,
+            Timestamp::from_nanos(1),
+            Timestamp::from_nanos(2),
+            Cause::Burst { max_queued: 9 },
+        );
         let mut stored = json!(loss);
         assert_eq!(stored["why_detail"], json!({ "code": "burst", "max_queued": 9 }));
         assert_eq!(Loss::deserialize(&stored).unwrap(), loss);

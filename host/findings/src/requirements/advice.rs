@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::mem::discriminant;
 
 use inquisitor_manifest::spec::Axiom;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::TimeSpan;
 
 use super::decision::{Cause, decide};
 use super::evidence::Evidence;
@@ -15,8 +15,6 @@ use super::subject::Judged;
 use crate::finding::{Decision, Remedy};
 use crate::loss::Span;
 
-const SECOND: u64 = 1_000_000_000;
-const HOUR: u64 = 3600 * SECOND;
 /// More different texts in unreadable cells than this are hardly a logger's codes for a missing reading.
 const MAX_PLACEHOLDERS: usize = 5;
 
@@ -74,18 +72,18 @@ impl Remedies<'_, '_, '_> {
                 self.simple_acceptance();
             }
             Cause::TwoMeanings { permitted, .. } => {
-                let duration = TimeSpan::from_nanos(permitted);
+                let duration = permitted;
                 self.add(Remedy::AllowPerExcursion { duration });
                 self.add(Remedy::AllowInTotal { duration });
             }
             Cause::Lost(ref span) if judged.tally.samples > 0 || !span.loss.is_of_rows() => {
                 if let Some(longest) = max_loss_for(span) {
-                    let max_loss = TimeSpan::from_nanos(longest);
+                    let max_loss = longest;
                     let remedy = match span.longest() {
-                        0 if span.loss.is_of_rows() => Remedy::AcceptUnreadableRows { max_loss },
+                        TimeSpan::ZERO if span.loss.is_of_rows() => Remedy::AcceptUnreadableRows { max_loss },
                         _ => Remedy::AcceptLoss { max_loss },
                     };
-                    self.add_if_stronger(remedy, longest as f64 + span.longest() as f64);
+                    self.add_if_stronger(remedy, longest.as_nanos_f64() + span.longest().as_nanos_f64());
                 }
             }
             Cause::Unseen => self.gaps(judged),
@@ -147,16 +145,13 @@ impl Remedies<'_, '_, '_> {
         }
         for gap in tally.gaps.listed() {
             if has_ended && Some(gap.until) == tally.sums.since {
-                self.add_if_stronger(
-                    Remedy::BeginLater { from: Timestamp::from_nanos(gap.until) },
-                    gap.until as f64,
-                );
+                self.add_if_stronger(Remedy::BeginLater { from: gap.until }, gap.until.as_nanos() as f64);
             } else if has_ended
                 && gap.until == period.until
                 && tally.last.is_none_or(|last| last.time < gap.until)
             {
                 let last = tally.last.map_or(gap.from, |last| last.time);
-                self.add_if_stronger(Remedy::EndEarlier { until: Timestamp::from_nanos(last) }, -last as f64);
+                self.add_if_stronger(Remedy::EndEarlier { until: last }, -(last.as_nanos() as f64));
             } else {
                 // The gaps of a consensus are shorter than those of its instruments.
                 let pairs = records.iter().flat_map(|record| record.within(*period).pairs());
@@ -164,19 +159,19 @@ impl Remedies<'_, '_, '_> {
                 let own = gap.from.abs_diff(gap.until);
                 let longest = match records.len() {
                     0 | 1 => own,
-                    _ => around.map(|pair| pair[0].time.abs_diff(pair[1].time)).fold(own, u64::max),
+                    _ => around.map(|pair| pair[0].time.abs_diff(pair[1].time)).fold(own, TimeSpan::max),
                 };
                 // A clock that follows summer time skips an hour in spring.
                 if has_ended
                     && records
                         .iter()
-                        .any(|record| record.interval.is_some_and(|usual| usual.saturating_add(HOUR) == own))
+                        .any(|record| record.interval.is_some_and(|usual| usual + TimeSpan::HOUR == own))
                 {
                     self.add(Remedy::StateTimeZone);
                 }
-                let gap = TimeSpan::from_nanos(longest);
-                let max_gap = TimeSpan::from_nanos(rounded_up(longest));
-                self.add_if_stronger(Remedy::AcceptGap { gap, max_gap }, longest as f64);
+                let gap = longest;
+                let max_gap = rounded_up(longest);
+                self.add_if_stronger(Remedy::AcceptGap { gap, max_gap }, longest.as_nanos_f64());
             }
         }
         self.frozen(judged);
@@ -191,11 +186,8 @@ impl Remedies<'_, '_, '_> {
             && judged.silent.is_empty()
             && self.evidence.clock.is_none()
         {
-            self.add_if_stronger(
-                Remedy::BeginWithRecord { from: Timestamp::from_nanos(first) },
-                first as f64,
-            );
-            self.add_if_stronger(Remedy::EndWithRecord { until: Timestamp::from_nanos(last) }, -last as f64);
+            self.add_if_stronger(Remedy::BeginWithRecord { from: first }, first.as_nanos() as f64);
+            self.add_if_stronger(Remedy::EndWithRecord { until: last }, -(last.as_nanos() as f64));
         }
         self.frozen(judged);
         self.max_faulty(judged);
@@ -219,8 +211,8 @@ impl Remedies<'_, '_, '_> {
         if let Some(longest) = longest
             && judged.records.iter().any(has_frozen)
         {
-            let frozen = TimeSpan::from_nanos(rounded_up(longest.saturating_add(1)));
-            self.add_if_stronger(Remedy::LengthenFrozen { frozen }, longest as f64);
+            let frozen = rounded_up(longest + TimeSpan::NANOSECOND);
+            self.add_if_stronger(Remedy::LengthenFrozen { frozen }, longest.as_nanos_f64());
         }
     }
 
@@ -268,12 +260,12 @@ fn to_digits(value: f64, digits: usize) -> f64 {
 }
 
 /// A round `max_loss` that tolerates the loss; `None` if the data may still come, or may be from any time.
-pub(crate) fn max_loss_for(span: &Span) -> Option<u64> {
+pub(crate) fn max_loss_for(span: &Span) -> Option<TimeSpan> {
     if span.loss.is_recoverable || span.lost_data().is_open() {
         return None;
     }
-    let seconds = span.longest().div_ceil(SECOND).max(1);
-    Some(rounded_up(seconds.saturating_mul(SECOND)))
+    let whole_seconds = span.longest().round_up(TimeSpan::SECOND).max(TimeSpan::SECOND);
+    Some(rounded_up(whole_seconds))
 }
 
 /// The next smaller number with two significant digits.
@@ -283,8 +275,8 @@ fn rounded_down(value: f64) -> f64 {
 }
 
 /// A duration in whole units of a size that suits it.
-fn rounded_up(nanoseconds: u64) -> u64 {
-    const UNITS: [u64; 5] = [86_400_000_000_000, 3_600_000_000_000, 60_000_000_000, 1_000_000_000, 1_000_000];
-    let unit = UNITS.into_iter().find(|unit| nanoseconds / unit >= 3).unwrap_or(1);
-    nanoseconds.div_ceil(unit).saturating_mul(unit)
+fn rounded_up(span: TimeSpan) -> TimeSpan {
+    let units = [TimeSpan::DAY, TimeSpan::HOUR, TimeSpan::MINUTE, TimeSpan::SECOND, TimeSpan::MILLISECOND];
+    let unit = units.into_iter().find(|unit| span >= 3 * *unit).unwrap_or(TimeSpan::NANOSECOND);
+    span.round_up(unit)
 }

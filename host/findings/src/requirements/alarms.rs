@@ -2,6 +2,7 @@
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::episode::Episode;
 use super::limits::{Limits, SideLimits};
@@ -37,8 +38,14 @@ impl Alarms<'_> {
 
     fn silences(&self, subject: &str, recent: &Recent) -> Vec<Transition> {
         let own = self.plan.instruments.get(subject).and_then(|planned| planned.probe_interval);
-        let rounds = own.unwrap_or_else(|| self.plan.longest_interval()).saturating_mul(INTERVALS_SEEN);
-        let delay = self.asked.alarm.and_then(|rule| rule.delay).unwrap_or(0).max(recent.max_gap).max(rounds);
+        let rounds = own.unwrap_or_else(|| self.plan.longest_interval()) * INTERVALS_SEEN;
+        let delay = self
+            .asked
+            .alarm
+            .and_then(|rule| rule.delay)
+            .unwrap_or(TimeSpan::ZERO)
+            .max(recent.max_gap)
+            .max(rounds);
         let mut topic = self.follow(subject, AlarmCause::NoData);
         let mut previous = recent.before;
         for next in recent.samples.iter().copied().map(Some).chain([None]) {
@@ -98,7 +105,7 @@ impl Alarms<'_> {
 
     fn follow(&self, subject: &str, cause: AlarmCause) -> Followed<'_> {
         let topic = Topic { requirement: self.asked.id.clone(), subject: subject.to_owned(), cause };
-        let never = Standing { is_open: false, at: i64::MIN };
+        let never = Standing { is_open: false, at: Timestamp::MIN };
         let mut pauses: Vec<&Pause> =
             self.watch.pauses.iter().filter(|pause| pause.covers(subject)).collect();
         pauses.sort_by_key(|pause| pause.from);
@@ -132,15 +139,15 @@ struct Followed<'a> {
 
 impl Followed<'_> {
     /// When a delay that begins at `since` is over. It begins again at the end of each pause that interrupts it.
-    fn due(&self, since: i64, delay: u64) -> i64 {
-        let restart = |start: i64, pause: &&Pause| {
-            let interrupts = pause.from < pause.until && pause.from <= start.saturating_add_unsigned(delay);
+    fn due(&self, since: Timestamp, delay: TimeSpan) -> Timestamp {
+        let restart = |start: Timestamp, pause: &&Pause| {
+            let interrupts = pause.from < pause.until && pause.from <= start + delay;
             if interrupts { start.max(pause.until) } else { start }
         };
-        self.pauses.iter().fold(since, restart).saturating_add_unsigned(delay)
+        self.pauses.iter().fold(since, restart) + delay
     }
 
-    fn open(&mut self, since: i64, raised: i64, limit: Option<f64>, value: Option<f64>) {
+    fn open(&mut self, since: Timestamp, raised: Timestamp, limit: Option<f64>, value: Option<f64>) {
         self.standing = Standing { is_open: true, at: raised };
         self.stored =
             value.map(|value| self.as_written(value)).map(|first| Progress { latest: first, peak: first });
@@ -241,7 +248,7 @@ pub(super) fn unwatched(
     plan: &Plan,
     findings: &[RequirementFinding],
     watch: &Watch,
-    now: i64,
+    now: Timestamp,
 ) -> Vec<Transition> {
     let is_watched = |topic: &Topic| {
         plan.requirements.iter().zip(findings).any(|(asked, finding)| {

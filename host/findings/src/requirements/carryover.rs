@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::limits::Limits;
@@ -20,9 +21,9 @@ use crate::table::Table;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Clock {
     /// When it began, nanoseconds since the Unix epoch.
-    pub since: i64,
+    pub since: Timestamp,
     /// The current time, nanoseconds since the Unix epoch.
-    pub now: i64,
+    pub now: Timestamp,
     /// Whether this is the last finding. The rest of a period will then never be seen.
     pub has_ended: bool,
 }
@@ -31,14 +32,14 @@ pub struct Clock {
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Carryover {
     /// The summaries cover the time up to here, nanoseconds since the Unix epoch; `None` for a new inquiry.
-    pub(super) settled: Option<i64>,
+    pub(super) settled: Option<Timestamp>,
     /// Instrument → when its latest call began that was judged. If a later call brings a reading of settled time, that
     /// is late.
     #[serde(default)]
-    pub(super) called: BTreeMap<String, i64>,
+    pub(super) called: BTreeMap<String, Timestamp>,
     /// When the first call began that gave an observation.
     #[serde(default)]
-    first_call: Option<i64>,
+    first_call: Option<Timestamp>,
     /// Requirement → subject → its course.
     pub(super) courses: BTreeMap<String, BTreeMap<String, Tally>>,
     /// Quantity → the instruments that gave a reading of it. They must answer for it also when they give no more.
@@ -50,13 +51,13 @@ pub struct Carryover {
     /// Quantity → the unit that its courses are in.
     units: BTreeMap<String, String>,
     /// Instrument → the time of its latest reading.
-    pub(super) heard: BTreeMap<String, i64>,
+    pub(super) heard: BTreeMap<String, Timestamp>,
     /// When the belief was in another state than the asserted one.
     #[serde(default)]
     pub(crate) departures: Departures,
     /// Until when the asserted state was decided, and the least probability with which it was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) held: Option<(i64, f64)>,
+    pub(crate) held: Option<(Timestamp, f64)>,
     /// Instruments that were outvoted during that time.
     #[serde(default, skip_serializing_if = "Dissenters::is_empty")]
     pub(crate) outvoted: Dissenters,
@@ -68,7 +69,7 @@ pub struct Carryover {
     pub losses: Losses,
     /// Instrument → the nanoseconds by which its clock is ahead of the host's.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub clocks_ahead: BTreeMap<String, u64>,
+    pub clocks_ahead: BTreeMap<String, TimeSpan>,
     /// While a clock is ahead, the summary in which its readings count at their arrival. Alarms and states come from this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) at_arrival: Option<Box<Self>>,
@@ -91,7 +92,7 @@ pub struct Carryover {
 
 impl Carryover {
     /// The time up to which the carryover covers the record, nanoseconds since the Unix epoch; `None` for a new inquiry.
-    pub fn settled(&self) -> Option<i64> {
+    pub fn settled(&self) -> Option<Timestamp> {
         self.settled
     }
 
@@ -193,7 +194,7 @@ impl Carryover {
         table: &Table<'_>,
         judged: &Judged,
         units: &[Option<&str>],
-        settled: Option<i64>,
+        settled: Option<Timestamp>,
     ) -> Self {
         let mut next = Self { settled: self.settled.max(settled), ..self.clone() };
         for (quantity, unit) in table.quantities.iter().zip(units) {
@@ -205,8 +206,10 @@ impl Carryover {
             next.heard.insert((*instrument).to_owned(), latest);
         }
         for (observed, instrument) in &table.sources {
-            let called =
-                next.called.entry(table.instruments[*instrument as usize].to_owned()).or_insert(i64::MIN);
+            let called = next
+                .called
+                .entry(table.instruments[*instrument as usize].to_owned())
+                .or_insert(Timestamp::MIN);
             *called = observed.time.max(*called);
         }
         next.first_call = self.first_call.or(first_call(table));
@@ -255,11 +258,11 @@ impl Carryover {
     }
 
     /// When an instrument gave its latest reading; `None` if none is remembered.
-    pub(crate) fn heard(&self, instrument: &str) -> Option<i64> {
+    pub(crate) fn heard(&self, instrument: &str) -> Option<Timestamp> {
         self.heard.get(instrument).copied()
     }
 }
 
-fn first_call(table: &Table<'_>) -> Option<i64> {
+fn first_call(table: &Table<'_>) -> Option<Timestamp> {
     table.sources.iter().map(|(observed, _)| observed.time).min()
 }

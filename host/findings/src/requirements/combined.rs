@@ -6,9 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use inquisitor_values::Timestamp;
+
 use super::limits::Limits;
 use super::record::{Record, Value};
-use super::sample::{Sample, seconds};
+use super::sample::Sample;
 use super::tally::{Period, Tallies};
 use crate::arithmetic::Squared;
 use crate::derived::formula::Formula;
@@ -108,14 +110,14 @@ struct Part<'a> {
 impl<'a> Cursor<'_, '_, 'a> {
     /// Whether the time at this position is seen.
     fn sees(&self, period: Period) -> bool {
-        let start = period.from.max(period.known_until.unwrap_or(i64::MIN));
+        let start = period.from.max(period.known_until.unwrap_or(Timestamp::MIN));
         let (last, next) = (self.last.map(|last| last.time), self.rest.first().map(|next| next.time));
         let (from, until) = (last.unwrap_or(start), next.unwrap_or(period.until));
-        last.or(next).is_some() && until <= from.saturating_add_unsigned(self.record.max_gap)
+        last.or(next).is_some() && until <= from + self.record.max_gap
     }
 
     /// The record's value at `time`, which must not be after its next reading; `None` if it does not see that time.
-    fn advance(&mut self, time: i64, period: Period) -> Option<Part<'a>> {
+    fn advance(&mut self, time: Timestamp, period: Period) -> Option<Part<'a>> {
         let moment = self.rest.chunk_by(|a, b| a.time == b.time).next();
         let next = moment.map(|points| self.record.mean(points));
         let between = [self.last.or(next)?, next.or(self.last)?];
@@ -126,7 +128,8 @@ impl<'a> Cursor<'_, '_, 'a> {
             }
             _ if !self.sees(period) => return None,
             (Some(last), Some(next)) => {
-                let share = seconds(last.time.abs_diff(time)) / seconds(last.time.abs_diff(next.time));
+                let share =
+                    last.time.abs_diff(time).as_secs_f64() / last.time.abs_diff(next.time).as_secs_f64();
                 let line = |a: f64, b: f64| a + share * (b - a);
                 let value = line(last.value, next.value);
                 let (own, shared) = (line(last.own, next.own), line(last.shared, next.shared));

@@ -1,6 +1,6 @@
 //! The decision rule. It lists what speaks against conformity, and the worst of these causes is the decision.
 
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::limits::Limits;
 use super::sample::{BETTER, Sample, WORSE};
@@ -23,14 +23,14 @@ pub(super) enum Cause {
     /// Excursions lasted longer than permitted: at limit + guard band if `is_certain`, and else only at limit − guard band.
     TooLong {
         used: AllowanceUse,
-        permitted: u64,
+        permitted: TimeSpan,
         is_total: bool,
         is_certain: bool,
     },
     /// The two meanings of `for` give different answers.
     TwoMeanings {
         used: AllowanceUse,
-        permitted: u64,
+        permitted: TimeSpan,
     },
     /// The mean kinetic temperature is above its bound, or within the guard band of it.
     TooWarm {
@@ -51,7 +51,7 @@ pub(super) enum Cause {
     /// Readings contradict the value of their moment, and are not outvoted.
     Contradicted,
     /// An input of a formula has two different rows for this moment.
-    Ambiguous(i64),
+    Ambiguous(Timestamp),
     /// Data exist or existed that were not judged.
     Unjudged(Unjudged),
     /// A loss that is not tolerated.
@@ -102,7 +102,7 @@ pub(super) fn causes(limits: &Limits, tally: &Tally) -> Vec<Cause> {
         // An overload explains the time that it leaves unseen.
         (tally.has_overload, Cause::Excluded),
         (tally.samples == 0 && !is_contradicted, Cause::NoReading),
-        (tally.samples > 0 && tally.unassessed > 0, Cause::Unseen),
+        (tally.samples > 0 && tally.unassessed > TimeSpan::ZERO, Cause::Unseen),
         (tally.possibly_true > 0 && !tally.has_overload, Cause::Excluded),
     ];
     causes.extend(facts.into_iter().filter_map(|(holds, cause)| holds.then_some(cause)));
@@ -121,10 +121,10 @@ pub(super) fn faults(tally: &Tally) -> Vec<Cause> {
         causes.push(Cause::Unjudged(Unjudged::LateReadings { moments: tally.late }));
     }
     if let Some(at) = tally.ahead {
-        causes.push(Cause::Unjudged(Unjudged::EarlyReading { at: Timestamp::from_nanos(at) }));
+        causes.push(Cause::Unjudged(Unjudged::EarlyReading { at }));
     }
     if let Some(at) = tally.backdated {
-        causes.push(Cause::Unjudged(Unjudged::BackdatedReading { at: Timestamp::from_nanos(at) }));
+        causes.push(Cause::Unjudged(Unjudged::BackdatedReading { at }));
     }
     causes
 }
@@ -136,7 +136,8 @@ fn mean_too_warm(limits: &Limits, tally: &Tally) -> Option<Cause> {
     let (max, [_, uncertainty, activity]) = limits.max_mkt.zip(tally.sums.means())?;
     let is_above =
         |bands: f64| activity * (1.0 - ROUNDING) > limits.activity(max + bands * limits.guard * uncertainty);
-    is_above(-1.0).then(|| Cause::MeanTooWarm { is_certain: is_above(1.0) && tally.unassessed == 0 })
+    is_above(-1.0)
+        .then(|| Cause::MeanTooWarm { is_certain: is_above(1.0) && tally.unassessed == TimeSpan::ZERO })
 }
 
 fn allowances(limits: &Limits, tally: &Tally, causes: &mut Vec<Cause>) {
@@ -149,7 +150,7 @@ fn allowances(limits: &Limits, tally: &Tally, causes: &mut Vec<Cause>) {
     }
     for used in all_used {
         let allowed = &limits.allowances[used.allowance];
-        let too_long = |permitted: Option<u64>, is_total: bool| {
+        let too_long = |permitted: Option<TimeSpan>, is_total: bool| {
             let (least, most) = if is_total { used.total } else { used.longest };
             let permitted = permitted.filter(|permitted| most > *permitted)?;
             Some(Cause::TooLong { used, permitted, is_total, is_certain: least > permitted })
@@ -181,7 +182,7 @@ pub(super) fn used(limits: &Limits, tally: &Tally) -> Vec<AllowanceUse> {
         own.reduce(|a, b| AllowanceUse {
             allowance,
             longest: (a.longest.0.max(b.longest.0), a.longest.1.max(b.longest.1)),
-            total: (a.total.0.saturating_add(b.total.0), a.total.1.saturating_add(b.total.1)),
+            total: (a.total.0 + b.total.0, a.total.1 + b.total.1),
         })
     };
     (0..limits.allowances.len()).filter_map(used).collect()

@@ -1,5 +1,6 @@
 //! An excursion as alarms see it. It ends only where an open alarm would close, so neither a dip nor a gap restarts a delay.
 
+use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::limits::{Limits, SideLimits};
@@ -8,7 +9,7 @@ use super::sample::Sample;
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub(super) struct Episode {
     /// When the course first crossed the limit.
-    pub(super) since: i64,
+    pub(super) since: Timestamp,
     /// The value that was farthest beyond it.
     pub(super) peak: f64,
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::Timestamp;
 
 use super::carryover::{Carryover, Clock};
 use crate::axioms;
@@ -60,9 +61,9 @@ impl Evidence<'_, '_> {
     }
 
     /// The time before which no axiom can exclude a reading any more; `None` if the inquiry is not running.
-    fn settled(&self) -> Option<i64> {
+    fn settled(&self) -> Option<Timestamp> {
         let clock = self.clock?;
-        Some(clock.now.saturating_sub_unsigned(self.plan.settling()).max(clock.since))
+        Some((clock.now - self.plan.settling()).max(clock.since))
     }
 
     /// The carryover with what the readings add to it, apart from the courses.

@@ -1,5 +1,7 @@
 //! The figures of a subject's finding.
 
+use inquisitor_values::TimeSpan;
+
 use super::decision::{decide, used};
 use super::evidence::Evidence;
 use super::limits::{Limits, kinetic_temperature};
@@ -42,7 +44,7 @@ pub(super) fn of(
         kinetic_temperature: kinetic_temperature(activity, unit),
         since: tally.sums.since.filter(|_| !is_whole),
     };
-    let max_gap = judged.records.iter().map(|record| record.max_gap).max().unwrap_or(0);
+    let max_gap = judged.records.iter().map(|record| record.max_gap).max().unwrap_or(TimeSpan::ZERO);
     SubjectFinding {
         subject: judged.name.clone(),
         decision: decide(&judged.causes),
@@ -51,7 +53,7 @@ pub(super) fn of(
         reasons: Vec::new(),
         reasons_details: Vec::new(),
         summary: None,
-        from: Some(period.from).filter(|own| *own > whole.from.saturating_add_unsigned(max_gap)),
+        from: Some(period.from).filter(|own| *own > whole.from + max_gap),
         until: Some(period.until).filter(|own| own.abs_diff(whole.until) > max_gap),
         probability: is_known.then(|| 1.0 - beyond.sum::<f64>().min(1.0)),
         guard_band: widest.filter(|_| is_known && limits.risk.is_some()).map(|sample| limits.band(&sample)),

@@ -2,10 +2,11 @@
 
 use std::collections::VecDeque;
 
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::limits::{KineticLimit, Limits};
-use super::sample::{BETTER, MEASURED, SHIFTS, Sample, WORSE, seconds};
+use super::sample::{BETTER, MEASURED, SHIFTS, Sample, WORSE};
 
 /// Buckets that divide the window of a mean kinetic temperature: five minutes each for a day.
 const BUCKETS: u64 = 288;
@@ -17,7 +18,7 @@ pub(super) struct Kinetic {
     /// The largest mean over a whole window: better, as measured, worse.
     worst: [f64; 3],
     /// Beginning of the record.
-    since: i64,
+    since: Timestamp,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -29,8 +30,17 @@ struct Bucket {
     sums: [f64; 3],
 }
 
+/// The end of a bucket. Buckets are numbered from the Unix epoch.
+fn end_of_bucket(number: i64, size: TimeSpan) -> Timestamp {
+    Timestamp::from_nanos(number.saturating_add(1).saturating_mul(signed(size)))
+}
+
+fn signed(size: TimeSpan) -> i64 {
+    i64::try_from(size.as_nanos()).unwrap_or(i64::MAX)
+}
+
 impl Kinetic {
-    pub(super) fn new(since: i64) -> Self {
+    pub(super) fn new(since: Timestamp) -> Self {
         Self { buckets: VecDeque::new(), worst: [0.0; 3], since }
     }
 
@@ -40,25 +50,24 @@ impl Kinetic {
     }
 
     pub(super) fn segment(&mut self, limits: &Limits, of: KineticLimit, from: Sample, to: Sample) {
-        let size = i64::try_from((of.window / BUCKETS).max(1)).unwrap_or(i64::MAX);
-        let whole = seconds(from.time.abs_diff(to.time));
-        let value = |time: i64, shift: f64| {
-            let share = if whole > 0.0 { seconds(from.time.abs_diff(time)) / whole } else { 0.0 };
+        let size = (of.window / BUCKETS).max(TimeSpan::NANOSECOND);
+        let whole = from.time.abs_diff(to.time).as_secs_f64();
+        let value = |time: Timestamp, shift: f64| {
+            let share = if whole > 0.0 { from.time.abs_diff(time).as_secs_f64() / whole } else { 0.0 };
             let at = |sample: Sample| sample.value + shift * limits.band(&sample);
             at(from) + share * (at(to) - at(from))
         };
         let mut start = from.time;
         // On a straight line the hottest window lies at one of the ends. The middle is skipped, as it may be centuries
         // long.
-        let ends = of.window.saturating_add_signed(size);
+        let ends = of.window + size;
         while start < to.time {
-            if start.abs_diff(from.time) > ends && start.abs_diff(to.time) > ends.saturating_add_signed(size)
-            {
-                start = to.time.saturating_sub_unsigned(ends);
+            if start.abs_diff(from.time) > ends && start.abs_diff(to.time) > ends + size {
+                start = to.time - ends;
             }
-            let number = start.div_euclid(size);
-            let end = (number.saturating_add(1)).saturating_mul(size).min(to.time);
-            let length = seconds(start.abs_diff(end));
+            let number = start.as_nanos().div_euclid(signed(size));
+            let end = end_of_bucket(number, size).min(to.time);
+            let length = start.abs_diff(end).as_secs_f64();
             let middle = start.midpoint(end);
             let mut sums = [0.0; 3];
             for (sum, shift) in sums.iter_mut().zip(SHIFTS) {
@@ -71,9 +80,9 @@ impl Kinetic {
         }
     }
 
-    fn add(&mut self, number: i64, length: f64, sums: [f64; 3], window: u64, size: i64) {
+    fn add(&mut self, number: i64, length: f64, sums: [f64; 3], window: TimeSpan, size: TimeSpan) {
         if let Some(last) = self.buckets.back().filter(|last| last.number != number) {
-            let end = last.number.saturating_add(1).saturating_mul(size);
+            let end = end_of_bucket(last.number, size);
             if self.since.abs_diff(end) >= window {
                 let mean = self.mean(window);
                 self.worst = std::array::from_fn(|i| self.worst[i].max(mean[i]));
@@ -94,15 +103,15 @@ impl Kinetic {
 
     /// The mean over the time that was seen. For the better course, unseen time of the window, or time before the
     /// record, counts as infinitely cold, so that it never helps to show a violation.
-    fn mean(&self, window: u64) -> [f64; 3] {
+    fn mean(&self, window: TimeSpan) -> [f64; 3] {
         let seen: f64 = self.buckets.iter().map(|bucket| bucket.seconds).sum();
-        let whole = seconds(window);
+        let whole = window.as_secs_f64();
         let sum = |course: usize| self.buckets.iter().map(|bucket| bucket.sums[course]).sum::<f64>();
         [sum(BETTER) / seen.max(whole), sum(MEASURED) / seen, sum(WORSE) / seen]
     }
 
     /// The largest mean activity over a window, or over the whole record if that is shorter; `None` without samples.
-    pub(super) fn highest(&self, window: u64) -> Option<[f64; 3]> {
+    pub(super) fn highest(&self, window: TimeSpan) -> Option<[f64; 3]> {
         if self.buckets.is_empty() {
             return None;
         }

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Allowance, DecisionRule, Requirement};
+use inquisitor_values::TimeSpan;
 
 use super::sample::Sample;
 use crate::coverage;
@@ -63,7 +64,7 @@ pub(super) struct KineticLimit {
     /// The largest mean kinetic temperature, as the allowance states it.
     pub(super) stated_max: f64,
     /// Nanoseconds.
-    pub(super) window: u64,
+    pub(super) window: TimeSpan,
 }
 
 /// ΔH/R in kelvin, for [`ACTIVATION_ENERGY`](crate::finding::ACTIVATION_ENERGY).
@@ -140,14 +141,14 @@ impl Limits {
     }
 
     /// How long an excursion to this value may last, in nanoseconds: the `per_excursion` of the mildest allowance that covers it.
-    pub(super) fn permitted_time(&self, side: &SideLimits, value: f64) -> u64 {
+    pub(super) fn permitted_time(&self, side: &SideLimits, value: f64) -> TimeSpan {
         let begun = || side.spells.iter().filter(|spell| spell.beyond < side.turned(value));
         let level =
             begun().map(|spell| spell.beyond).reduce(f64::max).filter(|_| side.turned(value) <= side.ceiling);
         let covering = begun()
             .filter(|spell| Some(spell.beyond) == level)
             .map(|spell| &self.allowances[spell.allowance]);
-        covering.filter_map(|one| one.per_excursion.or(one.either)).min().unwrap_or(0)
+        covering.filter_map(|one| one.per_excursion.or(one.either)).min().unwrap_or(TimeSpan::ZERO)
     }
 
     /// Whether a sample is far enough within a limit to close an alarm.
@@ -181,13 +182,12 @@ impl Limits {
 
 /// How far the course is followed before the start of a period, in nanoseconds: a day, or twice the longest duration that is
 /// measured across that start. It is 0 for a plan without periods.
-pub fn lead_in(plan: &Plan) -> u64 {
-    const DAY: u64 = 86_400_000_000_000;
+pub fn lead_in(plan: &Plan) -> TimeSpan {
     let allowances = plan.requirements.iter().flat_map(|asked| &asked.allow);
     let durations =
         allowances.flat_map(|one| [one.per_excursion, one.longest, one.kinetic.map(|bound| bound.window)]);
-    let longest = durations.flatten().fold(plan.settling(), u64::max);
-    plan.calendar().map_or(0, |_| longest.saturating_mul(2).max(DAY))
+    let longest = durations.flatten().fold(plan.settling(), TimeSpan::max);
+    plan.calendar().map_or(TimeSpan::ZERO, |_| (longest * 2).max(TimeSpan::DAY))
 }
 
 /// The mean kinetic temperature for a mean of [`Limits::activity`], in the given unit.

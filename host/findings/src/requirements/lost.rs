@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use inquisitor_manifest::spec::Requirement;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::decision::{Cause, decide};
 use super::side::Worst;
@@ -13,18 +14,18 @@ use crate::loss::{Losses, Span};
 /// The losses of an instrument that the requirement does not tolerate. Only `from` and `until` put a loss outside of the period:
 /// an open end follows the readings, so a loss would shorten the period unnoticed.
 pub(super) fn counting<'l>(losses: &'l Losses, asked: &Requirement, id: &str) -> Vec<&'l Span> {
-    let (from, until) = (asked.from.unwrap_or(i64::MIN), asked.until.unwrap_or(i64::MAX));
+    let (from, until) = (asked.from.unwrap_or(Timestamp::MIN), asked.until.unwrap_or(Timestamp::MAX));
     losses.beyond(id, asked.max_loss).filter(|span| span.loss.touches(from, until)).collect()
 }
 
 /// Whether a loss makes the time between two moments unseen. An unreadable row does not: like a missing reading, it must not
 /// cut an excursion into parts that an allowance covers.
-pub(super) fn is_between(lost: &[&Span], after: i64, before: i64) -> bool {
+pub(super) fn is_between(lost: &[&Span], after: Timestamp, before: Timestamp) -> bool {
     lost.iter().any(|span| !span.loss.is_of_rows() && after < span.loss.until && span.loss.from < before)
 }
 
 /// Adds the longest of the losses as the first cause that leaves the subject undecided.
-pub(super) fn add_cause(causes: &mut Vec<Cause>, lost: &[&Span], tally: &Tally, max_gap: u64) {
+pub(super) fn add_cause(causes: &mut Vec<Cause>, lost: &[&Span], tally: &Tally, max_gap: TimeSpan) {
     let Some(longest) = lost.iter().max_by_key(|span| span.longest()) else { return };
     if tally.gaps.listed().all(|gap| gap.from.abs_diff(gap.until) <= max_gap) {
         // The losses explain all unseen time.
@@ -43,17 +44,14 @@ pub(super) struct Member<'i, 'l> {
     pub(super) lost: Vec<&'l Span>,
     pub(super) gaps: Worst<Gap>,
     /// Clocks differ, so an unreadable row may stand for any moment within this time of it.
-    pub(super) max_gap: u64,
+    pub(super) max_gap: TimeSpan,
 }
 
 impl Member<'_, '_> {
     fn misses(&self, span: &Span) -> bool {
         let is_near = |own: &&Span| {
-            let reach = if own.loss.is_of_rows() { self.max_gap } else { 0 };
-            span.loss.touches(
-                own.loss.from.saturating_sub_unsigned(reach),
-                own.loss.until.saturating_add_unsigned(reach),
-            )
+            let reach = if own.loss.is_of_rows() { self.max_gap } else { TimeSpan::ZERO };
+            span.loss.touches(own.loss.from - reach, own.loss.until + reach)
         };
         self.lost.iter().any(is_near)
             || self.gaps.listed().any(|gap| span.loss.touches(gap.from, gap.until))

@@ -43,6 +43,7 @@ mod untimely;
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::spec::{Method, Requirement, Subject};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 pub(crate) use self::advice::max_loss_for;
 use self::alarms::Alarms;
@@ -120,7 +121,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         &self,
         position: usize,
         carryover: &'t Carryover,
-        settled: Option<i64>,
+        settled: Option<Timestamp>,
         courses: &mut BTreeMap<String, Tally>,
         transitions: &mut Vec<Transition>,
     ) -> (RequirementFinding, Vec<Remark>) {
@@ -162,7 +163,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             decision: Decision::Undecided,
             subjects: Vec::new(),
             allowances: Vec::new(),
-            max_loss: asked.max_loss.or((!self.losses.is_empty()).then_some(0)),
+            max_loss: asked.max_loss.or((!self.losses.is_empty()).then_some(TimeSpan::ZERO)),
             records: Vec::new(),
             combination: None,
             advice: Vec::new(),
@@ -265,13 +266,13 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         Input { ids, records: Record::all(self, asked, quantity) }
     }
 
-    fn period(&self, asked: &Requirement, inputs: &[Input<'_, '_>]) -> (i64, i64) {
+    fn period(&self, asked: &Requirement, inputs: &[Input<'_, '_>]) -> (Timestamp, Timestamp) {
         let records = || inputs.iter().flat_map(|input| &input.records);
         let timed = records().filter(|record| record.kind != Kind::Untimed).map(|record| record.span);
         let untimed = || records().map(|record| (record.span.1, record.span.1)).max();
         let recorded = timed.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))).or_else(untimed);
         let (since, now) = self.clock.map(|clock| (clock.since, clock.now)).or(recorded).unzip();
-        let from = asked.from.or(since).unwrap_or(0);
+        let from = asked.from.or(since).unwrap_or(Timestamp::EPOCH);
         let until = match (asked.until, self.clock) {
             (Some(until), Some(clock)) if !clock.has_ended => until.min(clock.now),
             (until, _) => until.or(now).unwrap_or(from),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::Timestamp;
 
 use super::decision::{Cause, decide};
 use super::evidence::Evidence;
@@ -66,7 +66,6 @@ impl SubjectReasons<'_, '_, '_> {
 
     fn reason_for(&self, cause: &Cause) -> Option<SubjectReason> {
         let tally = &self.judged.tally;
-        let spans = |(least, most): (u64, u64)| (TimeSpan::from_nanos(least), TimeSpan::from_nanos(most));
         Some(match *cause {
             Cause::Beyond { side } => {
                 let limits = &self.limits.sides[side];
@@ -86,8 +85,8 @@ impl SubjectReasons<'_, '_, '_> {
             }
             Cause::TooLong { used, permitted, is_total, is_certain } => {
                 let counted = if is_total { Counted::InTotal } else { Counted::PerExcursion };
-                let permitted = TimeSpan::from_nanos(permitted);
-                let (least, most) = spans(if is_total { used.total } else { used.longest });
+                let permitted = permitted;
+                let (least, most) = if is_total { used.total } else { used.longest };
                 if is_certain {
                     // An excursion may have gone on during a gap.
                     let is_exact = least == most && tally.gaps.listed().next().is_none();
@@ -102,18 +101,16 @@ impl SubjectReasons<'_, '_, '_> {
                     }
                 }
             }
-            Cause::TwoMeanings { used, permitted } => SubjectReason::AmbiguousAllowance {
-                permitted: TimeSpan::from_nanos(permitted),
-                longest: spans(used.longest),
-                total: spans(used.total),
-            },
+            Cause::TwoMeanings { used, permitted } => {
+                SubjectReason::AmbiguousAllowance { permitted, longest: used.longest, total: used.total }
+            }
             Cause::TooWarm { bound, is_certain } => {
                 let limit = self.limits.kinetic[bound];
                 let highest =
                     tally.kinetic[bound].highest(limit.window).map_or(0.0, |highest| highest[MEASURED]);
                 SubjectReason::WindowTooWarm {
                     reached: kinetic_temperature(highest, self.unit).unwrap_or(f64::NAN),
-                    window: TimeSpan::from_nanos(limit.window),
+                    window: limit.window,
                     limit: limit.stated_max,
                     is_certain,
                 }
@@ -133,7 +130,7 @@ impl SubjectReasons<'_, '_, '_> {
             }
             Cause::Unseen => {
                 let max_gap = match self.judged.records.as_slice() {
-                    [only] => Some(TimeSpan::from_nanos(only.max_gap)),
+                    [only] => Some(only.max_gap),
                     _ => None,
                 };
                 SubjectReason::Unseen { max_gap, excluded_by: self.excluded_by() }
@@ -143,7 +140,7 @@ impl SubjectReasons<'_, '_, '_> {
                 SubjectReason::HiddenInMean { readings: self.dissenting_readings(false) }
             }
             Cause::Contradicted => SubjectReason::Contradicted { readings: self.dissenting_readings(false) },
-            Cause::Ambiguous(at) => SubjectReason::ConflictingRows { at: Timestamp::from_nanos(at) },
+            Cause::Ambiguous(at) => SubjectReason::ConflictingRows { at },
             Cause::Lost(ref span) => self.lost(span),
             Cause::Unjudged(ref cause) => SubjectReason::Unjudged { cause: cause.clone() },
             Cause::EachFails(failing) => {
@@ -166,7 +163,7 @@ impl SubjectReasons<'_, '_, '_> {
             side: side_of(limits),
             limit: limits.stated_limit,
             extreme: self.reading(extreme.value, extreme.time),
-            duration: TimeSpan::from_nanos(tally.out),
+            duration: tally.out,
             readings: tally.samples_out.max(1),
         }
     }
@@ -175,11 +172,11 @@ impl SubjectReasons<'_, '_, '_> {
         self.judged.records.iter().all(|record| record.kind != Kind::Untimed)
     }
 
-    fn time(&self, time: i64) -> Option<Timestamp> {
-        if self.has_times() { Some(Timestamp::from_nanos(time)) } else { None }
+    fn time(&self, time: Timestamp) -> Option<Timestamp> {
+        if self.has_times() { Some(time) } else { None }
     }
 
-    fn reading(&self, value: f64, time: i64) -> JudgedReading {
+    fn reading(&self, value: f64, time: Timestamp) -> JudgedReading {
         JudgedReading { value, at: self.time(time) }
     }
 
@@ -253,7 +250,7 @@ impl SubjectReasons<'_, '_, '_> {
         Some(Overload {
             side: if is_negative { Side::Lower } else { Side::Upper },
             readings,
-            duration: record.interval.map(|interval| TimeSpan::from_nanos(interval) * overloads.len() as u64),
+            duration: record.interval.map(|interval| interval * overloads.len() as u64),
         })
     }
 

@@ -1,6 +1,7 @@
 //! One instrument's readings of one quantity, as the rule sees them.
 
 use inquisitor_manifest::spec::{Axiom, Requirement, Substrate};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::evidence::Evidence;
 use super::limits::Limits;
@@ -24,11 +25,11 @@ pub(super) struct Record<'t, 'a> {
     /// The readings that no axiom excluded, in time order.
     list: PointList<'t>,
     /// First and last time of the record, with excluded and missing readings.
-    pub(super) span: (i64, i64),
+    pub(super) span: (Timestamp, Timestamp),
     /// Longest time between two readings that counts as seen.
-    pub(super) max_gap: u64,
+    pub(super) max_gap: TimeSpan,
     /// The median time between two readings.
-    pub(super) interval: Option<u64>,
+    pub(super) interval: Option<TimeSpan>,
     pub(super) kind: Kind,
     /// Whether each reading holds until the next one.
     pub(super) holds: bool,
@@ -49,7 +50,7 @@ pub(super) enum Kind {
 /// A reading, or the mean of the readings of one moment.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Value {
-    pub(super) time: i64,
+    pub(super) time: Timestamp,
     pub(super) value: f64,
     /// The least and the greatest of the readings.
     pub(super) extremes: [f64; 2],
@@ -77,7 +78,7 @@ impl Value {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Excluded {
     pub(super) row: Row,
-    pub(super) time: i64,
+    pub(super) time: Timestamp,
     pub(super) value: f64,
     /// Whether it blocks conformity.
     pub(super) may_be_true: bool,
@@ -110,14 +111,17 @@ impl<'t, 'a> Record<'t, 'a> {
             let probe_interval =
                 plan.instruments.get(id).and_then(|planned| planned.probe_interval).filter(|_| is_repeated);
             let interval = probe_interval.or(trace.sampling_interval).or(shortest);
-            let by_default = interval.map_or(LONGEST_GAP, |interval| interval.saturating_mul(INTERVALS_SEEN));
+            let by_default = interval.map_or(LONGEST_GAP, |interval| interval * INTERVALS_SEEN);
             let holds = trace.points().first().is_some_and(|first| {
                 table.attributes(first.row).get(HOLDS) == Some(&reading::Value::Boolean(true))
             });
             // A finished record of changes shows how long its sensor may be silent.
             let silences = || trace.points().pairs().map(|pair| pair[0].time.abs_diff(pair[1].time));
-            let by_default =
-                if holds && clock.is_none() { silences().fold(by_default, u64::max) } else { by_default };
+            let by_default = if holds && clock.is_none() {
+                silences().fold(by_default, TimeSpan::max)
+            } else {
+                by_default
+            };
             Self {
                 table,
                 holds,
@@ -125,7 +129,11 @@ impl<'t, 'a> Record<'t, 'a> {
                 of: (trace.instrument, quantity),
                 list: trace.list,
                 span: trace.span,
-                max_gap: if kind == Kind::Untimed { u64::MAX } else { asked.max_gap.unwrap_or(by_default) },
+                max_gap: if kind == Kind::Untimed {
+                    TimeSpan::MAX
+                } else {
+                    asked.max_gap.unwrap_or(by_default)
+                },
                 interval: trace.sampling_interval,
                 kind,
                 reference: evidence.estimator.calibrations.reference(trace.instrument, quantity),
@@ -135,7 +143,7 @@ impl<'t, 'a> Record<'t, 'a> {
     }
 
     /// Gives rows without times the time `time`, so that the date of their file has no effect.
-    pub(super) fn date_untimed_rows(&mut self, time: i64) {
+    pub(super) fn date_untimed_rows(&mut self, time: Timestamp) {
         if self.kind == Kind::Untimed {
             self.list.date = Some(time);
             self.span = (time, time);
@@ -205,7 +213,7 @@ impl<'t, 'a> Record<'t, 'a> {
     }
 
     /// The reading that holds at a moment between two readings, dated at that moment.
-    pub(super) fn held_at(&self, time: i64) -> Option<Points<'_>> {
+    pub(super) fn held_at(&self, time: Timestamp) -> Option<Points<'_>> {
         let (before, after) = self.points().split_at_time(time);
         let last = before.split_at(before.len().checked_sub(1)?).1;
         (self.holds && time < after.first()?.time && self.sees(time)).then(|| last.dated(time))
@@ -243,7 +251,7 @@ impl<'t, 'a> Record<'t, 'a> {
     }
 
     /// The times of which the record has two different rows.
-    pub(super) fn ambiguous(&self, period: Period) -> impl Iterator<Item = i64> {
+    pub(super) fn ambiguous(&self, period: Period) -> impl Iterator<Item = Timestamp> {
         let rows = self.within(period).pairs().take_while(|_| self.kind == Kind::Rows);
         let differ = |pair: &[Point; 2]| {
             pair[0].time == pair[1].time
@@ -254,7 +262,7 @@ impl<'t, 'a> Record<'t, 'a> {
     }
 
     /// Whether a moment is that of a reading, or lies between two readings that are at most `max_gap` apart.
-    pub(super) fn sees(&self, time: i64) -> bool {
+    pub(super) fn sees(&self, time: Timestamp) -> bool {
         match self.points().around(time) {
             (_, Some(exact)) if exact.time == time => true,
             (Some(before), Some(after)) => before.time.abs_diff(after.time) <= self.max_gap,

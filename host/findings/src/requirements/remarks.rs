@@ -55,7 +55,7 @@ fn outside(requirement: usize, asked: &Requirement, records: &[&Record<'_, '_>])
     if asked.from.is_none() && asked.until.is_none() {
         return None;
     }
-    let period = asked.from.unwrap_or(i64::MIN)..=asked.until.unwrap_or(i64::MAX);
+    let period = asked.from.unwrap_or(Timestamp::MIN)..=asked.until.unwrap_or(Timestamp::MAX);
     let points = records.iter().flat_map(|record| record.points().iter());
     let values = points.filter(|point| !period.contains(&point.time)).map(|point| point.value);
     Some(Remark::OutsidePeriod {
@@ -76,7 +76,7 @@ fn repeated(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
     let mut moments = record
         .moments(record.within(period))
         .filter(|moment| record.kind == Kind::Rows && moment.pairs().any(differ));
-    let first = Timestamp::from_nanos(moments.next()?.at(0).time);
+    let first = moments.next()?.at(0).time;
     Some(Remark::RepeatedMoments { instrument: record.id.to_owned(), moments: 1 + moments.count(), first })
 }
 
@@ -93,14 +93,14 @@ fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
     let points = record.within(period);
     let run = points.chunk_by(|a, b| a.value == b.value).max_by_key(|run| run.len())?;
     let from = run.first()?.time;
-    let duration = TimeSpan::from_nanos(from.abs_diff(run.last()?.time));
+    let duration = from.abs_diff(run.last()?.time);
     if record.kind != Kind::Rows || run.len() < MIN_EQUAL.max(points.len() / 10) || duration.is_zero() {
         return None;
     }
     Some(Remark::UnchangedValue {
         instrument: record.id.to_owned(),
         quantity: record.table.quantities[record.of.1 as usize].to_owned(),
-        from: Timestamp::from_nanos(from),
+        from,
         duration,
         // The axiom must exclude this run, even if that is short.
         frozen: duration.min(TimeSpan::HOUR),
@@ -120,12 +120,7 @@ fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<Remark> {
         }
     }
     let (length, from, usual, id) = gaps.into_iter().max()?;
-    Some(Remark::AcceptedGap {
-        instrument: id.to_owned(),
-        from: Timestamp::from_nanos(from),
-        duration: TimeSpan::from_nanos(length),
-        interval: TimeSpan::from_nanos(usual),
-    })
+    Some(Remark::AcceptedGap { instrument: id.to_owned(), from, duration: length, interval: usual })
 }
 
 /// The records that are equal to an earlier one, although their values change.
@@ -163,10 +158,8 @@ fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<Rema
 
 /// The subjects whose records start late or end early.
 fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
-    let record_end = |own: i64, of_period: i64| RecordEnd {
-        at: Timestamp::from_nanos(own),
-        missing: TimeSpan::from_nanos(own.abs_diff(of_period)),
-    };
+    let record_end =
+        |own: Timestamp, of_period: Timestamp| RecordEnd { at: own, missing: own.abs_diff(of_period) };
     let short = asked.subjects.iter().filter(|subject| subject.from.is_some() || subject.until.is_some());
     short.map(move |subject| Remark::ShortRecord {
         subject: subject.subject.clone(),
@@ -179,16 +172,16 @@ fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
 fn uncovered(asked: &RequirementFinding) -> Option<Remark> {
     let own =
         asked.subjects.iter().map(|one| (one.from.unwrap_or(asked.from), one.until.unwrap_or(asked.until)));
-    let mut periods: Vec<(i64, i64)> = own.collect();
+    let mut periods: Vec<(Timestamp, Timestamp)> = own.collect();
     periods.sort_unstable();
     let mut covered = periods.first()?.1;
     let mut gaps = Vec::new();
     for (from, until) in periods {
-        if from > covered.saturating_add(1) {
+        if from > covered + TimeSpan::NANOSECOND {
             gaps.push((covered, from));
         }
         covered = covered.max(until);
     }
     let (from, until) = gaps.into_iter().max_by_key(|(from, until)| from.abs_diff(*until))?;
-    Some(Remark::Uncovered { from: Timestamp::from_nanos(from), until: Timestamp::from_nanos(until) })
+    Some(Remark::Uncovered { from, until })
 }

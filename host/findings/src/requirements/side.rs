@@ -1,5 +1,6 @@
 //! The part of a course's summary that is about one limit. These types are stored, like those of `tally`.
 
+use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
 
 use super::episode::Episode;
@@ -46,7 +47,7 @@ pub(super) struct Side {
     /// The same among the samples that can fail: under a guard band, those with a stated accuracy.
     pub(super) worst_read: Option<Sample>,
     /// Nanoseconds beyond the limit.
-    pub(super) out: u64,
+    pub(super) out: TimeSpan,
     /// Samples beyond the limit.
     pub(super) samples_out: u64,
     pub(super) excursions: Worst<Excursion>,
@@ -61,17 +62,17 @@ pub(super) struct Side {
 /// Time spent beyond a value, in nanoseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
 pub(super) struct Spell {
-    pub(super) total: u64,
-    pub(super) longest: u64,
-    pub(super) current: u64,
+    pub(super) total: TimeSpan,
+    pub(super) longest: TimeSpan,
+    pub(super) current: TimeSpan,
 }
 
 impl Spell {
-    pub(super) fn add(&mut self, lasted: u64, goes_on: bool) {
-        self.total = self.total.saturating_add(lasted);
-        let current = self.current.saturating_add(lasted);
+    pub(super) fn add(&mut self, lasted: TimeSpan, goes_on: bool) {
+        self.total = self.total + lasted;
+        let current = self.current + lasted;
         self.longest = self.longest.max(current);
-        self.current = if goes_on { current } else { 0 };
+        self.current = if goes_on { current } else { TimeSpan::ZERO };
     }
 }
 
@@ -87,7 +88,7 @@ impl Side {
         self.episode().is_none()
             && reach < of.limit
             && of.spells.iter().all(|spell| reach < spell.beyond)
-            && self.spells.as_flattened().iter().all(|spell| spell.current == 0)
+            && self.spells.as_flattened().iter().all(|spell| spell.current == TimeSpan::ZERO)
     }
 
     pub(super) fn sample(&mut self, of: &SideLimits, sample: Sample, can_fail: bool) {
@@ -112,7 +113,7 @@ impl Side {
     }
 
     /// Counts the time that the `worst` of several readings may have lasted, when no line leads to its moment.
-    pub(super) fn before_first(&mut self, limits: &Limits, of: &SideLimits, worst: Sample, length: u64) {
+    pub(super) fn before_first(&mut self, limits: &Limits, of: &SideLimits, worst: Sample, length: TimeSpan) {
         for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
             if of.turned(worst.value) + limits.band(&worst) > spell_limit.beyond {
                 spells[WORSE].add(length, true);
@@ -136,7 +137,7 @@ impl Side {
         let depths = beyond(of.limit, 0.0);
         if let Some((start, end)) = above(depths) {
             self.out += part(length, end - start);
-            let at = |share: f64| from.time.saturating_add_unsigned(part(length, share));
+            let at = |share: f64| from.time + part(length, share);
             let begun = Excursion { from: at(start), until: at(end), extreme: to.value };
             self.open.get_or_insert((depths[1], begun)).1.until = at(end);
         }
@@ -149,7 +150,7 @@ impl Side {
                 } else {
                     let depths = beyond(spell_limit.beyond, shift);
                     spell.add(
-                        above(depths).map_or(0, |(start, end)| part(length, end - start)),
+                        above(depths).map_or(TimeSpan::ZERO, |(start, end)| part(length, end - start)),
                         depths[1] > 0.0,
                     );
                 }

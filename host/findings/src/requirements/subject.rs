@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::spec::{Extent, Requirement};
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::carryover::Carryover;
 use super::combined::{self, Group};
@@ -63,7 +63,7 @@ impl<'t> Judged<'_, 't, '_> {
     }
 
     fn add_losses(&mut self, lost: Vec<&'t Span>) {
-        let max_gap = self.records.iter().map(|record| record.max_gap).min().unwrap_or(0);
+        let max_gap = self.records.iter().map(|record| record.max_gap).min().unwrap_or(TimeSpan::ZERO);
         lost::add_cause(&mut self.causes, &lost, &self.tally, max_gap);
         self.lost = lost;
     }
@@ -149,7 +149,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             let record = records.iter().copied().find(|record| record.id == *id);
             let alone = judge.alone(id, record);
             judged.members.push(((*id).to_owned(), decide(&alone.causes)));
-            let max_gap = record.map_or(0, |record| record.max_gap);
+            let max_gap = record.map_or(TimeSpan::ZERO, |record| record.max_gap);
             members.push(Member { id, lost: judge.lost(id), gaps: alone.tally.gaps, max_gap });
             if alone.tally.samples == 0 {
                 judged.silent.push(SilentInput { instrument: (*id).to_owned(), quantity: None });
@@ -165,7 +165,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             judged.causes.extend(faults);
         }
         judged.lost = lost::not_outvoted(&members, &faulty, needed);
-        lost::add_cause(&mut judged.causes, &judged.lost, &judged.tally, 0);
+        lost::add_cause(&mut judged.causes, &judged.lost, &judged.tally, TimeSpan::ZERO);
         let count = |decision| judged.members.iter().filter(|(_, alone)| *alone == decision).count();
         let failing = count(Decision::DoesNotConform);
         if count(Decision::Conforms) >= needed {
@@ -238,7 +238,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             self.carryover.stints.get(&self.asked.id).and_then(|all| all.get(name).or(all.values().next()));
         if let Some(stint) = stint {
             period.from = period.from.max(stint.start).min(period.until);
-            period.until = period.until.min(stint.end - 1).max(period.from);
+            period.until = period.until.min(stint.end - TimeSpan::NANOSECOND).max(period.from);
         }
         let earlier = self
             .courses
@@ -247,19 +247,23 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             .cloned()
             .unwrap_or_else(|| Tally::new(self.limits, period.from));
         // Readings from before an edit may arrive after it.
-        period.from = earlier.origin.map_or(period.from, |origin| period.from.min(origin.saturating_add(1)));
+        period.from =
+            earlier.origin.map_or(period.from, |origin| period.from.min(origin + TimeSpan::NANOSECOND));
         // Readings may be so rare that the kept rounds have none.
-        let max_gap = records.iter().map(|record| record.max_gap).max().or(self.asked.max_gap).unwrap_or(0);
+        let max_gap = records
+            .iter()
+            .map(|record| record.max_gap)
+            .max()
+            .or(self.asked.max_gap)
+            .unwrap_or(TimeSpan::ZERO);
         let Evidence { plan, clock, .. } = *self.evidence;
         let has_lead_in = clock.is_none() && self.asked.from.is_some();
         let mut tallies = Tallies {
             limits: self.limits,
             period,
             max_gap,
-            lead_from: period
-                .from
-                .saturating_sub_unsigned(if has_lead_in { lead_in(plan) } else { 0 })
-                .max(stint.map_or(i64::MIN, |stint| stint.start.min(period.from))),
+            lead_from: (period.from - if has_lead_in { lead_in(plan) } else { TimeSpan::ZERO })
+                .max(stint.map_or(Timestamp::MIN, |stint| stint.start.min(period.from))),
             lead: None,
             holds: false,
             is_joined: plan.calendar().is_some(),
@@ -338,8 +342,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         {
             return Some(Unjudged::ClockAhead {
                 instrument: id.to_owned(),
-                ahead: TimeSpan::from_nanos(*ahead),
-                tolerance: TimeSpan::from_nanos(CLOCK_TOLERANCE.unsigned_abs()),
+                ahead: *ahead,
+                tolerance: CLOCK_TOLERANCE,
             });
         }
         if let Some(cause) = self.evidence.unknown_value(self.carryover, quantity, |other| other == id, 0) {

@@ -3,9 +3,10 @@
 //! A sample counts for half of the interval on each side. At the end of a seen stretch, it counts for the whole interval on
 //! its other side. For equal intervals, the mean is therefore the plain average. A sample that holds counts for the interval after it.
 
+use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::sample::{Sample, seconds};
+use super::sample::Sample;
 
 /// A weight, and that weight times value, uncertainty and kinetic activity.
 type Terms = [f64; 4];
@@ -13,7 +14,7 @@ type Terms = [f64; 4];
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub(super) struct Sums {
     /// The time of the first sample.
-    pub(super) since: Option<i64>,
+    pub(super) since: Option<Timestamp>,
     pub(super) samples: u64,
     /// Each sample with the weight 1.
     plain: Terms,
@@ -26,9 +27,9 @@ pub(super) struct Sums {
 impl Sums {
     /// `previous` is the time of the sample before, if the time between them is seen. The caller counts the `samples`.
     #[inline]
-    pub(super) fn add(&mut self, sample: Sample, activity: f64, previous: Option<i64>, holds: bool) {
+    pub(super) fn add(&mut self, sample: Sample, activity: f64, previous: Option<Timestamp>, holds: bool) {
         let terms = [1.0, sample.value, sample.uncertainty, activity];
-        let interval = previous.map(|previous| seconds(previous.abs_diff(sample.time)));
+        let interval = previous.map(|previous| previous.abs_diff(sample.time).as_secs_f64());
         if let Some(((last, before), interval)) = self.last.zip(interval) {
             add(&mut self.weighted, last, before.unwrap_or(interval).midpoint(interval));
         }

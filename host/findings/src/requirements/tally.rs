@@ -9,12 +9,13 @@
 //! Continuous inquiries store these types, and members of different versions read them. So a new field needs a default,
 //! and a field without one must still be written.
 
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::episode::Episode;
 use super::kinetic::Kinetic;
 use super::limits::{Limits, SideLimits};
-use super::sample::{MEASURED, Sample, seconds};
+use super::sample::{MEASURED, Sample};
 use super::side::{Side, Worst};
 use super::sums::Sums;
 use crate::dissent::Dissenters;
@@ -24,23 +25,23 @@ use crate::finding::{Gap, Present, State};
 /// to `settled`.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Period {
-    pub(super) from: i64,
-    pub(super) until: i64,
-    pub(super) known_until: Option<i64>,
-    pub(super) settled: Option<i64>,
+    pub(super) from: Timestamp,
+    pub(super) until: Timestamp,
+    pub(super) known_until: Option<Timestamp>,
+    pub(super) settled: Option<Timestamp>,
 }
 
 /// The two summaries of a course while it is followed.
 pub(super) struct Tallies<'l> {
     pub(super) limits: &'l Limits,
     pub(super) period: Period,
-    pub(super) max_gap: u64,
+    pub(super) max_gap: TimeSpan,
     /// Up to the settled time. A running inquiry remembers it.
     pub(super) kept: Tally,
     /// Up to the end of the period.
     pub(super) all: Tally,
     /// The start of the time that is followed. If that is before the period, excursions and windows go on across its start.
-    pub(super) lead_from: i64,
+    pub(super) lead_from: Timestamp,
     /// The summary of the time before the period.
     pub(super) lead: Option<Box<Tally>>,
     /// Whether the period follows another one, so that a gap across its start is measured whole.
@@ -59,11 +60,11 @@ pub(super) struct Recent {
     /// For each side, the episode that lasted at that sample.
     pub(super) episodes: Vec<Option<Episode>>,
     pub(super) samples: Vec<Sample>,
-    pub(super) max_gap: u64,
+    pub(super) max_gap: TimeSpan,
 }
 
 impl Recent {
-    pub(super) fn after(summary: &Tally, max_gap: u64) -> Self {
+    pub(super) fn after(summary: &Tally, max_gap: TimeSpan) -> Self {
         let episodes = summary.sides.iter().map(Side::episode).collect();
         Self { before: summary.last, episodes, samples: Vec::new(), max_gap }
     }
@@ -77,7 +78,7 @@ struct Moment<'s> {
     /// Whether the sample before it held until now.
     follows_held: bool,
     /// The longest time that an extreme may have lasted, if no sample before it tells.
-    max_gap: u64,
+    max_gap: TimeSpan,
 }
 
 impl Moment<'_> {
@@ -88,7 +89,7 @@ impl Moment<'_> {
 
 impl Tallies<'_> {
     /// Notes what happened at `time` in each summary that covers this time and does not know it yet.
-    pub(super) fn at(&mut self, time: i64, note: impl Fn(&mut Tally)) {
+    pub(super) fn at(&mut self, time: Timestamp, note: impl Fn(&mut Tally)) {
         let Period { from, until, known_until, settled } = self.period;
         if (from..=until).contains(&time) && Some(time) > known_until {
             note(&mut self.all);
@@ -111,7 +112,8 @@ impl Tallies<'_> {
             Moment { sample, several, states_accuracy, follows_held: self.holds, max_gap: self.max_gap };
         let lead_last = self.lead.as_ref().and_then(|lead| lead.last).filter(|_| self.is_joined);
         let is_far = lead_last.is_some_and(|last| last.time.abs_diff(sample.time) > self.max_gap);
-        let (limits, max_gap) = (self.limits, if may_be_seen && !is_far { self.max_gap } else { 0 });
+        let (limits, max_gap) =
+            (self.limits, if may_be_seen && !is_far { self.max_gap } else { TimeSpan::ZERO });
         let add = |tally: &mut Tally, before: Option<Sample>| {
             let previous = tally.last.filter(|last| last.time == tally.until).or(before);
             let is_seen = tally.reach(sample.time, max_gap);
@@ -152,12 +154,12 @@ impl Tallies<'_> {
     }
 
     /// Passes a moment that was seen, but has no agreed value.
-    pub(super) fn skip(&mut self, time: i64, may_be_seen: bool) {
+    pub(super) fn skip(&mut self, time: Timestamp, may_be_seen: bool) {
         if let Some(lead) = &mut self.lead {
             lead.last = None;
             lead.interrupt();
         }
-        let max_gap = if may_be_seen { self.max_gap } else { 0 };
+        let max_gap = if may_be_seen { self.max_gap } else { TimeSpan::ZERO };
         self.at(time, |tally| {
             tally.reach(time, max_gap);
             tally.enter(State::NoData, time);
@@ -168,7 +170,7 @@ impl Tallies<'_> {
     /// Ends the course with its period.
     pub(super) fn end(&mut self) {
         let has_begun = self.all.last.is_some() || self.all.samples > 0 || !self.all.dissenters.is_empty();
-        self.all.reach(self.period.until, if has_begun { self.max_gap } else { 0 });
+        self.all.reach(self.period.until, if has_begun { self.max_gap } else { TimeSpan::ZERO });
         self.all.interrupt();
     }
 }
@@ -177,11 +179,11 @@ impl Tallies<'_> {
 #[serde(default)]
 pub(super) struct Tally {
     /// End of the time that is covered.
-    pub(super) until: i64,
+    pub(super) until: Timestamp,
     pub(super) last: Option<Sample>,
     /// The time of the last sample before an edit, if the course goes on from there.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) origin: Option<i64>,
+    pub(super) origin: Option<Timestamp>,
     /// The least and the greatest reading of that sample's moment, if it had several.
     #[serde(skip_serializing_if = "Option::is_none")]
     spread: Option<[f64; 2]>,
@@ -192,8 +194,8 @@ pub(super) struct Tally {
     /// Whether every sample came from instruments that state an accuracy.
     pub(super) accuracy_is_known: bool,
     /// Nanoseconds.
-    pub(super) assessed: u64,
-    pub(super) unassessed: u64,
+    pub(super) assessed: TimeSpan,
+    pub(super) unassessed: TimeSpan,
     pub(super) gaps: Worst<Gap>,
     pub(super) least: Option<Sample>,
     pub(super) greatest: Option<Sample>,
@@ -207,11 +209,11 @@ pub(super) struct Tally {
     /// Readings beyond the limits that came after their time had been judged.
     pub(super) late: usize,
     /// The time of a reading beyond the limits that came before its time.
-    pub(super) ahead: Option<i64>,
+    pub(super) ahead: Option<Timestamp>,
     /// The time of a reading beyond the limits from a clock that was set back to before the inquiry.
-    pub(super) backdated: Option<i64>,
+    pub(super) backdated: Option<Timestamp>,
     /// The first moment of which an input of a formula has two different rows.
-    pub(super) ambiguous: Option<i64>,
+    pub(super) ambiguous: Option<Timestamp>,
     /// In the order of [`Limits::sides`].
     pub(super) sides: Vec<Side>,
     pub(super) kinetic: Vec<Kinetic>,
@@ -226,7 +228,7 @@ pub(super) struct Tally {
 struct Empty {}
 
 impl Tally {
-    pub(super) fn new(limits: &Limits, from: i64) -> Self {
+    pub(super) fn new(limits: &Limits, from: Timestamp) -> Self {
         let side = |side: &SideLimits| Side {
             spells: vec![Default::default(); side.spells.len()],
             ..Side::default()
@@ -275,11 +277,15 @@ impl Tally {
                     .unwrap_or(at);
                 let permitted = &after.allowances[level.allowance];
                 // A shorter allowance is not broken by the time before its edit alone.
-                let most =
-                    permitted.in_total.or(permitted.either).filter(|_| !is_unchanged).unwrap_or(u64::MAX);
+                let most = permitted
+                    .in_total
+                    .or(permitted.either)
+                    .filter(|_| !is_unchanged)
+                    .unwrap_or(TimeSpan::MAX);
                 for (spell, old) in spells.iter_mut().zip(old.spells.get(same).into_iter().flatten()) {
                     spell.total = old.total.min(most);
-                    spell.current = if of.turned(last.value) > level.beyond { old.current } else { 0 };
+                    spell.current =
+                        if of.turned(last.value) > level.beyond { old.current } else { TimeSpan::ZERO };
                 }
             }
         }
@@ -291,14 +297,14 @@ impl Tally {
         if is_unchanged || next.sides.iter().any(|side| side.open.is_some()) {
             next.origin = Some(last.time);
         } else {
-            next.until = last.time.saturating_add(1);
+            next.until = last.time + TimeSpan::NANOSECOND;
         }
         next.enter(next.state_at(after, last.value), last.time);
         Some(next)
     }
 
     /// Goes on to `time`. Returns whether the time until then counts as seen.
-    fn reach(&mut self, time: i64, max_gap: u64) -> bool {
+    fn reach(&mut self, time: Timestamp, max_gap: TimeSpan) -> bool {
         let length = self.until.abs_diff(time.max(self.until));
         if length > max_gap {
             self.gap(time);
@@ -374,22 +380,23 @@ impl Tally {
                 .flat_map(|(side, of)| side.spells.iter().zip(&of.spells))
                 .map(|(spell, of)| (spell[MEASURED], of.allowance))
         };
-        spells().filter(|(spell, _)| spell.current > 0).any(|(spell, allowance)| {
+        spells().filter(|(spell, _)| spell.current > TimeSpan::ZERO).any(|(spell, allowance)| {
             let permitted = &limits.allowances[allowance];
-            let total: u64 = spells().filter(|(_, of)| *of == allowance).map(|(spell, _)| spell.total).sum();
+            let total: TimeSpan =
+                spells().filter(|(_, of)| *of == allowance).map(|(spell, _)| spell.total).sum();
             permitted.per_excursion.is_some_and(|longest| spell.current > longest)
                 || permitted.in_total.or(permitted.either).is_some_and(|longest| total > longest)
         })
     }
 
-    fn enter(&mut self, state: State, since: i64) {
+    fn enter(&mut self, state: State, since: Timestamp) {
         if self.present.is_none_or(|present| present.state != state) {
             self.present = Some(Present { state, since });
         }
     }
 
     /// Counts the time up to `until` as unseen.
-    pub(super) fn gap(&mut self, until: i64) {
+    pub(super) fn gap(&mut self, until: Timestamp) {
         if until <= self.until {
             return;
         }
@@ -402,7 +409,7 @@ impl Tally {
             gap.from = self.gaps.kept.remove(before).1.from;
             self.gaps.count -= 1;
         }
-        self.gaps.add(seconds(gap.from.abs_diff(until)), gap);
+        self.gaps.add(gap.from.abs_diff(until).as_secs_f64(), gap);
         self.enter(State::NoData, self.until);
         self.until = until;
         self.interrupt();
@@ -412,7 +419,7 @@ impl Tally {
         self.sums.interrupt();
         for side in &mut self.sides {
             side.close();
-            side.spells.iter_mut().flatten().for_each(|spell| spell.current = 0);
+            side.spells.iter_mut().flatten().for_each(|spell| spell.current = TimeSpan::ZERO);
         }
     }
 }

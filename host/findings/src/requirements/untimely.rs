@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::limits::Limits;
 use super::record::{Excluded, Record};
@@ -28,7 +29,11 @@ impl Judging<'_, '_> {
 
     /// How many moments of the period got a doubtful reading only after they had been judged. Rows may be pushed late.
     /// `called` and `heard` have the times of each instrument's latest call and reading that were judged.
-    pub(super) fn late(&self, called: &BTreeMap<String, i64>, heard: &BTreeMap<String, i64>) -> usize {
+    pub(super) fn late(
+        &self,
+        called: &BTreeMap<String, Timestamp>,
+        heard: &BTreeMap<String, Timestamp>,
+    ) -> usize {
         let Some(settled) = self.period.known_until else { return 0 };
         let id = self.record.id;
         let (called, is_doubtful) = (called.get(id).copied(), self.doubt());
@@ -53,7 +58,7 @@ impl Judging<'_, '_> {
     }
 
     /// The latest time of a doubtful reading that has come already and is dated after now. `end` is that of the requirement.
-    pub(super) fn ahead(&self, end: Option<i64>) -> Option<i64> {
+    pub(super) fn ahead(&self, end: Option<Timestamp>) -> Option<Timestamp> {
         let Period { from, until, .. } = self.period;
         if end == Some(until) {
             return None;
@@ -66,7 +71,7 @@ impl Judging<'_, '_> {
     }
 
     /// As [`Self::late`], for excluded readings that may be true.
-    pub(super) fn late_excluded(&self, excluded: &[Excluded], called: &BTreeMap<String, i64>) -> usize {
+    pub(super) fn late_excluded(&self, excluded: &[Excluded], called: &BTreeMap<String, Timestamp>) -> usize {
         let Some(settled) = self.period.known_until else { return 0 };
         let called = called.get(self.record.id).copied();
         let past = self.period.from..=self.period.until.min(settled);
@@ -80,20 +85,20 @@ impl Judging<'_, '_> {
 
     /// Nanoseconds that a reading may be ahead, and still be judged before its round is forgotten. Settling takes up to half
     /// of the history, and the summary may lag by another third.
-    pub(super) fn slack(&self) -> u64 {
+    pub(super) fn slack(&self) -> TimeSpan {
         let planned = self.plan.instruments.get(self.record.id);
-        let interval = planned.and_then(|planned| planned.probe_interval).unwrap_or(u64::MAX);
-        self.record.max_gap.min(interval.saturating_mul(self.plan.execution.history.into()) / 8)
+        let interval = planned.and_then(|planned| planned.probe_interval).unwrap_or(TimeSpan::MAX);
+        self.record.max_gap.min((interval * self.plan.execution.history.into()) / 8)
     }
 
     /// The time of a doubtful reading that is dated before the period and before `since`, and that came after readings which
     /// are not. A device that restarts may count from 1970 again.
-    pub(super) fn backdated(&self, since: i64) -> Option<i64> {
+    pub(super) fn backdated(&self, since: Timestamp) -> Option<Timestamp> {
         let (points, is_doubtful) = (self.record.points(), self.doubt());
         let (before, after) = points.split_at_time(since.min(self.period.from));
         let first_call =
             |points: Points<'_>| points.iter().map(|point| self.record.table.observed(point.row).time).min();
-        let later = first_call(after)?.saturating_add(1).max(self.period.from)..=self.period.until;
+        let later = (first_call(after)? + TimeSpan::NANOSECOND).max(self.period.from)..=self.period.until;
         let is_backdated = |moment: &Points<'_>| {
             first_call(*moment).is_some_and(|call| later.contains(&call)) && moment.iter().any(&is_doubtful)
         };

@@ -4,7 +4,7 @@ use inquisitor_findings::finding::{ExcludedBy, Remedy, Rule, SubjectReason, Verd
 use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Axiom, DecisionRule, Subject};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::TimeSpan;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -22,7 +22,7 @@ fn accept_gap(minutes: u64) -> Remedy {
 fn a_gap_asks_for_max_gap_and_a_late_start_for_from() {
     assert_eq!(remedies(&[logger("a", 10, &record(50, &[(20, 11, f64::NAN)]))]), [accept_gap(120)]);
     let late = [logger("a", 10, &record(50, &[])), logger("b", 10, &record(50, &[(0, 6, f64::NAN)]))];
-    assert_eq!(remedies(&late), [Remedy::BeginLater { from: Timestamp::from_nanos(START + 60 * MINUTE) }]);
+    assert_eq!(remedies(&late), [Remedy::BeginLater { from: START + 60 * MINUTE }]);
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn the_widest_accuracy_that_decides_is_named() {
 
 #[test]
 fn an_axiom_that_excludes_every_reading_is_named() {
-    let frozen = Axiom::Frozen { quantity: "temperature".to_owned(), longest: TimeSpan::HOUR.as_nanos() };
+    let frozen = Axiom::Frozen { quantity: "temperature".to_owned(), longest: TimeSpan::HOUR };
     let finding =
         checked(&[logger("a", 10, &[5.0; 61])], |plan| plan.falsification.axioms = vec![frozen.clone()]);
     let [
@@ -81,9 +81,9 @@ proptest! {
             let asked = &mut plan.requirements[0];
             for remedy in &finding.requirements[0].advice_details {
                 match remedy {
-                    Remedy::AcceptGap { max_gap, .. } => asked.max_gap = Some(max_gap.as_nanos()),
-                    Remedy::BeginLater { from } | Remedy::BeginWithRecord { from } => asked.from = Some(from.as_nanos()),
-                    Remedy::EndEarlier { until } | Remedy::EndWithRecord { until } => asked.until = Some(until.as_nanos()),
+                    Remedy::AcceptGap { max_gap, .. } => asked.max_gap = Some(*max_gap),
+                    Remedy::BeginLater { from } | Remedy::BeginWithRecord { from } => asked.from = Some(*from),
+                    Remedy::EndEarlier { until } | Remedy::EndWithRecord { until } => asked.until = Some(*until),
                     Remedy::SimpleAcceptance => asked.decision = DecisionRule::SimpleAcceptance,
                     Remedy::JudgeEachInstrument => asked.of = Some(Subject::EachInstrument),
                     // Alternatives to simple acceptance and to a longer gap.

@@ -8,7 +8,7 @@ use inquisitor_findings::reading::{Observed, Series};
 use inquisitor_findings::{Carryover, Clock, Draft, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{AlarmRule, Allowance, Requirement};
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::common::{MINUTE, START, fridge, of_series, plan, record, temperatures};
 
@@ -23,7 +23,7 @@ struct Fridge {
     /// Cause, the minute at which the alarm was raised, and the minute at which it closed.
     alarms: Vec<(AlarmCause, i64, Option<i64>)>,
     incidents: Vec<Incident>,
-    since: i64,
+    since: Timestamp,
     finding: Option<Draft>,
 }
 
@@ -31,7 +31,7 @@ impl Fridge {
     fn new(asked: Requirement) -> Self {
         let mut plan = plan(&["a"]);
         plan.requirements = vec![asked];
-        plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE.unsigned_abs()));
+        plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE));
         Self {
             plan,
             memory: Carryover::default(),
@@ -45,17 +45,17 @@ impl Fridge {
     }
 
     /// A round at this minute that brings these readings, each with its own minute.
-    fn round(&mut self, minute: i64, readings: &[(i64, f64)]) {
+    fn round(&mut self, minute: u64, readings: &[(u64, f64)]) {
         let now = START + minute * MINUTE;
         let (times, values): (_, Vec<f64>) =
-            readings.iter().map(|(minute, value)| (START + minute * MINUTE, *value)).unzip();
+            readings.iter().map(|(minute, value)| (START + *minute * MINUTE, *value)).unzip();
         if !values.is_empty() {
             self.kept.push(Observed {
                 time: now,
                 ..of_series("a", Series { times, ..temperatures(&values, 0.1) })
             });
         }
-        self.kept.retain(|round| round.time > now - HISTORY as i64 * MINUTE);
+        self.kept.retain(|round| round.time > now - HISTORY as u64 * MINUTE);
         self.memory.watch = Some(self.watch.clone());
         let (finding, next) = conclude_running(
             &self.plan,
@@ -75,7 +75,11 @@ impl Fridge {
                 self.watch
                     .standings
                     .insert(incident.topic.clone(), Standing { is_open: true, at: incident.raised });
-                self.alarms.push((incident.topic.cause, (incident.raised - START) / MINUTE, None));
+                self.alarms.push((
+                    incident.topic.cause,
+                    (incident.raised.as_secs() - START.as_secs()) / 60,
+                    None,
+                ));
                 self.incidents.push(incident.clone());
             }
             Transition::GoOn(topic, seen, _) => {
@@ -86,16 +90,18 @@ impl Fridge {
                 self.watch.standings.insert(topic.clone(), Standing { is_open: false, at: closing.until });
                 let open =
                     self.alarms.iter_mut().find(|(cause, _, until)| *cause == topic.cause && until.is_none());
-                open.unwrap().2 = Some((closing.until - START) / MINUTE);
+                open.unwrap().2 = Some((closing.until.as_secs() - START.as_secs()) / 60);
             }
         }
     }
 
     /// Replaces the requirement shortly before a minute, and goes on with one reading a minute.
-    fn edited(mut self, minute: i64, asked: Requirement, values: &[f64]) -> Self {
-        let (after, at) =
-            (Plan { requirements: vec![asked], ..self.plan.clone() }, START + minute * MINUTE - 1);
-        let clock = Clock { since: self.since, now: at + self.plan.settling() as i64, has_ended: false };
+    fn edited(mut self, minute: u64, asked: Requirement, values: &[f64]) -> Self {
+        let (after, at) = (
+            Plan { requirements: vec![asked], ..self.plan.clone() },
+            START + minute * MINUTE - TimeSpan::NANOSECOND,
+        );
+        let clock = Clock { since: self.since, now: at + self.plan.settling(), has_ended: false };
         self.memory = conclude_running(&self.plan, &self.kept, &[], clock, &self.memory)
             .1
             .handed_over(&self.plan, &after);
@@ -115,14 +121,11 @@ impl Fridge {
     }
 }
 
-fn delayed(minutes: i64) -> Requirement {
-    Requirement {
-        alarm: Some(AlarmRule { delay: Some((minutes * MINUTE) as u64), hysteresis: None }),
-        ..fridge()
-    }
+fn delayed(minutes: u64) -> Requirement {
+    Requirement { alarm: Some(AlarmRule { delay: Some(minutes * MINUTE), hysteresis: None }), ..fridge() }
 }
 
-fn pause(from: i64, until: i64, subjects: &[&str]) -> Pause {
+fn pause(from: u64, until: u64, subjects: &[&str]) -> Pause {
     let signature = Signature { key: "k".into(), name: "Ada".into(), reason: "cleaning".into(), at: START };
     let subjects = subjects.iter().map(|subject| (*subject).to_owned()).collect();
     Pause { id: 1, from: START + from * MINUTE, until: START + until * MINUTE, subjects, signature }
@@ -144,8 +147,7 @@ fn the_delay_may_be_longer_than_the_history() {
 
 #[test]
 fn an_allowance_is_the_default_delay_for_the_values_that_it_covers() {
-    let defrost =
-        Allowance { up_to: Some(15.0), per_excursion: Some(30 * MINUTE as u64), ..Allowance::default() };
+    let defrost = Allowance { up_to: Some(15.0), per_excursion: Some(30 * MINUTE), ..Allowance::default() };
     let values = record(200, &[(10, 25, 11.0), (50, 40, 11.0), (120, 2, 16.0), (150, 2, 1.0)]);
     let alarms = Fridge::new(Requirement { allow: vec![defrost], ..fridge() }).reads(&values).alarms;
     assert_eq!(alarms, [(Above, 80, Some(90)), (Above, 120, Some(122)), (Below, 150, Some(152))]);
@@ -190,7 +192,7 @@ fn a_silence_opens_its_own_alarm_and_closes_no_other() {
 #[test]
 fn an_excursion_in_readings_that_arrive_late_still_opens_an_alarm() {
     let mut fridge = Fridge::new(delayed(10)).reads(&record(100, &[(20, 80, f64::NAN)]));
-    let backlog: Vec<(i64, f64)> = (0..).zip(record(101, &[(40, 30, 11.0)])).skip(20).collect();
+    let backlog: Vec<(u64, f64)> = (0..).zip(record(101, &[(40, 30, 11.0)])).skip(20).collect();
     fridge.round(100, &backlog);
     fridge.round(101, &[(101, 5.0)]);
     assert_eq!(fridge.alarms, [(NoData, 29, Some(30)), (Above, 50, Some(70))]);
@@ -239,7 +241,7 @@ fn an_alarm_that_was_carried_over_closes_under_the_new_limits_or_when_nobody_wat
 #[test]
 fn unreadable_messages_do_not_restart_a_delay() {
     let alarms = |has_losses: bool| {
-        let alarm = Some(AlarmRule { delay: Some(30 * MINUTE.unsigned_abs()), hysteresis: None });
+        let alarm = Some(AlarmRule { delay: Some(30 * MINUTE), hysteresis: None });
         let mut fridge = Fridge::new(Requirement { alarm, ..fridge() });
         for minute in 0..45 {
             if has_losses && minute % 5 == 0 {
@@ -306,8 +308,7 @@ fn an_edit_restarts_no_delay_and_a_new_limit_begins_its_own() {
 
 #[test]
 fn an_edit_renews_no_allowance() {
-    let allow =
-        vec![Allowance { up_to: Some(15.0), in_total: Some(30 * MINUTE as u64), ..Allowance::default() }];
+    let allow = vec![Allowance { up_to: Some(15.0), in_total: Some(30 * MINUTE), ..Allowance::default() }];
     let asked = Requirement { allow, ..fridge() };
     let verdict = |minutes| {
         let before = Fridge::new(asked.clone()).reads(&record(60, &[(5, 20, 11.0)]));
@@ -318,8 +319,7 @@ fn an_edit_renews_no_allowance() {
 
 #[test]
 fn a_gap_in_an_excursion_neither_calms_its_state_nor_limits_its_length() {
-    let door =
-        Allowance { up_to: Some(15.0), per_excursion: Some(10 * MINUTE as u64), ..Allowance::default() };
+    let door = Allowance { up_to: Some(15.0), per_excursion: Some(10 * MINUTE), ..Allowance::default() };
     let values = record(32, &[(0, 20, 11.0), (20, 10, f64::NAN), (30, 2, 11.0)]);
     let finding = Fridge::new(Requirement { allow: vec![door], ..fridge() }).reads(&values).finding.unwrap();
     let subject = &finding.requirements[0].subjects[0];

@@ -2,14 +2,15 @@
 
 use std::ops::Range;
 
-use crate::common::{SECOND, START, of_series, plan, temperatures};
 use inquisitor_findings::conclude;
 use inquisitor_findings::finding::{DerivedFinding, DerivedNote, NoResult};
 use inquisitor_findings::reading::Series;
 use inquisitor_manifest::spec::Derived;
 use inquisitor_values::TimeSpan;
 
-const FIVE_MINUTES: i64 = 300 * SECOND;
+use crate::common::{START, of_series, plan, temperatures};
+
+const FIVE_MINUTES: TimeSpan = TimeSpan::from_mins(5);
 
 /// Readings of a quantity each five minutes, without those of `gap`.
 fn course(quantity: &str, unit: &str, gap: Range<usize>, value: impl Fn(usize) -> f64) -> Series {
@@ -18,7 +19,7 @@ fn course(quantity: &str, unit: &str, gap: Range<usize>, value: impl Fn(usize) -
     Series {
         quantity: quantity.to_owned(),
         unit: unit.to_owned(),
-        times: read.iter().map(|i| START + FIVE_MINUTES * *i as i64).collect(),
+        times: read.iter().map(|i| START + FIVE_MINUTES * *i as u64).collect(),
         ..temperatures(&values, 0.1)
     }
 }

@@ -1,8 +1,5 @@
 //! A consensus hides nothing: an instrument that read something else is named.
 
-use crate::common::{
-    SECOND, START, cold_chain, noise, of_series, plan, storage, subject_reasons, temperatures, why,
-};
 use inquisitor_findings::finding::{
     InstrumentReading, JudgedReading, Reason, SubjectReason, Verdict, Withheld,
 };
@@ -10,15 +7,17 @@ use inquisitor_findings::reading::{Observed, Series};
 use inquisitor_findings::{Draft, conclude};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Derived, Method, Requirement, Subject};
-use inquisitor_values::Timestamp;
+use inquisitor_values::TimeSpan;
 
-const MINUTE: i64 = 60 * SECOND;
+use crate::common::{START, cold_chain, noise, of_series, plan, storage, subject_reasons, temperatures, why};
+
+const MINUTE: TimeSpan = TimeSpan::MINUTE;
 
 /// A reading every `interval` minutes from `first` on, over twelve hours.
-fn logger(id: &str, first: i64, interval: i64, course: impl Fn(i64) -> f64) -> Observed {
-    let minutes: Vec<i64> = (0..).map(|i| first + i * interval).take_while(|minute| *minute <= 720).collect();
+fn logger(id: &str, first: u64, interval: u64, course: impl Fn(u64) -> f64) -> Observed {
+    let minutes: Vec<u64> = (0..).map(|i| first + i * interval).take_while(|minute| *minute <= 720).collect();
     let mut series = temperatures(&minutes.iter().map(|minute| course(*minute)).collect::<Vec<_>>(), 0.17);
-    series.times = minutes.iter().map(|minute| START + minute * MINUTE).collect();
+    series.times = minutes.iter().map(|minute| START + *minute * MINUTE).collect();
     of_series(id, series)
 }
 
@@ -32,11 +31,11 @@ fn consensus(observed: &[Observed], max_faulty: u32, change: impl Fn(&mut Plan))
 }
 
 /// 15 °C in the seventh hour, else 5 °C.
-fn warmed(minute: i64) -> f64 {
+fn warmed(minute: u64) -> f64 {
     if (360..420).contains(&minute) { 15.0 } else { 5.0 }
 }
 
-fn steady(_: i64) -> f64 {
+fn steady(_: u64) -> f64 {
     5.0
 }
 
@@ -45,7 +44,7 @@ fn one_of_three_is_outvoted_and_named() {
     let observed = [logger("a", 0, 5, steady), logger("b", 0, 5, steady), logger("c", 0, 5, warmed)];
     let finding = consensus(&observed, 1, |_| {});
     assert_eq!(finding.verdict, Verdict::Verified);
-    let reading = JudgedReading { value: 15.0, at: Some(Timestamp::from_nanos(START + 360 * MINUTE)) };
+    let reading = JudgedReading { value: 15.0, at: Some(START + 360 * MINUTE) };
     let readings = vec![InstrumentReading { instrument: "c".into(), reading }];
     assert_eq!(subject_reasons(&finding), [SubjectReason::Outvoted { readings }]);
 }
@@ -63,7 +62,7 @@ fn no_method_outvotes_where_none_may_be_faulty() {
 
 #[test]
 fn readings_of_one_moment_do_not_average_an_excursion_away() {
-    let whole = |minute: i64| if minute < 60 { 15.0 } else { 5.0 };
+    let whole = |minute: u64| if minute < 60 { 15.0 } else { 5.0 };
     let mut without_times = logger("a", 0, 5, whole);
     without_times.observation.series[0].times.clear();
     let finding = consensus(std::slice::from_ref(&without_times), 0, |_| {});
@@ -114,7 +113,7 @@ fn places_that_were_read_once_each_conform_at_that_moment() {
             let mut series = temperatures(&[5.0], 0.17);
             series.times.clear();
             // The steps run one after the other.
-            Observed { time: START + i * 30_000_000, ..of_series(id, series) }
+            Observed { time: START + TimeSpan::from_nanos(i * 30_000_000), ..of_series(id, series) }
         })
         .collect();
     for of in [Subject::EachInstrument, Subject::Consensus] {

@@ -1,9 +1,5 @@
 //! Records that say less than they seem to: too few witnesses, forgotten readings, coarse displays, no confidence.
 
-use crate::common::{
-    SECOND, START, cold_chain, normal, of_series, plan, reading, strict_consensus, subject_reasons,
-    temperatures, why,
-};
 use inquisitor_findings::finding::{
     Reason, Rule, Side, SubjectReason, TooFewInstruments, Unjudged, Verdict, Withheld,
 };
@@ -11,9 +7,13 @@ use inquisitor_findings::reading::{Observed, Series, Value};
 use inquisitor_findings::{Carryover, Clock, Draft, StepFailure, conclude, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::TimeSpan;
 
-const MINUTE: i64 = 60 * SECOND;
+use crate::common::{
+    START, cold_chain, normal, of_series, plan, reading, strict_consensus, subject_reasons, temperatures, why,
+};
+
+const MINUTE: TimeSpan = TimeSpan::MINUTE;
 
 /// The finding about a temperature between 2 and 8 °C; by belief, or by a requirement.
 fn decide(ids: &[&str], observed: &[Observed], by_belief: bool, max_faulty: u32) -> Draft {
@@ -96,7 +96,7 @@ fn belief_needs_the_instruments_that_may_not_fail() {
 
 /// The findings of a running inquiry after each of these readings, of which the latest `history` are at hand.
 fn run(plan: &mut Plan, values: &[f64], uncertainty: f64, history: usize) -> Vec<Draft> {
-    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
+    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE);
     let mut memory = Carryover::default();
     let mut findings = Vec::new();
     for last in 0..values.len() {
@@ -116,10 +116,10 @@ fn run(plan: &mut Plan, values: &[f64], uncertainty: f64, history: usize) -> Vec
 
 #[test]
 fn a_row_of_the_future_counts_for_nothing_and_hides_no_silence() {
-    const HOUR: i64 = 60 * MINUTE;
+    const HOUR: TimeSpan = TimeSpan::HOUR;
     let mut plan = plan(&["a"]);
     plan.requirements = vec![Requirement { of: Some(Subject::EachInstrument), ..strict_consensus() }];
-    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
+    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE);
     for (ahead, excluded) in [(HOUR, 0), (48 * HOUR, 1)] {
         let mut series = steady(5.0);
         let called = *series.times.last().unwrap();
@@ -128,7 +128,7 @@ fn a_row_of_the_future_counts_for_nothing_and_hides_no_silence() {
         let clock = Clock { since: START, now: called + HOUR / 2, has_ended: false };
         let (finding, _) = conclude_running(&plan, &observed, &[], clock, &Carryover::default());
         assert_eq!(finding.instruments[0].excluded, excluded);
-        assert_eq!(finding.silent.len(), 1, "{ahead}");
+        assert_eq!(finding.silent.len(), 1, "{ahead:?}");
         assert!(finding.instruments[0].latest[0].usable.unwrap().time <= called);
     }
 }
@@ -145,7 +145,7 @@ fn belief_remembers_what_was_falsified() {
         let belief = findings[99].belief.as_ref().unwrap();
         let departures: Vec<_> =
             belief.departures.iter().map(|one| (one.from, one.until, one.extreme)).collect();
-        let at = |minute: i64| START + minute * MINUTE;
+        let at = |minute: u64| START + minute * MINUTE;
         assert_eq!(departures, [(at(10), at(14), 12.0), (at(60), at(60), 12.0)], "{history}");
         assert!(belief.held_throughout < 0.05);
     }
@@ -225,14 +225,14 @@ fn an_overload_confirms_nothing_unless_others_saw_that_all_was_well() {
 #[test]
 fn a_doubtful_reading_that_comes_after_its_time_or_before_it_confirms_nothing() {
     let mut plan = plan(&["a"]);
-    let max_gap = Some(200 * MINUTE.unsigned_abs());
+    let max_gap = Some(200 * MINUTE);
     plan.requirements =
         vec![Requirement { of: Some(Subject::EachInstrument), max_gap, ..strict_consensus() }];
-    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
+    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE);
     let clock = Clock { since: START, now: steady(5.0).times[90], has_ended: false };
     // Most of the time was judged while nothing had come.
     let (_, memory) = conclude_running(&plan, &[], &[], clock, &Carryover::default());
-    let early = Unjudged::EarlyReading { at: Timestamp::from_nanos(steady(5.0).times[95]) };
+    let early = Unjudged::EarlyReading { at: steady(5.0).times[95] };
     for (at, cause) in [(10, Unjudged::LateReadings { moments: 1 }), (95, early)] {
         let reason = SubjectReason::Unjudged { cause };
         for (value, is_doubtful) in [(5.1, false), (7.99, true), (20.0, true)] {

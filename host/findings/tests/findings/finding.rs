@@ -2,10 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::common::{
-    SECOND, START, agreement, bounds, cold_chain, expression, noise, of_readings, of_series, plan, rate,
-    reading, storage, temperatures, why,
-};
 use inquisitor_findings::finding::{
     EvaluationError, Finding, MAX_LISTED_EXCLUSIONS, NoEstimate, NoInterval, NotApplied, Reason, Refusal,
     Remark, Rule, TestParameterError, TestRefusal, Verdict, Withheld,
@@ -14,6 +10,11 @@ use inquisitor_findings::reading::{Observed, Value};
 use inquisitor_findings::{StepFailure, conclude};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Method, Parameters, StatisticalTest, Subject, Substrate, TestKind};
+
+use crate::common::{
+    SECOND, START, agreement, bounds, cold_chain, expression, noise, of_readings, of_series, plan, rate,
+    reading, shifted_by, storage, temperatures, why,
+};
 
 /// Values about a level, with a scatter of ± `width`.
 fn record(level: f64, width: f64, n: usize, seed: u64) -> Vec<f64> {
@@ -477,7 +478,7 @@ fn instruments_that_sample_at_their_own_times_are_compared_at_each_of_them() {
     let shifted = |id: &str, by: i64| {
         let mut series = temperatures(&record(5.0, 0.05, 30, by.unsigned_abs()), 0.1);
         for time in &mut series.times {
-            *time += by * SECOND;
+            *time = shifted_by(*time, by);
         }
         of_series(id, series)
     };

@@ -7,7 +7,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 
 use crate::common::{
-    SECOND, START, bounds, cold_chain, of_series, plan, strict_consensus, temperatures, why,
+    SECOND, START, bounds, cold_chain, of_series, plan, shifted_by, strict_consensus, temperatures, why,
 };
 
 const HISTORY: usize = 20;
@@ -16,12 +16,12 @@ const ROUNDS: i64 = 80;
 /// Two instruments that are read each second, and must each stay between 2 and 8 °C.
 fn two_places() -> Plan {
     let mut plan = plan(&["a", "b"]);
-    let max_gap = Some(100 * SECOND.unsigned_abs());
+    let max_gap = Some(100 * SECOND);
     plan.requirements =
         vec![Requirement { of: Some(Subject::EachInstrument), max_gap, ..strict_consensus() }];
     plan.execution.history = HISTORY as u32;
     for instrument in plan.instruments.values_mut() {
-        instrument.probe_interval = Some(SECOND.unsigned_abs());
+        instrument.probe_interval = Some(SECOND);
         instrument.quantities.clear();
     }
     plan
@@ -30,7 +30,7 @@ fn two_places() -> Plan {
 /// One reading near this value, dated so many seconds after the start.
 fn reading(second: i64, value: f64) -> Series {
     Series {
-        times: vec![START + second * SECOND],
+        times: vec![shifted_by(START, second)],
         ..temperatures(&[value + 0.03 * (second as f64 + value).sin()], 0.1)
     }
 }
@@ -39,7 +39,7 @@ fn reading(second: i64, value: f64) -> Series {
 fn run(plan: &Plan, of_b: impl Fn(i64) -> Option<Series>) -> Draft {
     let (mut memory, mut kept, mut last) = (Carryover::default(), Vec::new(), None);
     for round in 0..=ROUNDS {
-        let now = START + round * SECOND;
+        let now = shifted_by(START, round);
         for (id, series) in [("a", reading(round, 5.0)), ("b", of_b(round).unwrap_or(reading(round, 5.1)))] {
             kept.push(Observed { time: now, ..of_series(id, series) });
         }

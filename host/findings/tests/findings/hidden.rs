@@ -1,21 +1,23 @@
 //! Records that could hide a violation of the limits. None of them may be called good.
 
-use crate::common::{
-    SECOND, START, bounds, cold_chain, noise, of_series, over_a_file, plan, storage, strict_consensus,
-    subject_reasons, temperatures, why,
-};
 use inquisitor_findings::conclude;
 use inquisitor_findings::finding::{Remark, SubjectReason, Verdict};
 use inquisitor_findings::reading::{Observed, Value};
 use inquisitor_manifest::spec::{Calibration, CalibrationPoint, Requirement, Subject};
+use inquisitor_values::{TimeSpan, Timestamp};
 
-const MINUTE: i64 = 60 * SECOND;
+use crate::common::{
+    START, bounds, cold_chain, noise, of_series, over_a_file, plan, storage, strict_consensus,
+    subject_reasons, temperatures, why,
+};
+
+const MINUTE: TimeSpan = TimeSpan::MINUTE;
 
 /// Readings at these minutes.
 fn logger(id: &str, readings: &[(f64, f64)], uncertainty: f64) -> Observed {
     let values: Vec<f64> = readings.iter().map(|(_, value)| *value).collect();
     let mut series = temperatures(&values, uncertainty);
-    series.times = readings.iter().map(|(minute, _)| START + (minute * MINUTE as f64) as i64).collect();
+    series.times = readings.iter().map(|(minute, _)| START + MINUTE.mul_f64(*minute)).collect();
     of_series(id, series)
 }
 
@@ -223,8 +225,8 @@ fn a_logger_that_wrote_down_its_silence_was_silent_at_the_end() {
     assert_eq!(conclude(&plan, &[observed.clone()], &[]).verdict, Verdict::Verified);
     let series = &mut observed.observation.series[0];
     let last = series.times[71] + 5 * 60 * MINUTE;
-    series.attributes.insert("record_from".to_owned(), Value::Integer(START));
-    series.attributes.insert("record_until".to_owned(), Value::Integer(last));
+    series.attributes.insert("record_from".to_owned(), Value::Integer(START.as_nanos()));
+    series.attributes.insert("record_until".to_owned(), Value::Integer(last.as_nanos()));
     let finding = conclude(&plan, &[observed], &[]);
     assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
 }
@@ -235,7 +237,7 @@ fn single_readings_state_the_span_of_their_record_too() {
     plan.requirements = vec![at_each(&["a"])];
     let mut observed = logger("a", &steady(5.0, 6), 0.1);
     let series = observed.observation.series.remove(0);
-    let single = |time: &i64| inquisitor_findings::reading::Reading {
+    let single = |time: &Timestamp| inquisitor_findings::reading::Reading {
         quantity: series.quantity.clone(),
         value: Value::Integer(5),
         unit: series.unit.clone(),
@@ -249,7 +251,7 @@ fn single_readings_state_the_span_of_their_record_too() {
     let span = [("record_from", START), ("record_until", series.times[71] + 5 * 60 * MINUTE)];
     observed.observation.readings[71]
         .attributes
-        .extend(span.map(|(name, at)| (name.to_owned(), Value::Integer(at))));
+        .extend(span.map(|(name, at)| (name.to_owned(), Value::Integer(at.as_nanos()))));
     let finding = conclude(&plan, &[observed], &[]);
     assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
 }

@@ -12,11 +12,12 @@ use inquisitor_manifest::spec::{Allowance, Belief, Requirement};
 use inquisitor_values::TimeSpan;
 
 use crate::common::{
-    MINUTE, SECOND, START, cold_chain, fridge, logger, plan, strict_consensus, subject_reasons, why,
+    MINUTE, SECOND, START, cold_chain, fridge, logger, plan, shifted_by, strict_consensus, subject_reasons,
+    why,
 };
 
 /// A loss of 10 s that begins 5 s after a reading. Readings are a minute apart.
-fn after(minute: i64) -> Loss {
+fn after(minute: u64) -> Loss {
     let from = START + minute * MINUTE + 5 * SECOND;
     Loss::new(
         Part::Window,
@@ -52,7 +53,7 @@ fn a_loss_is_unseen_time_that_the_finding_names_with_the_line_that_tolerates_it(
     assert_eq!(finding.verdict, Verdict::Inconclusive);
     assert_eq!(finding.losses[0].loss, after(3));
     let asked = &finding.requirements[0];
-    assert_eq!(asked.subjects[0].unassessed, MINUTE.unsigned_abs());
+    assert_eq!(asked.subjects[0].unassessed, MINUTE);
     assert_eq!(subject_reasons(&finding), [SubjectReason::DataLost { lost: LostData::from(&after(3)) }]);
     assert_eq!(asked.advice_details, [Remedy::AcceptLoss { max_loss: TimeSpan::from_secs(10) }]);
     assert_eq!(
@@ -64,8 +65,7 @@ fn a_loss_is_unseen_time_that_the_finding_names_with_the_line_that_tolerates_it(
 #[test]
 fn max_loss_tolerates_each_loss_up_to_its_length_and_the_finding_still_lists_them() {
     for (seconds, verdict) in [(10, Verdict::Verified), (9, Verdict::Inconclusive)] {
-        let plan =
-            asking(&["a"], Requirement { max_loss: Some(seconds * SECOND.unsigned_abs()), ..fridge() });
+        let plan = asking(&["a"], Requirement { max_loss: Some(seconds * SECOND), ..fridge() });
         let finding = find(&plan, 5.0, &[("a", after(3)), ("a", after(6))]);
         assert_eq!((finding.verdict, finding.losses.len()), (verdict, 2));
     }
@@ -97,9 +97,7 @@ fn a_consensus_outvotes_one_loss_at_a_time() {
 
 #[test]
 fn a_belief_is_withheld_after_a_loss_that_it_does_not_tolerate() {
-    for (max_loss, verdict) in
-        [(None, Verdict::Inconclusive), (Some(MINUTE.unsigned_abs()), Verdict::Verified)]
-    {
+    for (max_loss, verdict) in [(None, Verdict::Inconclusive), (Some(MINUTE), Verdict::Verified)] {
         let plan = Plan { belief: Some(Belief { max_loss, ..cold_chain() }), ..plan(&["a"]) };
         let finding = find(&plan, 5.0, &[("a", after(3))]);
         assert_eq!(finding.verdict, verdict, "{}", why(&finding));
@@ -123,7 +121,7 @@ fn a_running_inquiry_counts_a_loss_of_settled_time_and_forgets_one_that_was_reco
 
 /// An unreadable cell 30 s after a reading.
 fn cell(minute: i64, text: &str) -> Loss {
-    let at = START + minute * MINUTE + 30 * SECOND;
+    let at = shifted_by(START, minute * 60) + 30 * SECOND;
     let fault =
         RowFault::Cell { column: Excerpt::of("t"), text: Excerpt::of(text), problem: CellProblem::NoNumber };
     let place = Some(Place { line: minute.unsigned_abs(), item: None });
@@ -143,7 +141,7 @@ fn an_unreadable_row_prevents_verified_wherever_it_is_until_it_is_accepted() {
                 Remedy::AcceptUnreadableRows { max_loss: TimeSpan::SECOND }
             ]
         );
-        let accepting = Requirement { max_loss: Some(SECOND.unsigned_abs()), ..fridge() };
+        let accepting = Requirement { max_loss: Some(SECOND), ..fridge() };
         assert_eq!(find(&asking(&["a"], accepting), 5.0, &lost).verdict, Verdict::Verified);
         let failed = find(&asking(&["a"], fridge()), 20.0, &lost);
         assert_eq!(failed.verdict, Verdict::Falsified);
@@ -174,7 +172,7 @@ fn placeholders_are_proposed_only_if_they_explain_every_unreadable_row() {
 
 #[test]
 fn an_unreadable_row_does_not_cut_an_excursion_in_two() {
-    let allowance = Allowance { per_excursion: Some(5 * MINUTE.unsigned_abs()), ..Allowance::default() };
+    let allowance = Allowance { per_excursion: Some(5 * MINUTE), ..Allowance::default() };
     let plan = asking(&["a"], Requirement { allow: vec![allowance], ..fridge() });
     let observed = [logger("a", 1, &[5.0, 12.0, 12.1, 12.0, 12.1, 12.0, 12.1, 12.0, 12.1, 5.0])];
     let torn =

@@ -8,6 +8,7 @@ use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::{Observation, Observed, Series};
 use inquisitor_findings::{Draft, conclude};
 use inquisitor_manifest::{Catalogue, PluginInfo, PluginReference, Quantity, ResolveError, validate};
+use inquisitor_values::{Digest, Timestamp};
 use serde_json::{Value, json};
 
 /// Every instrument is a plugin of its own, which declares what it measures.
@@ -20,7 +21,7 @@ impl Catalogue for Instruments {
         Ok(Arc::new(PluginInfo {
             name: reference.name.clone(),
             version: "1.0.0".to_owned(),
-            digest: "0".repeat(64),
+            digest: Digest::from_hex("0".repeat(64)),
             aliases: Vec::new(),
             parameters_schema: json!({}).into(),
             step_parameters_schema: json!({}).into(),
@@ -66,6 +67,7 @@ fn series(one: &Value) -> Series {
     let time = |offset: &f64| start + (offset * 1e9).round() as i64;
     let times =
         if offsets.is_empty() { vec![start; values.len()] } else { offsets.iter().map(time).collect() };
+    let times = times.into_iter().map(Timestamp::from_nanos).collect();
     Series {
         quantity: text(&one["quantity"]).to_owned(),
         unit: text(&one["unit"]).to_owned(),

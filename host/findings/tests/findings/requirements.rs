@@ -1,22 +1,23 @@
 //! Requirements: rules that hold for every record, and what a running inquiry remembers.
 
-use crate::common::{SECOND, START, of_series, plan, storage, temperatures, why};
 use inquisitor_findings::finding::{Decision, Finding, Reason, RequirementFinding, SubjectReason, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
 use inquisitor_findings::{Carryover, Clock, Draft, conclude, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{TimeSpan, Timestamp};
 use proptest::prelude::*;
 
-const MINUTE: i64 = 60 * SECOND;
+use crate::common::{SECOND, START, of_series, plan, shifted_by, storage, temperatures, why};
+
+const MINUTE: TimeSpan = TimeSpan::MINUTE;
 
 /// Between 2 and 8 °C and nothing else, over the hours from the start.
-fn strict(of: Subject, hours: i64) -> Requirement {
+fn strict(of: Subject, hours: u64) -> Requirement {
     Requirement {
         from: Some(START),
         until: Some(START + hours * 60 * MINUTE),
-        max_gap: Some(15 * MINUTE.unsigned_abs()),
+        max_gap: Some(15 * MINUTE),
         allow: Vec::new(),
         ..storage(of)
     }
@@ -25,7 +26,7 @@ fn strict(of: Subject, hours: i64) -> Requirement {
 /// Readings at these minutes from the start.
 fn at(minutes: &[f64], values: &[f64]) -> Series {
     let mut series = temperatures(values, 0.17);
-    series.times = minutes.iter().map(|minute| START + (minute * MINUTE as f64) as i64).collect();
+    series.times = minutes.iter().map(|minute| START + MINUTE.mul_f64(*minute)).collect();
     series
 }
 
@@ -64,8 +65,8 @@ fn an_excursion_is_told_with_its_length_and_extreme() {
     assert_eq!((place.decision, place.excursion_count), (Decision::DoesNotConform, 1));
     let excursion = place.excursions[0];
     // Straight lines lead from 5 to 12 °C and back, and cross 8 °C after three sevenths of a minute.
-    assert_eq!((excursion.from - START) / SECOND, 29 * 60 + 25);
-    assert_eq!((excursion.until - START) / SECOND, 40 * 60 + 34);
+    assert_eq!(excursion.from.since(START).as_nanos() / SECOND.as_nanos(), 29 * 60 + 25);
+    assert_eq!(excursion.until.since(START).as_nanos() / SECOND.as_nanos(), 40 * 60 + 34);
     assert_eq!(excursion.extreme, 12.0);
     let [SubjectReason::BeyondLimit { exceedance, .. }] = place.reasons_details[..] else {
         panic!("{place:?}")
@@ -100,12 +101,12 @@ fn permitted_excursions_are_counted_by_value_time_and_kinetic_temperature() {
 fn what_a_running_inquiry_forgets_stays_in_its_summary() {
     let mut plan = plan(&["a"]);
     plan.requirements = vec![Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) }];
-    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
+    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE);
     let mut memory = Carryover::default();
     let mut last = None;
-    for round in 0..600_i64 {
+    for round in 0..600_u64 {
         // An hour of excursion in the second hour; each time the last 30 readings are at hand.
-        let kept: Vec<i64> = ((round - 29).max(0)..=round).collect();
+        let kept: Vec<u64> = ((round - 29).max(0)..=round).collect();
         let values: Vec<f64> = kept.iter().map(|i| if (60..120).contains(i) { 12.0 } else { 5.0 }).collect();
         let minutes: Vec<f64> = kept.iter().map(|i| *i as f64).collect();
         let clock = Clock { since: START, now: START + round * MINUTE, has_ended: false };
@@ -117,9 +118,13 @@ fn what_a_running_inquiry_forgets_stays_in_its_summary() {
     let finding = last.unwrap();
     assert_eq!(finding.verdict, Verdict::Falsified);
     let place = &only(&finding).subjects[0];
-    assert_eq!((place.excursion_count, place.unassessed), (1, 0));
-    assert_eq!(place.assessed, 599 * MINUTE.unsigned_abs());
-    assert!((place.out_of_range as f64 / MINUTE as f64 - 60.0).abs() < 1.0, "{}", place.out_of_range);
+    assert_eq!((place.excursion_count, place.unassessed), (1, TimeSpan::ZERO));
+    assert_eq!(place.assessed, 599 * MINUTE);
+    assert!(
+        (place.out_of_range.as_nanos_f64() / MINUTE.as_nanos_f64() - 60.0).abs() < 1.0,
+        "{:?}",
+        place.out_of_range
+    );
     assert!(serde_json::to_string(&memory).unwrap().len() < 2000);
 }
 
@@ -131,7 +136,7 @@ fn the_answer_does_not_change_while_a_round_is_under_way() {
     plan.arbitration.max_faulty = 1;
     plan.requirements = vec![Requirement { allow: Vec::new(), ..storage(Subject::Consensus) }];
     for planned in plan.instruments.values_mut() {
-        planned.probe_interval = Some(MINUTE.unsigned_abs());
+        planned.probe_interval = Some(MINUTE);
     }
     let meter = |id: &str, rounds: usize, late: f64, value: f64| {
         let minutes: Vec<f64> = (0..rounds).map(|round| round as f64 + late).collect();
@@ -154,9 +159,9 @@ fn the_answer_does_not_change_while_a_round_is_under_way() {
 fn silence_is_news_and_leaves_a_running_requirement_undecided() {
     let mut plan = plan(&["supply"]);
     plan.requirements = vec![Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) }];
-    plan.instruments.get_mut("supply").unwrap().probe_interval = Some(10 * SECOND.unsigned_abs());
+    plan.instruments.get_mut("supply").unwrap().probe_interval = Some(10 * SECOND);
     let observed = [of_series("supply", at(&[0.0, 0.5, 1.0], &[5.0; 3]))];
-    let at_second = |now: i64| {
+    let at_second = |now: u64| {
         let clock = Clock { since: START, now: START + now * SECOND, has_ended: false };
         conclude_running(&plan, &observed, &[], clock, &Carryover::default()).0
     };
@@ -173,16 +178,16 @@ fn silence_is_news_and_leaves_a_running_requirement_undecided() {
 #[test]
 #[ignore = "slow: simulates thirty days"]
 fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
-    const INTERVAL: i64 = 10 * SECOND;
-    const KEPT: i64 = 360;
+    const INTERVAL: TimeSpan = TimeSpan::from_secs(10);
+    const KEPT: u64 = 360;
     let ids = ["a", "b", "c", "d"];
     let mut plan: Plan = plan(&ids);
     plan.requirements = vec![storage(Subject::EachInstrument), storage(Subject::Consensus)];
     for planned in plan.instruments.values_mut() {
-        planned.probe_interval = Some(INTERVAL.unsigned_abs());
+        planned.probe_interval = Some(INTERVAL);
     }
-    let total = 30 * 24 * 360_i64;
-    let temperature = |round: i64| if (10_000..12_000).contains(&round) { 20.0 } else { 5.0 };
+    let total = 30 * 24 * 360_u64;
+    let temperature = |round: u64| if (10_000..12_000).contains(&round) { 20.0 } else { 5.0 };
     let mut memory = Carryover::default();
     let mut sizes = Vec::new();
     let mut last = None;
@@ -204,8 +209,13 @@ fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
     assert_eq!(finding.verdict, Verdict::Falsified);
     for requirement in &finding.requirements {
         for subject in &requirement.subjects {
-            assert_eq!((subject.excursion_count, subject.unassessed), (1, 0), "{}", subject.subject);
-            assert_eq!(subject.assessed, (total * INTERVAL).unsigned_abs());
+            assert_eq!(
+                (subject.excursion_count, subject.unassessed),
+                (1, TimeSpan::ZERO),
+                "{}",
+                subject.subject
+            );
+            assert_eq!(subject.assessed, (total * INTERVAL));
             assert_eq!(subject.greatest.unwrap().value, 20.0);
         }
     }
@@ -224,9 +234,9 @@ fn a_record_shorter_than_the_window_of_a_mean_kinetic_temperature_violates_none(
 fn what_comes_late_is_not_passed_over() {
     let mut plan = plan(&["a"]);
     plan.requirements = vec![Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) }];
-    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
+    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE);
     let (mut memory, mut verdict) = (Carryover::default(), None);
-    for round in 0..60_i64 {
+    for round in 0..60_u64 {
         let now = START + round * MINUTE;
         let kept: Vec<f64> = (0..=round).map(|minute| minute as f64).collect();
         let usual = of_series("a", at(&kept, &vec![5.0; kept.len()]));
@@ -256,11 +266,11 @@ fn a_permitted_excursion_that_is_read_again_in_each_round_stays_permitted() {
         asked.allow[0].kinetic = None;
         plan.requirements = vec![asked];
         for instrument in plan.instruments.values_mut() {
-            instrument.probe_interval = Some(MINUTE.unsigned_abs());
+            instrument.probe_interval = Some(MINUTE);
         }
         let mut memory = Carryover::default();
         let mut kept: Vec<Observed> = Vec::new();
-        for round in 2..60_i64 {
+        for round in 2..60_u64 {
             let now = START + round * MINUTE;
             // Each round reads the whole file again.
             let minutes: Vec<f64> = (0..=round).map(|minute| minute as f64).collect();
@@ -302,7 +312,7 @@ proptest! {
     #[test]
     fn what_nobody_saw_is_never_verified(course in corners(), from in 0.0..0.8_f64, both in any::<bool>()) {
         let until = course[course.len() - 1].0;
-        let hours = (until / 60.0).ceil() as i64;
+        let hours = (until / 60.0).ceil() as u64;
         // A stretch longer than the longest gap of 15 minutes, somewhere in the record.
         let (start, end) = (from * until, from * until + 16.0);
         let left: Vec<(f64, f64)> =
@@ -319,7 +329,7 @@ proptest! {
 
     #[test]
     fn looking_more_often_turns_no_answer_into_its_opposite(course in corners(), parts in 2..12_usize) {
-        let hours = (course[course.len() - 1].0 / 60.0).ceil() as i64;
+        let hours = (course[course.len() - 1].0 / 60.0).ceil() as u64;
         let (minutes, values): (Vec<f64>, Vec<f64>) = course.iter().copied().unzip();
         let dense: Vec<(f64, f64)> = course
             .windows(2)
@@ -373,11 +383,11 @@ proptest! {
             turned.rotate_left(by);
             prop_assert_eq!(&answers(strict(of, hours), &turned), &plain);
             let later = observed(&|series| Series {
-                times: series.times.iter().map(|time| time + shift * SECOND).collect(),
+                times: series.times.iter().map(|time| shifted_by(*time, shift)).collect(),
                 ..series.clone()
             });
             let asked = strict(of, hours);
-            let moved = |time: Option<i64>| time.map(|time| time + shift * SECOND);
+            let moved = |time: Option<Timestamp>| time.map(|time| shifted_by(time, shift));
             let asked = Requirement { from: moved(asked.from), until: moved(asked.until), ..asked };
             prop_assert_eq!(&answers(asked, &later), &plain);
             let kelvin = observed(&|series| Series {
@@ -422,7 +432,7 @@ fn time_that_nobody_saw_is_no_warm_time() {
     let minutes: Vec<f64> =
         std::iter::once(0.0).chain((0..49).map(|i| 1200.0 + 5.0 * f64::from(i))).collect();
     let finding = decide(
-        Requirement { max_gap: Some(15 * MINUTE.unsigned_abs()), ..storage(Subject::EachInstrument) },
+        Requirement { max_gap: Some(15 * MINUTE), ..storage(Subject::EachInstrument) },
         &[of_series("a", at(&minutes, &[12.0; 50]))],
     );
     assert_eq!(finding.verdict, Verdict::Inconclusive);
@@ -435,14 +445,14 @@ fn instruments_with_different_intervals_keep_a_complete_summary() {
     let mut memory = Carryover::default();
     let mut verdicts = Vec::new();
     for (id, interval) in [("quick", 10), ("slow", 30)] {
-        plan.instruments.get_mut(id).unwrap().probe_interval = Some((interval * SECOND).unsigned_abs());
+        plan.instruments.get_mut(id).unwrap().probe_interval = Some(interval * SECOND);
     }
-    for round in 0..400_i64 {
+    for round in 0..400_u64 {
         let now = START + round * 30 * SECOND;
         // The last 60 readings of each are at hand, so the quick one reaches back ten minutes.
-        let kept = |interval: i64| {
+        let kept = |interval: u64| {
             let last = round * 30 / interval;
-            let seconds: Vec<i64> = ((last - 59).max(0)..=last).map(|i| i * interval).collect();
+            let seconds: Vec<u64> = ((last - 59).max(0)..=last).map(|i| i * interval).collect();
             at(&seconds.iter().map(|s| *s as f64 / 60.0).collect::<Vec<_>>(), &vec![5.0; seconds.len()])
         };
         let observed = [of_series("quick", kept(10)), of_series("slow", kept(30))];
@@ -457,7 +467,7 @@ fn instruments_with_different_intervals_keep_a_complete_summary() {
 /// Up to 15 °C is permitted for this many minutes.
 fn with_excursions(minutes: u64) -> Requirement {
     let mut asked = storage(Subject::EachInstrument);
-    asked.allow[0].longest = Some(minutes * MINUTE.unsigned_abs());
+    asked.allow[0].longest = Some(minutes * MINUTE);
     asked.allow[0].kinetic = None;
     asked
 }

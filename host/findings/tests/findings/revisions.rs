@@ -44,8 +44,7 @@ fn assert_answers(
 
 #[test]
 fn added_and_removed_instruments_answer_for_their_own_time_and_the_others_keep_their_totals() {
-    let allow =
-        vec![Allowance { up_to: Some(15.0), in_total: Some(30 * MINUTE as u64), ..Allowance::default() }];
+    let allow = vec![Allowance { up_to: Some(15.0), in_total: Some(30 * MINUTE), ..Allowance::default() }];
     let asked = Requirement { allow, ..fridge() };
     let (twice, late) = (record(100, &[(5, 20, 11.0), (70, 20, 11.0)]), record(100, &[(0, 50, f64::NAN)]));
     assert_answers(
@@ -90,7 +89,7 @@ fn a_new_axiom_excludes_no_earlier_reading() {
 
 #[test]
 fn no_edit_renews_an_allowance() {
-    let half_hour = Some(30 * MINUTE as u64);
+    let half_hour = Some(30 * MINUTE);
     let per_excursion = Allowance { up_to: Some(15.0), per_excursion: half_hour, ..Allowance::default() };
     let in_total = Allowance { up_to: Some(15.0), in_total: half_hour, ..Allowance::default() };
     for (allowance, warm, decision) in [
@@ -112,7 +111,7 @@ fn no_edit_renews_an_allowance() {
             );
         }
         let (mut slower, later) = (before.clone(), [&[f64::NAN; 50], &values[50..]].concat());
-        slower.instruments.get_mut("a").unwrap().probe_interval = Some(2 * MINUTE as u64);
+        slower.instruments.get_mut("a").unwrap().probe_interval = Some(2 * MINUTE);
         assert_answers(
             before,
             &slower,

@@ -12,8 +12,8 @@ use Verdict::{Falsified, Inconclusive, Verified};
 
 const MISSING: f64 = f64::NAN;
 
-fn minutes(minutes: u64) -> Option<u64> {
-    Some(minutes * MINUTE.unsigned_abs())
+fn minutes(minutes: u64) -> Option<TimeSpan> {
+    Some(minutes * MINUTE)
 }
 
 /// Asserts that the only subject conforms, with this least and greatest reading.
@@ -107,7 +107,7 @@ fn each_instrument_may_miss_two_of_its_own_readings_in_a_row() {
             let finding = checked(&[quick, slow], |_| ());
             assert_verdict(&finding, verdict);
             let max_gaps: Vec<_> = finding.requirements[0].records.iter().map(|one| one.max_gap).collect();
-            assert_eq!(max_gaps, [3, 15].map(|times| minutes(times * interval.unsigned_abs())));
+            assert_eq!(max_gaps, [3, 15].map(|times| minutes(times * interval)));
         }
     }
 }

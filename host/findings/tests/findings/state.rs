@@ -14,7 +14,7 @@ fn watch(asked: Requirement, values: &[f64]) -> Vec<Draft> {
     let mut plan = plan(&["a"]);
     plan.requirements = vec![asked];
     plan.execution.history = HISTORY as u32;
-    plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE.unsigned_abs()));
+    plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE));
     let (mut memory, mut kept, mut findings) = (Carryover::default(), Vec::new(), Vec::new());
     for (minute, value) in (0..).zip(values) {
         let now = START + minute * MINUTE;
@@ -32,10 +32,11 @@ fn watch(asked: Requirement, values: &[f64]) -> Vec<Draft> {
 }
 
 /// Each state in turn, with the minute at which it began.
-fn states(findings: &[Draft]) -> Vec<(State, i64)> {
+fn states(findings: &[Draft]) -> Vec<(State, u64)> {
     let present = findings.iter().map(|finding| finding.requirements[0].subjects[0].present.unwrap());
-    let mut states: Vec<_> =
-        present.map(|present| (present.state, (present.since - START) / MINUTE)).collect();
+    let mut states: Vec<_> = present
+        .map(|present| (present.state, present.since.since(START).as_nanos() / MINUTE.as_nanos()))
+        .collect();
     states.dedup();
     states
 }
@@ -77,11 +78,7 @@ fn warning_limits_are_in_the_unit_of_the_requirement_and_leave_the_verdict_alone
 
 #[test]
 fn a_permitted_excursion_is_a_warning_until_its_time_is_over_or_it_goes_too_far() {
-    let defrost = Allowance {
-        up_to: Some(15.0),
-        per_excursion: Some(30 * MINUTE.unsigned_abs()),
-        ..Allowance::default()
-    };
+    let defrost = Allowance { up_to: Some(15.0), per_excursion: Some(30 * MINUTE), ..Allowance::default() };
     let asked = Requirement { allow: vec![defrost], ..fridge() };
     let findings = watch(asked, &record(150, &[(10, 20, 11.0), (50, 40, 11.0), (120, 2, 16.0)]));
     let expected = [

@@ -8,7 +8,7 @@ use inquisitor_journal::JournalError;
 use inquisitor_peer::{
     Body, Credentials, Payload, PeerIdentity, Refusal, Request, Response, Tunnel, WorkerHandler,
 };
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, Digest, InquiryId};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
@@ -58,7 +58,7 @@ impl WorkerService {
         let leased = |is_leased: bool| if is_leased { Ok(self.member.store()) } else { Err(not_leased()) };
         match path.as_str() {
             protocol::INQUIRY => {
-                let id: String = decode(body).await?;
+                let id: InquiryId = decode(body).await?;
                 let store = leased(worker.holds(|lease| lease.inquiry == id))?;
                 let mut inquiry = store.inquiry(&id).await.map_err(failed)?;
                 if let Some(inquiry) = &mut inquiry {
@@ -67,7 +67,7 @@ impl WorkerService {
                 encode(&inquiry)
             }
             protocol::SECRETS => {
-                let id: String = decode(body).await?;
+                let id: InquiryId = decode(body).await?;
                 let store = leased(worker.holds(|lease| lease.inquiry == id))?;
                 encode(
                     &store
@@ -79,7 +79,7 @@ impl WorkerService {
                 )
             }
             protocol::BLOB => {
-                let digest: String = decode(body).await?;
+                let digest: Digest = decode(body).await?;
                 let store = leased(worker.holds(|lease| lease.scope.blobs.contains(&digest)))?;
                 Ok(store.blob(&digest).await.map_err(failed)?.into())
             }

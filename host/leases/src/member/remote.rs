@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use inquisitor_journal::execution::{Assignment, Executor, Lost, OnMessage};
-use inquisitor_journal::{BlobDigest, StepRecord, StepResult};
+use inquisitor_journal::{StepRecord, StepResult};
 use inquisitor_peer::Body;
-use inquisitor_values::{DataFormat, Failure};
+use inquisitor_values::{DataFormat, Digest, Failure};
 use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
@@ -37,7 +37,7 @@ struct State {
     /// The orders that no poll has fetched yet.
     orders: Vec<Order>,
     /// The blobs that it has stored, with their sizes.
-    stored: LruCache<BlobDigest, u64>,
+    stored: LruCache<Digest, u64>,
 }
 
 struct Lease {
@@ -96,7 +96,7 @@ impl RemoteWorker {
         self.state.lock().leases.len()
     }
 
-    pub(super) fn note_stored(&self, digest: BlobDigest, bytes: u64) {
+    pub(super) fn note_stored(&self, digest: Digest, bytes: u64) {
         self.state.lock().stored.put(digest, bytes);
     }
 

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use inquisitor_journal::{AttemptStore, BlobDigest, Inquiry, JournalError};
+use inquisitor_journal::{AttemptStore, Inquiry, JournalError};
 use inquisitor_peer::{Call, Channel, Class};
 use inquisitor_policy::SECRET_PREFIX;
-use inquisitor_values::{DataFormat, MAX_BLOB_BYTES};
+use inquisitor_values::{DataFormat, Digest, InquiryId, MAX_BLOB_BYTES};
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -74,7 +74,7 @@ impl AttemptStore for LeaderStore {
         *self.format.lock()
     }
 
-    async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
+    async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
         let mut inquiry: Option<Inquiry> = decode(&self.ask(protocol::INQUIRY, id).await?)?;
         if let Some(Inquiry { bounds, .. }) = &mut inquiry
             && self.format() >= DataFormat::V9
@@ -85,18 +85,18 @@ impl AttemptStore for LeaderStore {
         Ok(inquiry)
     }
 
-    async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError> {
+    async fn put_blob(&self, bytes: Vec<u8>) -> Result<Digest, JournalError> {
         let _turn =
             if bytes.len() as u64 > SMALL_PUT_BYTES { self.large_puts.acquire().await.ok() } else { None };
         decode(&self.send(protocol::PUT, bytes).await?)
     }
 
     /// The leader has checked the blob against its digest, and the connection is authenticated.
-    async fn blob(&self, digest: &str) -> Result<Vec<u8>, JournalError> {
+    async fn blob(&self, digest: &Digest) -> Result<Vec<u8>, JournalError> {
         Ok(self.ask(protocol::BLOB, digest).await?.into())
     }
 
-    async fn pushed(&self, inquiry: &str, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+    async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
         let batches: Vec<String> = decode(&self.ask(protocol::PUSHED, (inquiry, step)).await?)?;
         Ok(batches.into_iter().map(String::into_bytes).collect())
     }

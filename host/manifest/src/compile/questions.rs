@@ -277,9 +277,10 @@ impl Manifest {
             Axiom::Frozen { longest, .. } => Some(*longest),
             _ => None,
         });
-        let settling = longest.saturating_mul(u64::from(SETTLING_ROUNDS));
+        let settling = longest * u64::from(SETTLING_ROUNDS);
         // An interval of zero is reported as a mistake, but still gets here.
-        2 * frozen.max().unwrap_or(0).max(settling).div_ceil(shortest.max(1))
+        let longest_wait = frozen.max().unwrap_or_default().max(settling);
+        2 * longest_wait.as_nanos().div_ceil(shortest.as_nanos().max(1))
     }
 }
 

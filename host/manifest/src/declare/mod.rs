@@ -46,6 +46,8 @@ pub(crate) fn read_rest<Owner: DeclaredObject, T: Declared>(object: At<'_>) -> B
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::TimeSpan;
+
     use super::*;
     use crate::check::Checker;
     use crate::diagnostic::Diagnostics;
@@ -64,8 +66,8 @@ mod tests {
         #[field(value = TextRule::Name)]
         person: String,
         /// How long.
-        #[field(name = "for", value = duration_at_least(1000))]
-        length: Option<u64>,
+        #[field(name = "for", value = duration_at_least(TimeSpan::from_nanos(1000)))]
+        length: Option<TimeSpan>,
         /// How often.
         #[field(value = integer(1..=7), default = 5)]
         days: u32,
@@ -84,7 +86,7 @@ mod tests {
 
     #[test]
     fn one_declaration_reads_a_field_and_gives_its_default() {
-        let shift = Shift { person: "Ada".to_owned(), length: Some(2_000_000_000), days: 5 };
+        let shift = Shift { person: "Ada".to_owned(), length: Some(TimeSpan::from_secs(2)), days: 5 };
         assert_eq!(check_and_read("{ person: Ada, for: 2s }"), (Some(shift), Vec::new()));
     }
 

@@ -2,6 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use super::kind::{Declared, ValueKind};
 use crate::shape::{Shape, TextRule, Words};
 use crate::tree::At;
@@ -107,13 +109,13 @@ pub(crate) fn size() -> impl ValueKind<Value = u64> {
     Scalar { shape: Shape::Size, read: |at| at.size() }
 }
 
-/// A length of time above zero, read as nanoseconds.
-pub(crate) fn duration() -> impl ValueKind<Value = u64> {
-    duration_at_least(1)
+/// A length of time above zero.
+pub(crate) fn duration() -> impl ValueKind<Value = TimeSpan> {
+    duration_at_least(TimeSpan::NANOSECOND)
 }
 
-/// A length of time of at least `min` nanoseconds, read as nanoseconds.
-pub(crate) fn duration_at_least(min: u64) -> impl ValueKind<Value = u64> {
+/// A length of time of at least `min`.
+pub(crate) fn duration_at_least(min: TimeSpan) -> impl ValueKind<Value = TimeSpan> {
     Scalar { shape: Shape::Duration { min }, read: |at| at.duration() }
 }
 
@@ -122,8 +124,8 @@ pub(crate) fn whole_seconds() -> impl ValueKind<Value = u64> {
     Scalar { shape: Shape::Seconds, read: |at| at.whole_seconds() }
 }
 
-/// A date or a time, read as nanoseconds since the Unix epoch.
-pub(crate) fn date() -> impl ValueKind<Value = i64> {
+/// A date or a time.
+pub(crate) fn date() -> impl ValueKind<Value = Timestamp> {
     TextRule::Date.and_then(|text| units::instant(&text))
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
 
 use super::serial::SerialPort;
@@ -23,7 +24,7 @@ pub struct Limits {
     ///
     /// The value is in nanoseconds.
     #[field(value = duration())]
-    pub wall: Option<u64>,
+    pub wall: Option<TimeSpan>,
 }
 
 /// Access that the inquiry asks for.

@@ -1,5 +1,6 @@
 //! Axioms, which exclude readings that cannot be true.
 
+use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
 
 use super::MAX_DECLARATIONS;
@@ -52,7 +53,7 @@ pub enum Axiom {
         ///
         /// In nanoseconds.
         #[field(value = duration())]
-        per: u64,
+        per: TimeSpan,
     },
     /// Instruments agree with each other.
     #[object(name = "agreement-axiom")]
@@ -80,7 +81,7 @@ pub enum Axiom {
         ///
         /// In nanoseconds.
         #[field(name = "frozen", value = duration(), sign)]
-        longest: u64,
+        longest: TimeSpan,
     },
     /// A CEL expression is true.
     #[object(name = "expression-axiom")]

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
 
 use crate::declare::{Declared, TextRule, duration, list_of, map_of, number_above, probability};
@@ -22,18 +23,18 @@ pub struct Belief {
     pub transition: BTreeMap<String, BTreeMap<String, f64>>,
     /// The time for which `transition` holds, in nanoseconds.
     #[serde(default = "default_transition_time")]
-    pub per: u64,
+    pub per: TimeSpan,
     /// Probability from which a state counts as decided, above 0.5 and up to 1.
     pub decide_at: f64,
     /// The longest loss of data that is tolerated, in nanoseconds. `None` tolerates no loss.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub max_loss: Option<u64>,
+    pub max_loss: Option<TimeSpan>,
 }
 
 /// `belief.per` where the manifest does not say: an hour.
-pub const DEFAULT_TRANSITION_TIME: u64 = 3_600_000_000_000;
+pub const DEFAULT_TRANSITION_TIME: TimeSpan = TimeSpan::HOUR;
 
-fn default_transition_time() -> u64 {
+fn default_transition_time() -> TimeSpan {
     DEFAULT_TRANSITION_TIME
 }
 
@@ -51,13 +52,13 @@ pub(crate) struct WrittenBelief {
     transition: BTreeMap<String, BTreeMap<String, f64>>,
     /// The time that `transition` speaks of; 1 h.
     #[field(value = duration(), default = DEFAULT_TRANSITION_TIME)]
-    per: u64,
+    per: TimeSpan,
     /// Probability from which a state counts as decided; 0.95.
     #[field(value = number_above(0.5, 1.0), default = 0.95)]
     decide_at: f64,
     /// The longest loss of data that is tolerated. By default, any loss prevents VERIFIED.
     #[field(value = duration())]
-    max_loss: Option<u64>,
+    max_loss: Option<TimeSpan>,
 }
 
 /// The quantity, and its range by state.

@@ -1,5 +1,6 @@
 //! Instruments and their calibrations.
 
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::Parameters;
@@ -13,7 +14,7 @@ use crate::declare::{
 
 /// Shortest interval at which a continuous inquiry may observe an instrument, in nanoseconds (10 ms). Each
 /// observation stays in the ledger for ever.
-pub const MIN_PROBE_INTERVAL: u64 = 10_000_000;
+pub const MIN_PROBE_INTERVAL: TimeSpan = TimeSpan::from_millis(10);
 
 const MAX_CALIBRATION_POINTS: usize = 1000;
 /// Quantities that one instrument has calibrations for.
@@ -45,7 +46,7 @@ pub struct Instrument {
     ///
     /// In nanoseconds.
     #[field(name = "probeInterval", value = duration_at_least(MIN_PROBE_INTERVAL))]
-    pub probe_interval: Option<u64>,
+    pub probe_interval: Option<TimeSpan>,
     /// What its calibration certificate says; a list where it measures several quantities.
     #[field(name = "calibration", value = one_or_many(declared(), MAX_CALIBRATIONS), default)]
     pub calibrations: Vec<Calibration>,
@@ -77,12 +78,12 @@ pub struct Calibration {
     ///
     /// In nanoseconds since the Unix epoch.
     #[field(value = date())]
-    pub date: Option<i64>,
+    pub date: Option<Timestamp>,
     /// When the next calibration is due.
     ///
     /// In nanoseconds since the Unix epoch.
     #[field(value = date())]
-    pub due: Option<i64>,
+    pub due: Option<Timestamp>,
     /// Corrections by reading.
     ///
     /// In ascending order.

@@ -11,7 +11,7 @@
 //!    /// How long to wait before the step begins.
 //!    #[field(value = duration())]
 //!    #[serde(default, skip_serializing_if = "Option::is_none")]
-//!    pub wait: Option<u64>,
+//!    pub wait: Option<TimeSpan>,
 //!    ```
 //!
 //!    `value` names a kind of value from `declare/`, with its constraints. A `bool`, an `f64` and a type that derives

@@ -1,9 +1,10 @@
 //! Alarms, and the calendar of periods.
 
+use inquisitor_values::{TimeSpan, Timestamp};
+use jiff::ToSpan as _;
 use jiff::civil::Date;
 use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, ToSpan as _};
 use serde::{Deserialize, Serialize};
 
 use super::receivers::{Route, WrittenRoute};
@@ -11,9 +12,9 @@ use crate::declare::{Declared, TextRule, converted, duration_at_least, list_of, 
 
 const MAX_RECEIVERS: usize = 8;
 /// The shortest time between two reminders, in nanoseconds.
-const MIN_REMIND: u64 = 1_000_000_000;
+const MIN_REMIND: TimeSpan = TimeSpan::SECOND;
 /// `alarms.remind` if the manifest does not say, in nanoseconds.
-pub const DEFAULT_REMIND: u64 = 3_600_000_000_000;
+pub const DEFAULT_REMIND: TimeSpan = TimeSpan::HOUR;
 /// The shortest history of an inquiry with periods. Rounds wait in the history until they are archived.
 pub const MIN_PERIOD_HISTORY: u32 = 16;
 
@@ -21,7 +22,7 @@ pub const MIN_PERIOD_HISTORY: u32 = 16;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Monitoring {
     /// Nanoseconds between two reminders of an alarm that nobody has acknowledged.
-    pub remind: u64,
+    pub remind: TimeSpan,
     /// Who gets notices of alarms, and when.
     pub receivers: Vec<Route>,
     /// How the record is divided into periods, if it is.
@@ -48,7 +49,7 @@ pub(crate) struct Alarms {
     notify: Vec<Route>,
     /// The time between two reminders of an alarm that nobody has acknowledged; 1 h.
     #[field(value = duration_at_least(MIN_REMIND))]
-    remind: Option<u64>,
+    remind: Option<TimeSpan>,
 }
 
 /// `defaults.rs` removes the result from a manifest that asks for no monitoring.
@@ -68,8 +69,8 @@ pub struct AlarmRule {
     /// or none.
     ///
     /// In nanoseconds.
-    #[field(value = duration_at_least(0))]
-    pub delay: Option<u64>,
+    #[field(value = duration_at_least(TimeSpan::ZERO))]
+    pub delay: Option<TimeSpan>,
     /// How far a value must be back within the limit to close the alarm; by default the guard band.
     ///
     /// In the requirement's unit.
@@ -105,24 +106,22 @@ pub fn time_zone_named(name: &str) -> Option<TimeZone> {
 }
 
 impl Calendar {
-    /// The name of the period that contains `time`, and the start of the next one. Times are nanoseconds since the Unix
-    /// epoch. The name is like `2026-03-29`, `2026-W13` or `2026-03`.
-    pub fn period_at(&self, time: i64) -> (String, i64) {
+    /// The name of the period that contains `time`, and the start of the next one. The name is like `2026-03-29`, `2026-W13` or `2026-03`.
+    pub fn period_at(&self, time: Timestamp) -> (String, Timestamp) {
         // Validation has checked the name, and the zone database never drops one.
         let zone = time_zone_named(&self.time_zone).unwrap_or(TimeZone::UTC);
-        let today = zone.to_datetime(Timestamp::from_nanosecond(time.into()).unwrap_or_default()).date();
+        let today = zone.to_datetime(time.to_jiff()).date();
         let (format, days): (&str, i8) = match self.length {
             PeriodLength::Day => ("%Y-%m-%d", 1),
             PeriodLength::Week => ("%G-W%V", 7 - today.weekday().to_monday_zero_offset()),
             PeriodLength::Month => ("%Y-%m", today.days_in_month() - today.day() + 1),
         };
-        let start =
-            |date: Date| i64::try_from(zone.to_timestamp(date.at(0, 0, 0, 0)).ok()?.as_nanosecond()).ok();
+        let start = |date: Date| Timestamp::from_jiff(zone.to_timestamp(date.at(0, 0, 0, 0)).ok()?);
         // A clock that is set back at midnight shows the old date again after the next day has begun.
         let next = (0..2)
             .filter_map(|more| start(today.saturating_add((days + more).days())))
             .find(|next| *next > time);
-        (today.strftime(format).to_string(), next.unwrap_or(i64::MAX))
+        (today.strftime(format).to_string(), next.unwrap_or(Timestamp::MAX))
     }
 }
 
@@ -131,9 +130,9 @@ mod tests {
     use super::*;
 
     fn period(length: PeriodLength, zone: &str, time: &str) -> (String, String) {
-        let time = time.parse::<Timestamp>().unwrap().as_nanosecond() as i64;
+        let time = Timestamp::from_jiff(time.parse().unwrap()).unwrap();
         let (name, next) = Calendar { length, time_zone: zone.to_owned() }.period_at(time);
-        (name, Timestamp::from_nanosecond(next.into()).unwrap().to_string())
+        (name, next.to_jiff().to_string())
     }
 
     #[test]

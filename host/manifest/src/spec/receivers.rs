@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_values::TimeSpan;
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -24,7 +25,7 @@ pub struct Route {
     pub target: Target,
     /// The receiver is told only of alarms that nobody has acknowledged after this many nanoseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub after: Option<u64>,
+    pub after: Option<TimeSpan>,
 }
 
 /// A person or a system that gets notices of alarms.
@@ -35,8 +36,8 @@ pub(crate) struct WrittenRoute {
     #[field(value = TextRule::Name)]
     receiver: Option<String>,
     /// Tells this receiver only of alarms that nobody has acknowledged after this time.
-    #[field(value = duration_at_least(0))]
-    after: Option<u64>,
+    #[field(value = duration_at_least(TimeSpan::ZERO))]
+    after: Option<TimeSpan>,
     #[field(flatten)]
     inline: Receiver,
 }

@@ -1,5 +1,6 @@
 //! What must hold of the quantities, and the quantities that are calculated from others.
 
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::MAX_INSTRUMENTS;
@@ -52,12 +53,12 @@ pub struct Requirement {
     ///
     /// In nanoseconds since the Unix epoch.
     #[field(value = date())]
-    pub from: Option<i64>,
+    pub from: Option<Timestamp>,
     /// End of the period; the last reading, or now.
     ///
     /// In nanoseconds since the Unix epoch.
     #[field(value = date())]
-    pub until: Option<i64>,
+    pub until: Option<Timestamp>,
     /// The period where `from` or `until` is missing. `whole`: from the first reading of any instrument to the last.
     /// `recorded`: each instrument is judged over its own record.
     #[field(default)]
@@ -67,13 +68,13 @@ pub struct Requirement {
     ///
     /// In nanoseconds.
     #[field(value = duration())]
-    pub max_gap: Option<u64>,
+    pub max_gap: Option<TimeSpan>,
     /// The longest loss of data that is tolerated. By default, any loss prevents VERIFIED.
     ///
     /// In nanoseconds.
     #[field(value = duration())]
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub max_loss: Option<u64>,
+    pub max_loss: Option<TimeSpan>,
     /// Excursions that are permitted.
     #[field(value = list(0..=MAX_REQUIREMENTS), default)]
     pub allow: Vec<Allowance>,
@@ -138,19 +139,19 @@ pub struct Allowance {
     ///
     /// In nanoseconds.
     #[field(name = "for", value = duration(), after = in_total)]
-    pub longest: Option<u64>,
+    pub longest: Option<TimeSpan>,
     /// Longest duration of each excursion, such as an alarm delay or a defrost.
     ///
     /// In nanoseconds.
     #[field(value = duration())]
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub per_excursion: Option<u64>,
+    pub per_excursion: Option<TimeSpan>,
     /// Longest duration of all excursions together, such as a stability budget.
     ///
     /// In nanoseconds.
     #[field(value = duration())]
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub in_total: Option<u64>,
+    pub in_total: Option<TimeSpan>,
     /// Bound of the mean kinetic temperature.
     #[field(name = "mean_kinetic_temperature")]
     pub kinetic: Option<KineticBound>,
@@ -167,11 +168,11 @@ pub struct KineticBound {
     ///
     /// In nanoseconds.
     #[field(value = duration_at_least(MIN_KINETIC_WINDOW))]
-    pub window: u64,
+    pub window: TimeSpan,
 }
 
 /// Shorter windows would be made of too few five-minute means.
-const MIN_KINETIC_WINDOW: u64 = 3_600_000_000_000;
+const MIN_KINETIC_WINDOW: TimeSpan = TimeSpan::HOUR;
 
 /// How measurement uncertainty enters a decision (JCGM 106:2012).
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]

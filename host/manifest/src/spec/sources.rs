@@ -1,5 +1,6 @@
 //! Where the data of an inquiry come from, and who is told of its verdict.
 
+use inquisitor_values::Digest;
 use serde::{Deserialize, Serialize};
 
 use super::{MAX_FILES, Parameters};
@@ -76,7 +77,7 @@ pub enum Substrate {
         /// SHA-256 of the content, lower-case hex.
         sha256: String,
         /// The blob that holds the content.
-        blob: String,
+        blob: Digest,
         /// Format, delimiter, header, types.
         parameters: Parameters,
     },
@@ -154,7 +155,7 @@ pub struct SentContent {
     /// SHA-256 of the content, lower-case hex.
     pub sha256: String,
     /// The blob that holds the content.
-    pub blob: String,
+    pub blob: Digest,
 }
 
 impl NamedFile {
@@ -197,7 +198,7 @@ impl Substrate {
     }
 
     /// The blobs of its files that came with the submission.
-    pub fn blobs(&self) -> Vec<&String> {
+    pub fn blobs(&self) -> Vec<&Digest> {
         match self {
             Self::Brought { blob, .. } => vec![blob],
             Self::Files { files, .. } => {

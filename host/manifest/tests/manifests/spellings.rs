@@ -1,10 +1,12 @@
 //! Both spellings, and the value that each section becomes.
 
-use crate::common::Installed;
 use inquisitor_manifest::plan::Action;
 use inquisitor_manifest::spec::{Axiom, Center, Destination, Method, ProtocolKind, Substrate, TestKind};
 use inquisitor_manifest::{Spelling, parse, parse_bytes, validate};
+use inquisitor_values::TimeSpan;
 use serde_json::json;
+
+use crate::common::Installed;
 
 const HELLO: &str = include_str!("fixtures/hello-world.yaml");
 const QUICKSTART: &str = include_str!("fixtures/quickstart.yaml");
@@ -29,9 +31,9 @@ fn every_section_is_understood() {
     insta::assert_json_snapshot!("everything", manifest);
     assert_eq!(manifest.execution.timeout, Some(3600));
     assert_eq!(manifest.limits.memory, Some(64 << 20));
-    assert_eq!(manifest.limits.wall, Some(10_000_000_000));
+    assert_eq!(manifest.limits.wall, Some(TimeSpan::from_secs(10)));
     assert_eq!(manifest.arbitration.method, Method::BrooksIyengar);
-    assert!(matches!(&manifest.falsification.axioms[1], Axiom::Rate { per: 60_000_000_000, .. }));
+    assert!(matches!(&manifest.falsification.axioms[1], Axiom::Rate { per: TimeSpan::MINUTE, .. }));
     assert!(matches!(&manifest.falsification.axioms[2], Axiom::Agreement { of: Center::Mean, .. }));
     assert_eq!(manifest.analysis.statistical[0].test, TestKind::Anova);
     assert!(
@@ -90,7 +92,7 @@ fn the_kubernetes_spelling_fills_what_it_may_leave_out() {
     assert_eq!(phases, ["initialization", "execution", "reporting"]);
     let ids: Vec<&str> = manifest.instruments.iter().map(|instrument| instrument.id.as_str()).collect();
     assert_eq!(ids, ["thermal", "rfid", "rfid-2", "rfid-3"]);
-    assert_eq!(manifest.instruments[0].probe_interval, Some(10_000_000_000));
+    assert_eq!(manifest.instruments[0].probe_interval, Some(TimeSpan::from_secs(10)));
     assert_eq!(manifest.arbitration, Default::default());
     let plan = validated.plan.unwrap();
     let names: Vec<&str> = plan.steps.iter().map(|step| step.name.as_str()).collect();
@@ -98,7 +100,7 @@ fn the_kubernetes_spelling_fills_what_it_may_leave_out() {
     assert_eq!(names[4], "execution/thermal");
     assert_eq!(plan.steps[4].after, [0, 1, 2, 3]);
     assert_eq!(plan.steps[8].action, Action::Report);
-    assert_eq!(plan.instruments["rfid"].probe_interval, Some(30_000_000_000));
+    assert_eq!(plan.instruments["rfid"].probe_interval, Some(TimeSpan::from_secs(30)));
 }
 
 #[test]

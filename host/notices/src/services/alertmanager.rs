@@ -1,29 +1,35 @@
 //! Version 2 of Alertmanager's API.
 
+use std::time::Duration;
+
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_ledger::rfc3339;
+use inquisitor_values::{TimeSpan, Timestamp};
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
 use super::channel::{Channel, SendResult};
-use crate::clock::{DAY, MINUTE, now};
 use crate::message::{Item, Message};
 
 /// Alertmanager's settings for how long it holds an alert back, with their defaults.
-const WAITS: [(&str, i64); 2] = [("group_wait", MINUTE / 2), ("group_interval", 5 * MINUTE)];
+const WAITS: [(&str, TimeSpan); 2] =
+    [("group_wait", TimeSpan::from_secs(30)), ("group_interval", TimeSpan::from_mins(5))];
 /// An alert outlasts those waits by this time.
-const MARGIN: i64 = MINUTE / 12;
+const MARGIN: TimeSpan = TimeSpan::from_secs(5);
 
 /// `key` is that of the recipient.
 pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendResult {
     // A host that dies must not resolve its open alarms at once.
     let end = |item: &Item| {
-        item.alarm().closing.map_or(now() + DAY, |closing| closing.until.max(item.alarm().incident.raised))
+        item.alarm().closing.map_or(Timestamp::now() + TimeSpan::DAY, |closing| {
+            closing.until.max(item.alarm().incident.raised)
+        })
     };
-    let shortest = if items.iter().all(Item::is_open) { 0 } else { shortest_alert(channel).await };
+    let shortest =
+        if items.iter().all(Item::is_open) { TimeSpan::ZERO } else { shortest_alert(channel).await };
     let held = |item: &Item| {
-        let until = item.one.deliveries.get(key).map_or_else(now, |first| first.last) + shortest;
-        if !item.is_open() && now() < until { Some(alert(channel, item, until)) } else { None }
+        let until = item.one.deliveries.get(key).map_or_else(Timestamp::now, |first| first.last) + shortest;
+        if !item.is_open() && Timestamp::now() < until { Some(alert(channel, item, until)) } else { None }
     };
     // Alertmanager never shortens a firing alert. So a short alarm resolves, and at once fires for its remaining time.
     let rounds = [
@@ -39,11 +45,12 @@ pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendRe
 }
 
 pub(super) async fn test(channel: &Channel, message: &Message) -> SendResult {
-    let ends = shortest_alert(channel).await + now();
+    let shortest = shortest_alert(channel).await;
+    let ends = Timestamp::now() + shortest;
     let alerts = json!([{
         "labels": { "alertname": "InquisitorAlarm", "severity": "critical", "cause": "test" },
         "annotations": { "summary": message.subject, "description": message.text },
-        "startsAt": rfc3339(now()),
+        "startsAt": rfc3339(Timestamp::now()),
         "endsAt": rfc3339(ends),
     }]);
     channel.post(&url(channel, "alerts"), &alerts).await.map(drop)
@@ -57,29 +64,34 @@ fn url(channel: &Channel, resource: &str) -> String {
 }
 
 /// How long an alert must fire. Alertmanager tells nobody of one that resolves while it is held back.
-async fn shortest_alert(channel: &Channel) -> i64 {
+async fn shortest_alert(channel: &Channel) -> TimeSpan {
     let status: Value = serde_json::from_str(&channel.get(&url(channel, "status")).await.unwrap_or_default())
         .unwrap_or_default();
     let config: Value =
         serde_saphyr::from_str(status["config"]["original"].as_str().unwrap_or_default()).unwrap_or_default();
-    WAITS.map(|(name, default)| longest(&config["route"], name, default)).into_iter().fold(0, i64::max)
+    WAITS
+        .map(|(name, default)| longest(&config["route"], name, default))
+        .into_iter()
+        .fold(TimeSpan::ZERO, TimeSpan::max)
         + MARGIN
 }
 
 /// The longest value of a setting in a tree of routes.
-fn longest(route: &Value, name: &str, inherited: i64) -> i64 {
+fn longest(route: &Value, name: &str, inherited: TimeSpan) -> TimeSpan {
     let own = route[name].as_str().map_or(inherited, |text| {
-        text.parse().map_or(DAY, |wait: SignedDuration| wait.as_nanos().clamp(0, DAY.into()) as i64)
+        let Ok(wait) = text.parse::<SignedDuration>() else { return TimeSpan::DAY };
+        // A negative wait counts as none.
+        TimeSpan::from(Duration::try_from(wait).unwrap_or_default()).min(TimeSpan::DAY)
     });
     route["routes"]
         .as_array()
         .into_iter()
         .flatten()
         .map(|child| longest(child, name, own))
-        .fold(own, i64::max)
+        .fold(own, TimeSpan::max)
 }
 
-fn alert(channel: &Channel, item: &Item, ends: i64) -> Value {
+fn alert(channel: &Channel, item: &Item, ends: Timestamp) -> Value {
     let alarm = Alarm::from(item.one.stored.clone());
     let text = |number: Option<f64>| number.map(|number| number.to_string());
     let annotations = [

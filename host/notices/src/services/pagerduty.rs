@@ -1,11 +1,11 @@
 //! Version 2 of PagerDuty's Events API.
 
 use inquisitor_journal::lineage::Notice;
+use inquisitor_values::Timestamp;
 use inquisitor_values::text::cut;
 use serde_json::json;
 
 use super::channel::{Channel, SendResult};
-use crate::clock::now;
 use crate::message::{Item, Message};
 
 /// A summary may have 1,024 characters.
@@ -17,19 +17,20 @@ pub(crate) async fn post(channel: &Channel, incident: &[Item], notice: Notice) -
     let alarm = incident[0].alarm();
     let key = first.outage.map_or_else(
         || format!("{}-{}", alarm.inquiry, alarm.id),
-        |outage| format!("outage-{}", outage.until),
+        |outage| format!("outage-{}", outage.until.as_nanos()),
     );
     let action = match notice {
         Notice::Opened | Notice::Reminder => "trigger",
         Notice::Acknowledged => "acknowledge",
         Notice::Closed => "resolve",
     };
-    event(channel, action, &key, &first.name(), &Message::of(incident, &channel.pages, now())).await
+    event(channel, action, &key, &first.name(), &Message::of(incident, &channel.pages, Timestamp::now()))
+        .await
 }
 
 /// The incident stays open, so that it pages somebody.
 pub(super) async fn test(channel: &Channel, message: &Message) -> SendResult {
-    event(channel, "trigger", &format!("test-{}", now()), "Inquisitor", message).await
+    event(channel, "trigger", &format!("test-{}", Timestamp::now().as_nanos()), "Inquisitor", message).await
 }
 
 async fn event(channel: &Channel, action: &str, key: &str, source: &str, message: &Message) -> SendResult {

@@ -6,11 +6,11 @@ use inquisitor_journal::lineage::Notice;
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::digest;
 use inquisitor_manifest::spec::fill;
+use inquisitor_values::Timestamp;
 use serde_json::{Value, json};
 
 use super::channel::{Channel, SendResult};
 use super::signature::signature;
-use crate::clock::now;
 use crate::message::{Item, Message};
 
 /// Each attempt at the same notice has the same `id`.
@@ -18,7 +18,7 @@ pub(crate) async fn post(channel: &Channel, id: &str, body: &(impl ToString + Sy
     // Dots separate the parts of the signed text.
     let id = id.replace('.', "_");
     let body = body.to_string();
-    let now = jiff::Timestamp::now().as_second();
+    let now = Timestamp::now().as_secs();
     let mut request =
         Request::post(&channel.receiver.url).header("webhook-id", &id).header("webhook-timestamp", now);
     if let Some(key) = &channel.receiver.secret {
@@ -31,16 +31,19 @@ pub(crate) async fn post(channel: &Channel, id: &str, body: &(impl ToString + Sy
 pub(crate) async fn post_alarm(channel: &Channel, item: &Item, notice: Notice, key: &str) -> SendResult {
     let alarm = item.alarm();
     let kind = notice.name();
-    let (at, count) = match (notice, alarm.closing) {
-        (Notice::Reminder, _) => (now(), item.one.deliveries.get(key).map_or(0, |before| before.last)),
-        (Notice::Closed, Some(closing)) => (closing.until, 0),
-        _ => (alarm.opened, 0),
+    // The time of the previous notice tells one reminder from the next.
+    let (at, previous) = match (notice, alarm.closing) {
+        (Notice::Reminder, _) => {
+            (Timestamp::now(), item.one.deliveries.get(key).map_or(Timestamp::EPOCH, |before| before.last))
+        }
+        (Notice::Closed, Some(closing)) => (closing.until, Timestamp::EPOCH),
+        _ => (alarm.opened, Timestamp::EPOCH),
     };
     let mut data = json!(Alarm::from(item.one.stored.clone()));
     (data["name"], data["page"]) = (json!(item.inquiry.plan.name), json!(item.page(&channel.pages)));
     data["link"] = json!(format!("{}/v1/alarms/{}", channel.pages, alarm.id));
     let body = json!({ "type": format!("alarm.{kind}"), "timestamp": rfc3339(at), "data": data });
-    post(channel, &format!("{}_{}_{kind}_{count}", alarm.inquiry, alarm.id), &body).await
+    post(channel, &format!("{}_{}_{kind}_{}", alarm.inquiry, alarm.id, previous.as_nanos()), &body).await
 }
 
 pub(super) async fn tell(channel: &Channel, message: &Message) -> SendResult {
@@ -48,9 +51,9 @@ pub(super) async fn tell(channel: &Channel, message: &Message) -> SendResult {
         channel.receiver.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
     let body = match &channel.receiver.body {
         Some(template) => filled(template, content_type.map_or("json", |(_, value)| value), message).ok_or("a secret in `body` has `{{`")?,
-        None => json!({ "type": "test", "timestamp": rfc3339(now()), "data": { "summary": message.subject, "page": message.link } }).to_string(),
+        None => json!({ "type": "test", "timestamp": rfc3339(Timestamp::now()), "data": { "summary": message.subject, "page": message.link } }).to_string(),
     };
-    post(channel, &digest(format!("{}{body}", now()).as_bytes())[..32], &body).await
+    post(channel, &digest(format!("{}{body}", Timestamp::now().as_nanos()).as_bytes())[..32], &body).await
 }
 
 fn filled(template: &str, content_type: &str, message: &Message) -> Option<String> {

@@ -8,6 +8,7 @@ use inquisitor_findings::format;
 use inquisitor_manifest::spec::time_zone_named;
 use inquisitor_report::{Audience, Times};
 use inquisitor_substrate::description::Zone;
+use inquisitor_values::Timestamp;
 
 /// The records of a file that are listed.
 const MAX_RECORDS: usize = 8;
@@ -94,7 +95,9 @@ impl Reading {
             name: export.shown.clone(),
             records,
             rows: description.rows,
-            period: description.period.map(|(from, until)| times.span(from, until)),
+            period: description
+                .period
+                .map(|(from, until)| times.span(Timestamp::from_nanos(from), Timestamp::from_nanos(until))),
             zone,
             notes: export.notes.iter().cloned().chain(assumptions).chain(missing).collect(),
             first_lines: description.first_lines,

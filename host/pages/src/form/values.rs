@@ -13,6 +13,7 @@ use inquisitor_app::App;
 use inquisitor_app::gate::Principal;
 use inquisitor_server::api::extract;
 use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_values::TimeSpan;
 use multer::Multipart;
 
 pub(super) const GRANT: &str = "grant";
@@ -111,7 +112,7 @@ impl Form {
     }
 
     /// In nanoseconds.
-    pub(crate) fn duration(&self, name: &str) -> Result<Option<u64>> {
+    pub(crate) fn duration(&self, name: &str) -> Result<Option<TimeSpan>> {
         let read = |text: &str| {
             let words = [
                 ("minute", "min"),
@@ -126,7 +127,7 @@ impl Form {
                 .iter()
                 .fold(text.replace(' ', "").to_lowercase(), |text, (word, unit)| text.replace(word, unit));
             let length = inquisitor_manifest::duration(&text)
-                .filter(|length| *length > 0 && text.ends_with(char::is_alphabetic));
+                .filter(|length| *length > TimeSpan::ZERO && text.ends_with(char::is_alphabetic));
             length.ok_or_else(|| {
                 HttpError::bad_request(format!(
                     "`{name}` must be a length of time with its unit, such as 30 min or 2 h"
@@ -204,7 +205,7 @@ mod tests {
             ["± 0,5", "−25", "1,000", "8 °C", "NaN"].map(|text| with("a", text).number("a").ok().flatten());
         assert_eq!(numbers, [Some(0.5), Some(-25.0), None, None, None]);
         let seconds = ["30 minutes", "1 h 5 min", "2 Days", "9 seconds", "30"]
-            .map(|text| Some(with("a", text).duration("a").ok()?? / 1_000_000_000));
+            .map(|text| Some(with("a", text).duration("a").ok()??.as_secs()));
         assert_eq!(seconds, [Some(1800), Some(3900), Some(172_800), Some(9), None]);
     }
 }

@@ -34,9 +34,8 @@ pub(super) fn of(frame: &Frame, details: &InquiryDetails, finding: Option<&Findi
     let summaries = finding.iter().flat_map(|finding| &finding.instruments);
     let summaries: HashMap<&str, &InstrumentSummary> =
         summaries.map(|one| (one.instrument.as_str(), one)).collect();
-    let silent = finding
-        .map(|finding| overdue(finding, details.inquiry.submitted.0.as_nanos(), frame.now))
-        .unwrap_or_default();
+    let silent =
+        finding.map(|finding| overdue(finding, details.inquiry.submitted.0, frame.now)).unwrap_or_default();
     let silent = silent.iter().map(|one| (one.instrument.as_str(), "It is silent."));
     let failed = details
         .step_details

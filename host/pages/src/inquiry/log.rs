@@ -8,6 +8,7 @@ use inquisitor_app::App;
 use inquisitor_app::gate::Principal;
 use inquisitor_app::queries::inquiries;
 use inquisitor_server::problem::Result;
+use inquisitor_values::InquiryId;
 use inquisitor_values::text::cut;
 
 /// The steps whose logs are merged, unless the reader chooses one.
@@ -47,8 +48,15 @@ impl Log {
         steps.truncate(MAX_STEPS);
         let mut lines = Vec::new();
         for step in &steps {
-            for attempt in
-                inquiries::logs(app, principal, &details.inquiry.id, step.step.position, None).await?.attempts
+            for attempt in inquiries::logs(
+                app,
+                principal,
+                &InquiryId::new(&details.inquiry.id),
+                step.step.position,
+                None,
+            )
+            .await?
+            .attempts
             {
                 let logged =
                     attempt.lines[attempt.lines.len().saturating_sub(MAX_LINES)..].iter().map(|line| {

@@ -21,6 +21,7 @@ use inquisitor_report::{Audience, Overview, Plot, Summary, Times};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::api::extract::Query;
 use inquisitor_server::problem::Result;
+use inquisitor_values::InquiryId;
 use inquisitor_values::text::cut;
 use serde::Deserialize;
 
@@ -129,7 +130,7 @@ pub(super) async fn page(
         period,
         answer,
         last_entry,
-        empty_push: app.caches.empty_pushes.of(&id).map(|(at, why)| (Rfc3339::from_nanos(at), why)),
+        empty_push: app.caches.empty_pushes.of(&id).map(|(at, why)| (Rfc3339(at), why)),
         alarms: alarms::of(&app, &principal, Some(&id), None).await?,
         pauses: coming_pauses(&app, &principal, &frame, &id).await?,
         periods: periods::list(&app, &principal, &id, older).await?,
@@ -148,9 +149,14 @@ pub(super) async fn page(
 }
 
 /// The pauses that have not ended.
-async fn coming_pauses(app: &App, principal: &Principal, frame: &Frame, id: &str) -> Result<Vec<Pause>> {
+async fn coming_pauses(
+    app: &App,
+    principal: &Principal,
+    frame: &Frame,
+    id: &InquiryId,
+) -> Result<Vec<Pause>> {
     let all = pauses::list(app, principal, id).await?.items.into_iter();
-    Ok(all.filter(|pause| pause.until.0.as_nanos() > frame.now).take(MAX_SENTENCES).collect())
+    Ok(all.filter(|pause| pause.until.0 > frame.now).take(MAX_SENTENCES).collect())
 }
 
 impl ShownFinding {
@@ -167,7 +173,7 @@ impl ShownFinding {
         let times = frame.times_of(&steps);
         steps.retain(|_| choices.period.is_none());
         let summary = Summary {
-            inquiry: &inquiry.id,
+            inquiry: &InquiryId::new(&inquiry.id),
             name: &inquiry.name,
             belief: None,
             finding,

@@ -3,6 +3,7 @@
 use inquisitor_api_types::inquiries::{InquiryDetails, StepDetails};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_values::text::cut;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::MAX_ROWS;
 use crate::frame::duration;
@@ -35,10 +36,10 @@ pub(super) struct Step {
 
 impl Timeline {
     /// If there are too many steps, those with a message are preferred.
-    pub(super) fn of(details: &InquiryDetails, now: i64) -> Self {
+    pub(super) fn of(details: &InquiryDetails, now: Timestamp) -> Self {
         let span = |step: &StepDetails| {
-            let from = step.started?.0.as_nanos();
-            Some((from, step.ended.map_or(now, |ended| ended.0.as_nanos()).max(from)))
+            let from = step.started?.0;
+            Some((from, step.ended.map_or(now, |ended| ended.0).max(from)))
         };
         let mut listed: Vec<&StepDetails> = details.step_details.iter().collect();
         listed.sort_by_key(|step| step.message.is_none());
@@ -46,7 +47,8 @@ impl Timeline {
         listed.sort_by_key(|step| step.step.position);
         let spans = listed.iter().filter_map(|step| span(step));
         let (first, last) = spans.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))).unwrap_or_default();
-        let percent = |time: i64| (100.0 - MIN_WIDTH) * time as f64 / (last - first).max(1) as f64;
+        let whole = last.since(first).max(TimeSpan::NANOSECOND);
+        let percent = |part: TimeSpan| (100.0 - MIN_WIDTH) * part.as_nanos_f64() / whole.as_nanos_f64();
         let row = |step: &StepDetails| Step {
             position: step.step.position,
             name: step.step.name.clone(),
@@ -61,7 +63,8 @@ impl Timeline {
             attempts: step.attempts,
             next_attempt: step.next_attempt,
             took: span(step).map(|(from, until)| duration(until.abs_diff(from))),
-            bar: span(step).map(|(from, until)| (percent(from - first), percent(until - from) + MIN_WIDTH)),
+            bar: span(step)
+                .map(|(from, until)| (percent(from.since(first)), percent(until.since(from)) + MIN_WIDTH)),
         };
         Self { length: duration(last.abs_diff(first)), steps: listed.into_iter().map(row).collect() }
     }

@@ -18,6 +18,7 @@ use inquisitor_findings::finding::State;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Query;
 use inquisitor_server::problem::Result;
+use inquisitor_values::InquiryId;
 use inquisitor_values::text::cut;
 use serde::Deserialize;
 
@@ -92,7 +93,7 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
             title: one.receiver,
             link: if frame.may(Action::ReceiverRead) { "/receivers" } else { "/alarms" }.to_owned(),
             text: cut(&format!("gets no notices: {}", one.why), MAX_TEXT),
-            age: Some(frame.age(one.since.0.as_nanos())),
+            age: Some(frame.age(one.since.0)),
             action: None,
         }));
     add_alarms(app, frame, open, &mut matters).await?;
@@ -113,7 +114,7 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
             action: None,
         });
     }
-    matters.extend(board.waiting.iter().filter(|one| frame.now - one.since > STUCK_AFTER).map(|one| {
+    matters.extend(board.waiting.iter().filter(|one| frame.now.since(one.since) > STUCK_AFTER).map(|one| {
         Matter {
             badge: Badge::new("warn", "Stuck"),
             title: one.inquiry.name.clone(),
@@ -151,7 +152,7 @@ async fn add_alarms(app: &App, frame: &Frame, alarms: &[Alarm], matters: &mut Ve
 }
 
 async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
-    let name = app.conductor.summary(&alarm.inquiry).await?.map(|inquiry| inquiry.name);
+    let name = app.conductor.summary(&InquiryId::new(&alarm.inquiry)).await?.map(|inquiry| inquiry.name);
     let ended =
         alarm.until.as_ref().map(|until| format!("; ended {}", frame.time(until))).unwrap_or_default();
     // A sensor with a requirement of its own name stands for itself.
@@ -164,7 +165,7 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
         title,
         link: format!("/alarms/{}", alarm.id),
         text: format!("{part}{}{ended}", alarm.summary),
-        age: if alarm.until.is_none() { Some(frame.age(alarm.since.0.as_nanos())) } else { None },
+        age: if alarm.until.is_none() { Some(frame.age(alarm.since.0)) } else { None },
         action: if alarm.acknowledgement.is_none() && frame.may(Action::AlarmAcknowledge) {
             Some("Acknowledge")
         } else {

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use inquisitor_findings::finding::Spot;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 /// The size of the drawing. The page stretches it to the tile.
 const WIDTH: f64 = 240.0;
@@ -17,17 +18,22 @@ pub(super) struct Sparkline {
 
 impl Sparkline {
     /// The scale includes the limits, so that noise far from them looks flat. The line has a hole at each gap.
-    pub(super) fn of(course: &[Spot], limits: [Option<f64>; 2], max_gap: Option<u64>) -> Self {
+    pub(super) fn of(course: &[Spot], limits: [Option<f64>; 2], max_gap: Option<TimeSpan>) -> Self {
         let all = || course.iter().map(|spot| spot.value).chain(limits.into_iter().flatten());
         let least = all().fold(f64::INFINITY, f64::min);
         let greatest = all().fold(f64::NEG_INFINITY, f64::max);
         let y = |value: f64| {
             HEIGHT * if greatest > least { (greatest - value) / (greatest - least) } else { 0.5 }
         };
-        let first = course.first().map_or(0, |spot| spot.time);
-        let last = course.last().map_or(0, |spot| spot.time);
-        let x = |time: i64| {
-            WIDTH * if last > first { time.abs_diff(first) as f64 / last.abs_diff(first) as f64 } else { 1.0 }
+        let first = course.first().map_or(Timestamp::EPOCH, |spot| spot.time);
+        let last = course.last().map_or(Timestamp::EPOCH, |spot| spot.time);
+        let x = |time: Timestamp| {
+            WIDTH
+                * if last > first {
+                    time.abs_diff(first).as_nanos_f64() / last.abs_diff(first).as_nanos_f64()
+                } else {
+                    1.0
+                }
         };
         let mut line = Self { values: String::new(), limits: String::new() };
         for part in course.chunk_by(|a, b| max_gap.is_none_or(|max_gap| a.time.abs_diff(b.time) <= max_gap)) {
@@ -55,8 +61,9 @@ mod tests {
 
     #[test]
     fn the_line_lies_between_its_limits_and_has_a_hole_at_a_gap() {
-        let course = [(0, 5.0), (1, 8.0), (4, 2.0)].map(|(time, value)| Spot { time, value });
-        let line = Sparkline::of(&course, [Some(2.0), Some(8.0)], Some(2));
+        let course = [(0, 5.0), (1, 8.0), (4, 2.0)]
+            .map(|(time, value)| Spot { time: Timestamp::from_nanos(time), value });
+        let line = Sparkline::of(&course, [Some(2.0), Some(8.0)], Some(TimeSpan::from_nanos(2)));
         assert_eq!((&*line.values, &*line.limits), ("M0 30 0 30 60 0M240 60 240 60", "M0 60H240M0 0H240"));
     }
 

@@ -10,6 +10,7 @@ use inquisitor_app::gate::Action;
 use inquisitor_app::queries::receivers;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;
+use inquisitor_values::InquiryId;
 
 use self::edit::{KINDS, type_of};
 use crate::form::Form;
@@ -34,7 +35,7 @@ pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: For
     let tested = match (form.filled("remove"), form.filled("watch")) {
         _ if !form.is_sent => Vec::new(),
         (Some(name), _) => admission::remove(&app, &principal, &tenant, name).await.map(|()| Vec::new())?,
-        (_, Some(id)) => admission::test_inquiry(&app, &principal, id).await?.items,
+        (_, Some(id)) => admission::test_inquiry(&app, &principal, &InquiryId::new(id)).await?.items,
         _ => admission::test_named(&app, &principal, &tenant, form.get("test")).await?.items,
     };
     let mut receivers = receivers::list(&app, &principal, &tenant).await?;

@@ -15,6 +15,7 @@ use inquisitor_manifest::digest;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Path;
 use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_values::Timestamp;
 use inquisitor_values::text::cut;
 
 use super::connection::{WAYS, Way};
@@ -150,7 +151,7 @@ pub(crate) async fn connect(
             instrument,
             replaces,
             origin: frame.origin.clone(),
-            listens_until: 0,
+            listens_until: Timestamp::EPOCH,
             channel: String::new(),
         };
         let contact = Contact { app: &app, principal: &principal, tenant: &tenant, grants: form.grants() };

@@ -131,7 +131,7 @@ pub(crate) async fn pause(
         if let Ok(pause) = form.get("end").parse() {
             alarms::end_pause(&app, &principal, &id, pause).await?;
         } else {
-            let until = rfc3339(frame.now.saturating_add_unsigned(form.duration("length")?.unwrap_or(0)));
+            let until = rfc3339(frame.now + form.duration("length")?.unwrap_or_default());
             let subjects = if form.filled("all").is_some() { Vec::new() } else { vec![name.to_owned()] };
             alarms::pause(
                 &app,

@@ -21,8 +21,8 @@ use inquisitor_manifest::spec::Calibration;
 use inquisitor_report::{Plot, reading_in_words};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::problem::Result;
+use inquisitor_values::Timestamp;
 use inquisitor_values::text::cut;
-use jiff::Timestamp;
 
 use super::list::told;
 use crate::alarms;
@@ -49,7 +49,7 @@ struct Sensor {
     /// Why the latest attempt gave no reading.
     failure: Option<String>,
     /// The lowest and the highest reading of today, each with its time.
-    today: Vec<(&'static str, String, i64)>,
+    today: Vec<(&'static str, String, Timestamp)>,
     from: String,
     /// The name of the chosen range, or what is wrong with it.
     range: Result<String, AppError>,
@@ -108,7 +108,7 @@ pub(crate) async fn page(
             chart::draw(&app, &principal, id, Some(&range), first).await.unwrap_or_default()
         }
     };
-    let today = range_name(&time_zone.to_datetime(Timestamp::now()).date().to_string(), "", &name);
+    let today = range_name(&time_zone.to_datetime(Timestamp::now().to_jiff()).date().to_string(), "", &name);
     let wanted = quantity.clone();
     let today = chart::draw(&app, &principal, id, Some(&today), move |finding, numbers| {
         extremes(&wanted, finding, numbers)
@@ -148,7 +148,11 @@ pub(crate) async fn page(
 }
 
 /// The numbers are those of one sensor, which has another name before each change of its calibration.
-fn extremes(quantity: &str, finding: &Finding, numbers: &Numbers<'_>) -> Vec<(&'static str, String, i64)> {
+fn extremes(
+    quantity: &str,
+    finding: &Finding,
+    numbers: &Numbers<'_>,
+) -> Vec<(&'static str, String, Timestamp)> {
     let Some((_, unit)) = numbers.quantities().find(|(known, _)| *known == quantity) else {
         return Vec::new();
     };
@@ -176,7 +180,7 @@ impl Sensor {
         )
     }
 
-    fn date(&self, time: &i64) -> String {
-        inquisitor_values::Timestamp::from_nanos(*time).to_jiff().strftime("%Y-%m-%d").to_string()
+    fn date(&self, time: &Timestamp) -> String {
+        time.to_jiff().strftime("%Y-%m-%d").to_string()
     }
 }

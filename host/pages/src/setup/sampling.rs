@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_app::admission::{self, admit_addresses};
-use inquisitor_app::clock::now;
 use inquisitor_app::error::{AppError, Result};
 use inquisitor_app::gate::policy::Address;
 use inquisitor_app::gate::{Action, Principal};
@@ -20,6 +19,7 @@ use inquisitor_net::Trust;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::MIN_SECRET_BYTES;
 use inquisitor_policy::{Bounds, SECRET_PREFIX};
+use inquisitor_values::Timestamp;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
@@ -75,7 +75,7 @@ impl Contact<'_> {
         }
         draft.channel.clone_from(&name);
         if draft.instrument.get("source").is_some() {
-            draft.listens_until = now() + LISTENS.as_nanos() as i64;
+            draft.listens_until = Timestamp::now() + LISTENS.into();
         }
         let sample = match draft.instrument["source"]["type"].as_str() {
             Some("push") => {
@@ -138,7 +138,7 @@ impl Contact<'_> {
                 }
             };
             if timeout(LISTENS, futures::future::join(listening, keeping)).await.is_ok() {
-                let ended = SensorDraft { listens_until: now(), ..draft };
+                let ended = SensorDraft { listens_until: Timestamp::now(), ..draft };
                 let _ = conductor.propose(Command::save(&tenant, &ended.channel, &ended)).await;
             }
         });

@@ -9,8 +9,9 @@ use inquisitor_app::gate::policy::Address;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::watches;
 use inquisitor_conductor::Summary;
-use inquisitor_journal::{AttemptStore as _, InquiryId};
+use inquisitor_journal::AttemptStore as _;
 use inquisitor_policy::Origin;
+use inquisitor_values::InquiryId;
 
 use super::document::Document;
 
@@ -22,7 +23,7 @@ pub(crate) struct Watch {
 
 impl Watch {
     pub(crate) async fn find(app: &App, principal: &Principal, id: &str) -> Result<Self> {
-        let inquiry = watches::newest(app, principal, id).await?;
+        let inquiry = watches::newest(app, principal, &InquiryId::new(id)).await?;
         Ok(Self {
             text: String::from_utf8_lossy(&app.conductor.blob(&inquiry.manifest).await?).into_owned(),
             inquiry,

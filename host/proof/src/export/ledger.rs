@@ -7,6 +7,7 @@ use inquisitor_findings::CLOCK_TOLERANCE;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Period;
 use inquisitor_ledger::{Entry, SignedCheckpoint, TlogProof};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::error::{ExportError, Result};
 use super::members::Members;
@@ -43,7 +44,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// The entry with the final finding of an inquiry.
-    pub(super) async fn conclusion(&self, id: &str) -> Result<Found> {
+    pub(super) async fn conclusion(&self, id: &InquiryId) -> Result<Found> {
         // Otherwise the search would read all entries of an inquiry that has run for years.
         if self.conductor.finding(id).await?.is_none_or(|finding| finding.interim) {
             return Err(ExportError::NoFinding);
@@ -68,7 +69,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// The last entry of a kind that an inquiry has before an index.
-    async fn last(&self, id: &str, kind: &str, mut before: u64) -> Result<Option<Found>> {
+    async fn last(&self, id: &InquiryId, kind: &str, mut before: u64) -> Result<Option<Found>> {
         // A canonical entry has its kind after its body, and in this form. Searching for that is quicker than parsing.
         let mark = format!(r#""kind":"{kind}","time":"#);
         while let page @ [.., (earliest, _)] =
@@ -98,7 +99,7 @@ impl<'a> Ledger<'a> {
     pub(super) async fn add_steps(
         &self,
         members: &mut Members,
-        id: &str,
+        id: &InquiryId,
         attempts: BTreeSet<Attempt>,
     ) -> Result<()> {
         let (mut first_round, later): (BTreeSet<_>, _) = attempts.into_iter().partition(|one| one.round == 0);
@@ -124,12 +125,12 @@ impl<'a> Ledger<'a> {
     pub(super) async fn add_commitments(
         &self,
         members: &mut Members,
-        id: &str,
-        since: i64,
+        id: &InquiryId,
+        since: Timestamp,
         mut before: u64,
     ) -> Result<()> {
         while let Some(found) = self.last(id, "rounds-recorded", before).await?
-            && time(&found.entry) >= since.saturating_sub(CLOCK_TOLERANCE)
+            && time(&found.entry) >= since - CLOCK_TOLERANCE
         {
             before = found.entry.index;
             if matches!(found.said, Said::RoundsRecorded { committed: Some(_), .. }) {
@@ -140,7 +141,12 @@ impl<'a> Ledger<'a> {
     }
 
     /// Many later rounds share an entry. The entries that it stands for prove it only while all of them are kept.
-    async fn add_rounds(&self, members: &mut Members, id: &str, mut wanted: BTreeSet<Attempt>) -> Result<()> {
+    async fn add_rounds(
+        &self,
+        members: &mut Members,
+        id: &InquiryId,
+        mut wanted: BTreeSet<Attempt>,
+    ) -> Result<()> {
         let mut before = self.size();
         while !wanted.is_empty()
             && let Some(found) = self.last(id, "rounds-recorded", before).await?

@@ -6,6 +6,7 @@ use std::io::Write;
 use bytes::Bytes;
 use inquisitor_ledger::{Hash, Signer};
 use inquisitor_resources::blocking::spawn_blocking;
+use inquisitor_values::Timestamp;
 
 use super::error::{ExportError, Result};
 use crate::archive::Writer;
@@ -21,8 +22,8 @@ pub(super) struct Members {
 
 impl Members {
     /// `time` is that of the finding, in nanoseconds since the Unix epoch.
-    pub(super) fn new(output: Box<dyn Write + Send>, time: i64) -> Self {
-        let writer = Writer::new(output, u64::try_from(time / 1_000_000_000).unwrap_or(0));
+    pub(super) fn new(output: Box<dyn Write + Send>, time: Timestamp) -> Self {
+        let writer = Writer::new(output, u64::try_from(time.as_secs()).unwrap_or(0));
         Self { writer: Some(writer), paths: BTreeSet::new(), contents: format!("{}\n", layout::HEADER) }
     }
 

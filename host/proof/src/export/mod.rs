@@ -20,6 +20,7 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_report::appendix;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_sources::without_tenant;
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 pub use self::error::ExportError;
 use self::error::Result;
@@ -34,7 +35,7 @@ use crate::timestamp::{self, Authority};
 #[derive(Clone, Copy)]
 pub struct Wanted<'a> {
     /// Id of the inquiry.
-    pub id: &'a str,
+    pub id: &'a InquiryId,
     /// One of its closed periods.
     pub period: Option<&'a Period>,
     /// Whether the result is the first PDF report, with the bundle attached.
@@ -98,7 +99,7 @@ async fn tar(
         let stamp = timestamp::obtain(authority, ledger.signed.to_string().as_bytes()).await;
         export.members.add(layout::STAMP, stamp.map_err(ExportError::NoStamp)?).await?;
     }
-    let mut inquiries = BTreeSet::from([id.to_owned(), closing.entry.inquiry.clone()]);
+    let mut inquiries = BTreeSet::from([id.to_owned(), InquiryId::new(&closing.entry.inquiry)]);
     for Edit { predecessor, .. } in export.finding(&closing, period).await? {
         inquiries.insert(predecessor.clone());
         ledger.add_steps(&mut export.members, &predecessor, BTreeSet::new()).await?;
@@ -123,7 +124,7 @@ async fn tar(
 struct Export<'a> {
     conductor: &'a Conductor,
     /// The inquiry whose plan the finding has.
-    id: &'a str,
+    id: &'a InquiryId,
     with_host_files: bool,
     members: Members,
     pdf: Option<Vec<u8>>,
@@ -202,7 +203,7 @@ impl Export<'_> {
     }
 
     /// Adds the kept records with all that they name. A period leaves out those that began after it `closed`.
-    async fn steps(&mut self, plan: &Plan, closed: Option<i64>) -> Result<BTreeSet<Attempt>> {
+    async fn steps(&mut self, plan: &Plan, closed: Option<Timestamp>) -> Result<BTreeSet<Attempt>> {
         let mut attempts = BTreeSet::new();
         for step in 0..plan.steps.len() {
             let mut after = (0, 0);
@@ -226,7 +227,7 @@ impl Export<'_> {
 
     async fn parts_of(&mut self, record: &StepRecord, source: Option<&Substrate>) -> Result<()> {
         for (path, digest) in layout::blobs(record) {
-            self.blob(path, digest).await?;
+            self.blob(path, &Digest::from_hex(digest)).await?;
         }
         let Some(Recording::Kept { files: Some(files), .. }) = &record.recording else { return Ok(()) };
         self.searched.extend(source.into_iter().flat_map(Substrate::files).map(|file| file.path));
@@ -241,7 +242,7 @@ impl Export<'_> {
         Ok(())
     }
 
-    async fn blob(&mut self, path: String, digest: &str) -> Result<()> {
+    async fn blob(&mut self, path: String, digest: &Digest) -> Result<()> {
         if self.members.has(&path) {
             return Ok(());
         }

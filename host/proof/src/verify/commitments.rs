@@ -5,19 +5,18 @@ use std::ops::Range;
 
 use inquisitor_codec::archive::Archive;
 use inquisitor_findings::format::{counted, elapsed};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::audit::{Audit, Result, compute};
 use super::ledger::Entries;
-use crate::entries::nanoseconds;
+use crate::entries::parse_time;
 use crate::layout::FINDING;
-
-const SECOND: u64 = 1_000_000_000;
 
 /// `judged` and `replayed` have the readings of the span, in the order of time.
 pub(super) async fn check(
     audit: &mut Audit,
     entries: &Entries,
-    span: Range<i64>,
+    span: Range<Timestamp>,
     judged: Archive,
     replayed: Archive,
 ) -> Result<()> {
@@ -31,8 +30,8 @@ pub(super) async fn check(
         let own = committed
             .commitments
             .iter()
-            .filter(|(first, last, _)| [first, last].iter().all(|end| span.contains(&nanoseconds(end))));
-        promised.extend(own.map(|(.., digest)| (digest, (*time, &entry.member, false))));
+            .filter(|(first, last, _)| [first, last].iter().all(|end| span.contains(&parse_time(end))));
+        promised.extend(own.map(|(.., digest)| (digest.as_str(), (*time, &entry.member, false))));
     }
     let all = judged.readings();
     let (batches, left_out) = compute(FINDING, move || {
@@ -40,12 +39,12 @@ pub(super) async fn check(
         (Vec::from_iter(batches), replayed.without(&judged).readings())
     })
     .await?;
-    let (mut committed, mut unfounded, mut delay) = (0, 0, 0);
+    let (mut committed, mut unfounded, mut delay) = (0, 0, TimeSpan::ZERO);
     for (commitment, unreplayed) in batches {
-        match promised.get_mut(&commitment.digest) {
+        match promised.get_mut(commitment.digest.as_str()) {
             Some((time, _, is_kept)) => {
                 (*is_kept, committed) = (true, committed + unreplayed);
-                delay = delay.max(time.abs_diff(commitment.span.0).div_ceil(SECOND));
+                delay = delay.max(time.abs_diff(commitment.span.0).round_up(TimeSpan::SECOND));
             }
             None => unfounded += unreplayed,
         }
@@ -54,7 +53,7 @@ pub(super) async fn check(
     if committed > 0 {
         found.proved.push(format!(
             "A replay gave {} of the period's {readings}. The ledger committed to {committed} others, at most {} after their time.",
-            all - committed - unfounded, elapsed(delay.saturating_mul(SECOND))
+            all - committed - unfounded, elapsed(delay)
         ));
         found.not_proved.push(format!(
             "That the plugins gave those {committed}. They rest on the ledger's commitment alone."

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_ledger::{Entry, Frontier, SignedCheckpoint, TlogProof, leaf_hash, verify_inclusion};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::audit::{Audit, Result, unreadable};
 use super::signatures::without_witnesses;
 use super::verification::Difference;
-use crate::entries::{Committed, Concluded, Recorded, Said, Submitted, nanoseconds, time};
+use crate::entries::{Committed, Concluded, Recorded, Said, Submitted, parse_time, time};
 use crate::layout::{self, Attempt, CHECKPOINT};
 
 /// What an entry says, and the member that it is in.
@@ -20,20 +21,20 @@ pub(super) struct Stated<T> {
 /// What the ledger says about a finding.
 pub(super) struct Entries {
     /// The inquiry whose plan the finding has.
-    pub(super) inquiry: String,
+    pub(super) inquiry: InquiryId,
     pub(super) submitted: Stated<Submitted>,
     /// When that was, in nanoseconds since the Unix epoch.
-    pub(super) began: i64,
+    pub(super) began: Timestamp,
     /// The submissions of its predecessors with their times, newest first.
-    pub(super) earlier: Vec<(i64, String, Stated<Submitted>)>,
+    pub(super) earlier: Vec<(Timestamp, InquiryId, Stated<Submitted>)>,
     pub(super) concluded: Stated<Concluded>,
     /// When the finding was recorded (RFC 3339).
     pub(super) time: String,
     /// The name, the digest of the readings and the span, if the finding is that of a period.
-    pub(super) period: Option<(String, String, Range<i64>)>,
+    pub(super) period: Option<(String, String, Range<Timestamp>)>,
     pub(super) attempts: BTreeMap<Attempt, Stated<Recorded>>,
     /// By the inquiry and the number of the batch, each with the time of its entry.
-    pub(super) committed: BTreeMap<(String, u64), Stated<(i64, Committed)>>,
+    pub(super) committed: BTreeMap<(String, u64), Stated<(Timestamp, Committed)>>,
 }
 
 pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entries> {
@@ -53,7 +54,7 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
         Said::PeriodClosed(closed) => (
             closed.judged_by,
             closed.concluded,
-            Some((closed.period, closed.readings, nanoseconds(&closed.from)..nanoseconds(&closed.until))),
+            Some((closed.period, closed.readings, parse_time(&closed.from)..parse_time(&closed.until))),
         ),
         Said::InquiryConcluded(concluded) => (entry.inquiry, concluded, None),
         _ => return Err(lacks("a finding")),
@@ -85,19 +86,20 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
     let own = submissions.remove(&inquiry);
     let (mut earlier, mut next) =
         (Vec::new(), own.as_ref().and_then(|(_, own)| own.said.predecessor.clone()));
-    while let Some((id, (at, before))) = next.and_then(|id| submissions.remove_entry(&id)) {
+    while let Some((id, (at, before))) = next.and_then(|id| submissions.remove_entry(id.as_str())) {
         next = before.said.predecessor.clone();
-        earlier.push((at, id, before));
+        earlier.push((at, InquiryId::new(id), before));
     }
-    let is_own =
-        |id: &String| [&inquiry, &closer].contains(&id) || earlier.iter().any(|(_, own, _)| own == id);
+    let is_own = |id: &String| {
+        [&inquiry, &closer].contains(&id) || earlier.iter().any(|(_, own, _)| *own == id.as_str())
+    };
     let foreign = committed.iter().filter(|((id, _), _)| !is_own(id)).map(|(_, entry)| &entry.member);
     for member in submissions.values().map(|(_, other)| &other.member).chain(foreign) {
         audit.differs(member, "it is about another inquiry than the finding");
     }
     let (began, submitted) = own.ok_or_else(|| lacks("the submission"))?;
     Ok(Entries {
-        inquiry,
+        inquiry: InquiryId::new(inquiry),
         submitted,
         began,
         earlier,

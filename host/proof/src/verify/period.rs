@@ -10,6 +10,7 @@ use inquisitor_journal::BASIS;
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::changes::ranges;
+use inquisitor_values::Timestamp;
 
 use super::audit::{Audit, Result, compute, parse, unreadable};
 use super::inputs::{self, Files};
@@ -25,7 +26,7 @@ pub(super) async fn draw(
     plan: Plan,
     mut steps: Steps,
     digest: &str,
-    span: Range<i64>,
+    span: Range<Timestamp>,
     basis: Option<&[u8]>,
 ) -> Result<std::result::Result<Option<Redrawn>, String>> {
     let basis: Option<PeriodBasis> = basis.map(|basis| parse(BASIS, basis)).transpose()?;

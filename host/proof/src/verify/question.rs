@@ -9,6 +9,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_manifest::{parse_bytes, validate_parsed};
 use inquisitor_runtime::{Plugin, Runtime};
+use inquisitor_values::Digest;
 
 use super::audit::{Audit, Result, parse};
 use super::auditor::Auditor;
@@ -23,7 +24,7 @@ use crate::layout::{self, MANIFEST, PLAN};
 pub(super) struct Question {
     pub(super) plan: Plan,
     /// By digest.
-    pub(super) plugins: BTreeMap<String, Plugin>,
+    pub(super) plugins: BTreeMap<Digest, Plugin>,
     /// Where the plan first differs from the one that this program makes of the manifest.
     pub(super) mismatch: Option<String>,
 }

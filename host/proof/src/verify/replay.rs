@@ -14,7 +14,7 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_runtime::Session;
 use inquisitor_substrate::batch::Source;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, InquiryId};
 
 use super::audit::{Audit, Result, unreadable};
 use super::compare::first_difference;
@@ -51,7 +51,7 @@ pub(super) struct Attempted<'a> {
 /// `open` has the session that the attempt before has left open, and then the one that this attempt leaves.
 pub(super) async fn replay(
     audit: &mut Audit,
-    inquiry: &str,
+    inquiry: &InquiryId,
     question: &Question,
     attempted: &Attempted<'_>,
     open: &mut Option<Session>,
@@ -119,7 +119,7 @@ pub(super) async fn replay(
     let Some(difference) = difference(attempted, &replayed) else {
         let lost = rows
             .filter(|_| readings.is_some() && record.losses.is_empty())
-            .and_then(|rows| rows.lost(started).pop());
+            .and_then(|rows| rows.lost(started.as_nanos()).pop());
         return Ok(match lost {
             Some(lost) => Shown::OtherRows(format!(
                 "the record leaves out that a row is unreadable: {}",

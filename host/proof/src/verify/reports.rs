@@ -26,7 +26,7 @@ pub(super) fn check(
         );
     }
     for (file, digest) in carrier.map(|carrier| (CARRIER.to_owned(), carrier.digest)).iter().chain(held) {
-        match reports().find(|report| report.digest == *digest) {
+        match reports().find(|report| report.digest == digest.as_str()) {
             Some(report) => audit
                 .found
                 .proved

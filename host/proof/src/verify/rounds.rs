@@ -7,7 +7,7 @@ use inquisitor_manifest::plan::Plan;
 
 use super::audit::Audit;
 use super::ledger::Entries;
-use crate::entries::nanoseconds;
+use crate::entries::parse_time;
 use crate::layout::Attempt;
 
 /// A host forgets the oldest rounds of a step, and no others.
@@ -25,9 +25,11 @@ pub(super) fn check(audit: &mut Audit, entries: &Entries, plan: &Plan) {
             );
         }
     }
-    let lasted = nanoseconds(&entries.time).abs_diff(entries.began);
+    let lasted = parse_time(&entries.time).abs_diff(entries.began);
     for (position, step) in plan.steps.iter().enumerate() {
-        let Some(due) = plan.probe_interval(step).and_then(|interval| lasted.checked_div(interval)) else {
+        let Some(due) =
+            plan.probe_interval(step).and_then(|interval| lasted.as_nanos().checked_div(interval.as_nanos()))
+        else {
             continue;
         };
         let due = due.saturating_sub(of_step(position).next().unwrap_or(0).into());

@@ -2,6 +2,7 @@
 
 use inquisitor_findings::finding::Verdict;
 use inquisitor_findings::format::counted;
+use inquisitor_values::InquiryId;
 use serde::Serialize;
 
 /// The result in a word.
@@ -21,7 +22,7 @@ pub enum Outcome {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Subject {
     /// Id of the inquiry.
-    pub inquiry: String,
+    pub inquiry: InquiryId,
     /// The name in its manifest.
     pub name: String,
     /// The name of the period, if the finding is that of a period.

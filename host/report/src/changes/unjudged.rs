@@ -9,6 +9,7 @@ use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::revisions::{Stints, id_of};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::runs::{Extremes, runs};
 use crate::Times;
@@ -77,7 +78,7 @@ pub(super) fn readings(
 }
 
 /// When each requirement holds, by its id in the manifest. Edits divide a requirement into several periods.
-type Periods<'p> = BTreeMap<&'p str, Vec<RangeInclusive<i64>>>;
+type Periods<'p> = BTreeMap<&'p str, Vec<RangeInclusive<Timestamp>>>;
 
 /// Where a reading lies. The readings of one place share a line.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -91,7 +92,7 @@ enum Place<'p> {
 }
 
 /// Empty if every requirement holds at this time.
-fn places<'p>(periods: &Periods<'p>, time: i64) -> Vec<Place<'p>> {
+fn places<'p>(periods: &Periods<'p>, time: Timestamp) -> Vec<Place<'p>> {
     let missed = periods.iter().filter(|(_, own)| !own.iter().any(|period| period.contains(&time)));
     let missed = missed.map(|(id, own)| (*id, own.iter().filter(|period| *period.end() < time).count()));
     if periods.is_empty() {
@@ -113,12 +114,13 @@ fn judged_times<'p>(plan: &'p Plan, stints: &Stints, id: &str, limited: Option<&
     };
     let mut periods = Periods::new();
     for asked in plan.requirements.iter().filter(holds) {
-        let (from, until) = (asked.from.unwrap_or(i64::MIN), asked.until.unwrap_or(i64::MAX));
+        let (from, until) = (asked.from.unwrap_or(Timestamp::MIN), asked.until.unwrap_or(Timestamp::MAX));
         let (requirement, period) = match stints.get(&asked.id) {
             None => (asked.id.as_str(), Some(from..=until)),
-            Some(held) => {
-                (id_of(&asked.id), held.get(id).map(|stint| from.max(stint.start)..=until.min(stint.end - 1)))
-            }
+            Some(held) => (
+                id_of(&asked.id),
+                held.get(id).map(|stint| from.max(stint.start)..=until.min(stint.end - TimeSpan::NANOSECOND)),
+            ),
         };
         periods.entry(requirement).or_default().extend(period);
     }

@@ -1,6 +1,7 @@
 //! Axes: the positions of values, and their labels.
 
 use inquisitor_findings::format;
+use inquisitor_values::Timestamp;
 use jiff::civil::{DateTime, Time};
 use jiff::{Span, Unit, ZonedDateTime};
 
@@ -88,8 +89,8 @@ impl Axis {
 /// An axis from one moment to another, in nanoseconds since the Unix epoch.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct TimeAxis {
-    pub(super) first: i64,
-    pub(super) last: i64,
+    pub(super) first: Timestamp,
+    pub(super) last: Timestamp,
     /// In seconds after `first`.
     seconds: Axis,
 }
@@ -105,11 +106,11 @@ const STEPS: [(Unit, i64, &[i64]); 6] = [
 ];
 
 impl TimeAxis {
-    pub(super) fn new(first: i64, last: i64, from: f64, to: f64) -> Self {
+    pub(super) fn new(first: Timestamp, last: Timestamp, from: f64, to: f64) -> Self {
         Self { first, last, seconds: Axis::new(0.0, seconds(first, last), from, to) }
     }
 
-    pub(super) fn at(&self, time: i64) -> f64 {
+    pub(super) fn at(&self, time: Timestamp) -> f64 {
         self.seconds.at(seconds(self.first, time))
     }
 
@@ -133,7 +134,7 @@ impl TimeAxis {
         };
         let mut before = String::new();
         let tick = |moment: ZonedDateTime| {
-            let time = i64::try_from(moment.timestamp().as_nanosecond()).ok()?;
+            let time = Timestamp::from_jiff(moment.timestamp())?;
             let time = Some(time).filter(|time| (self.first..=self.last).contains(time))?;
             let written = |pattern: &str| moment.strftime(pattern).to_string();
             let (label, larger) = match unit {
@@ -174,12 +175,13 @@ fn round_moment(start: DateTime, unit: Unit, count: i64, position: i64) -> Optio
     origin.checked_add(span.ok()?).ok()
 }
 
-fn seconds(from: i64, to: i64) -> f64 {
-    (i128::from(to) - i128::from(from)) as f64 / 1e9
+fn seconds(from: Timestamp, to: Timestamp) -> f64 {
+    (i128::from(to.as_nanos()) - i128::from(from.as_nanos())) as f64 / 1e9
 }
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::TimeSpan;
     use proptest::prelude::*;
 
     use super::*;
@@ -200,10 +202,10 @@ mod tests {
     #[test]
     fn moments_are_round_on_the_local_clock() {
         // 2026-01-01T00:00:00Z.
-        const START: i64 = 1_767_225_600_000_000_000;
+        const START: Timestamp = Timestamp::from_secs(1_767_225_600);
         let berlin = Times::of(&[], inquisitor_manifest::spec::time_zone_named("Europe/Berlin"));
         let of = |length: f64| {
-            labels(TimeAxis::new(START, START + (length * 1e9) as i64, 0.0, 1.0).ticks(&berlin))
+            labels(TimeAxis::new(START, START + TimeSpan::SECOND.mul_f64(length), 0.0, 1.0).ticks(&berlin))
         };
         assert_eq!(of(0.0), ["1 Jan 2026 01:00 CET"]);
         assert_eq!(of(0.02)[1], "+0.005 s");
@@ -223,7 +225,8 @@ mod tests {
 
         #[test]
         fn any_record_has_a_few_moments_within(first: i64, length: u64, shift in 0..64_u32) {
-            let axis = TimeAxis::new(first, first.saturating_add_unsigned(length >> shift), 0.0, 100.0);
+            let first = Timestamp::from_nanos(first);
+            let axis = TimeAxis::new(first, first + TimeSpan::from_nanos(length >> shift), 0.0, 100.0);
             let ticks = axis.ticks(&Times::utc());
             prop_assert!((1..=14).contains(&ticks.len()), "{ticks:?}");
             prop_assert!(ticks.iter().all(|tick| (-0.01..=100.01).contains(&tick.at)), "{ticks:?}");

@@ -7,6 +7,7 @@ use std::ops::RangeInclusive;
 use inquisitor_findings::finding::{Decision, Estimate, Finding, RequirementFinding};
 use inquisitor_findings::numbers::{Number, Numbers};
 use inquisitor_findings::units::Converter;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::MAX_SERIES;
 use super::axis::range;
@@ -25,7 +26,7 @@ pub(super) struct Selection<'a, 'n> {
     pub(super) estimate: Option<&'a Estimate>,
     /// `None` for all.
     instruments: Option<Vec<&'a str>>,
-    pub(super) period: RangeInclusive<i64>,
+    pub(super) period: RangeInclusive<Timestamp>,
     /// Whether the readings outside of `period` are drawn too.
     pub(super) shows_outside: bool,
     /// Whether the readings are drawn by their number, although no requirement says that they have no times.
@@ -82,7 +83,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             estimate,
             requirements,
             instruments: instruments.map(|all| all.iter().map(String::as_str).collect()),
-            period: i64::MIN..=i64::MAX,
+            period: Timestamp::MIN..=Timestamp::MAX,
             shows_outside: false,
             is_numbered: false,
             finding,
@@ -106,7 +107,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             instruments: Some(
                 recorded.chain(asked.subjects.iter().map(|one| one.subject.as_str())).collect(),
             ),
-            period: if is_all_timed { asked.from..=asked.until } else { i64::MIN..=i64::MAX },
+            period: if is_all_timed { asked.from..=asked.until } else { Timestamp::MIN..=Timestamp::MAX },
             shows_outside: false,
             is_numbered: false,
             finding,
@@ -143,7 +144,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
     }
 
     /// The time from which a running inquiry still has its readings, if it has dropped older ones.
-    pub(super) fn kept_since(&self) -> Option<i64> {
+    pub(super) fn kept_since(&self) -> Option<Timestamp> {
         let own = self.finding.estimates.iter().find(|estimate| estimate.quantity == self.quantity);
         // A derived quantity has no estimate.
         own.map_or_else(
@@ -180,7 +181,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
     pub(super) fn records(&self) -> Records<'a> {
         let (mut series, mut incomparable) = (Vec::<Series<'a>>::new(), 0);
         let (has_times, mut current) = (self.has_times(), 0);
-        let mut add = |name: &'a str, time: i64, value: f64, is_excluded: bool| {
+        let mut add = |name: &'a str, time: Timestamp, value: f64, is_excluded: bool| {
             if !value.is_finite() {
                 incomparable += 1;
                 return;
@@ -199,7 +200,11 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
                 }
                 return;
             }
-            let time = if has_times { time } else { (one.usable.count + one.excluded.count + 1) as i64 };
+            let time = if has_times {
+                time
+            } else {
+                Timestamp::from_nanos((one.usable.count + one.excluded.count + 1) as i64)
+            };
             (if is_excluded { &mut one.excluded } else { &mut one.usable }).push(Reading { time, value });
         };
         self.readings().for_each(|one| add(one.instrument, one.time, one.value, one.is_excluded));
@@ -238,7 +243,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             asked.and_then(|asked| asked.subjects.iter().find(|subject| subject.subject == series.name));
         // The course of a derived quantity is reduced already, so only the finding knows its gaps.
         let is_derived = subject.is_some_and(|subject| !subject.course.is_empty());
-        let max_gap = if is_derived { Some(u64::MAX) } else { own.and_then(|record| record.max_gap) };
+        let max_gap = if is_derived { Some(TimeSpan::MAX) } else { own.and_then(|record| record.max_gap) };
         let gaps = subject.map_or(&[][..], |subject| &subject.gaps);
         let is_seen =
             move |a: &Reading, b: &Reading| !gaps.iter().any(|gap| a.time <= gap.from && gap.until <= b.time);

@@ -1,6 +1,7 @@
 //! What a requirement adds to a chart over time: limits, guard bands, excursions, unseen time and the extremes.
 
 use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding, SubjectFinding};
+use inquisitor_values::Timestamp;
 
 use super::axis::TimeAxis;
 use super::data::{Records, Selection};
@@ -197,8 +198,8 @@ fn ink_of(decision: Decision) -> Ink {
 }
 
 /// The positions of stretches of time, cut to the axis. Stretches that overlap are joined.
-fn merged(x: &TimeAxis, stretches: impl Iterator<Item = (i64, i64)>) -> Vec<(f64, f64)> {
-    let mut all: Vec<(i64, i64)> =
+fn merged(x: &TimeAxis, stretches: impl Iterator<Item = (Timestamp, Timestamp)>) -> Vec<(f64, f64)> {
+    let mut all: Vec<(Timestamp, Timestamp)> =
         stretches.filter(|(from, until)| *from <= x.last && *until >= x.first).collect();
     all.sort_unstable();
     let mut merged: Vec<(f64, f64)> = Vec::new();

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use inquisitor_findings::coverage::factor;
 use inquisitor_findings::finding::{Estimate, Moment, RequirementFinding};
 use inquisitor_findings::format::counted;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::axis::{Axis, TimeAxis, padded, range};
 use super::data::{Records, Selection, Series};
@@ -49,7 +50,7 @@ pub(super) fn draw(
     let (first, last) = periods.fold(recorded, |ends, one| with_period(ends, one.asked, selection));
     // The period keeps at least a third of the width.
     let reach = first.abs_diff(last);
-    let near = first.saturating_sub_unsigned(reach)..=last.saturating_add_unsigned(reach);
+    let near = first - reach..=last + reach;
     let outside = || {
         records
             .series
@@ -73,7 +74,8 @@ pub(super) fn draw(
     let margin = levels.iter().map(|level| LABEL.bold().width(&level.label) + 10.0).fold(0.0, f64::max);
     let mut frame = Frame::new(title, y_name, padded(values), margin.min(200.0));
     // Rows lie beside the frame, not on it.
-    let (first, last) = if has_times { (first, last) } else { (0, last + 1) };
+    let (first, last) =
+        if has_times { (first, last) } else { (Timestamp::EPOCH, last + TimeSpan::NANOSECOND) };
     let x = TimeAxis::new(first, last, frame.left, frame.right);
 
     let key = |ink: Ink| if mark == Mark::Lines { Key::Line(Pen::new(ink, 2.0)) } else { Key::Dot(ink, 6.0) };
@@ -107,7 +109,10 @@ pub(super) fn draw(
         limits.iter().take(1).for_each(|one| one.draw_extremes(&mut frame, &x));
         frame.x_axis(&x.ticks(times), &times.name());
     } else {
-        frame.x_axis(&Axis::new(0.0, last as f64, frame.left, frame.right).whole_numbers(), "reading");
+        frame.x_axis(
+            &Axis::new(0.0, last.as_nanos() as f64, frame.left, frame.right).whole_numbers(),
+            "reading",
+        );
     }
     if records.series.iter().any(|series| series.usable.is_reduced()) {
         frame.explain(Key::None, "reduced to the least and greatest reading of each short stretch");
@@ -121,10 +126,10 @@ pub(super) fn draw(
 /// Extends the chart to the period of a requirement, so that empty time before and after the readings is visible. A running
 /// inquiry keeps only its latest readings, and its chart begins with them.
 fn with_period(
-    (first, last): (i64, i64),
+    (first, last): (Timestamp, Timestamp),
     asked: &RequirementFinding,
     selection: &Selection<'_, '_>,
-) -> (i64, i64) {
+) -> (Timestamp, Timestamp) {
     (if selection.kept_since().is_some() { first } else { first.min(asked.from) }, last.max(asked.until))
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use inquisitor_findings::numbers::Number;
+use inquisitor_values::Timestamp;
 
 use super::axis::{Axis, padded, range};
 use super::data::Selection;
@@ -14,7 +15,7 @@ const DOT: f64 = 4.5;
 
 pub(super) fn draw(title: &str, of_x: &Selection<'_, '_>, of_y: &Selection<'_, '_>) -> Drawing {
     let is_usable = |one: &Number<'_>| !one.is_excluded && one.value.is_finite();
-    let xs: HashMap<(&str, i64), f64> =
+    let xs: HashMap<(&str, Timestamp), f64> =
         of_x.readings().filter(is_usable).map(|one| ((one.instrument, one.time), one.value)).collect();
     let pairs = || {
         of_y.readings()

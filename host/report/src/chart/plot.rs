@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use inquisitor_findings::finding::{Decision, Finding};
 use inquisitor_findings::format;
 use inquisitor_findings::numbers::Numbers;
+use inquisitor_values::Timestamp;
 use serde::Serialize;
 
 use super::data::Selection;
@@ -82,7 +83,12 @@ impl Plot {
     }
 
     /// The plot of the readings within `period`, which is in nanoseconds since the Unix epoch.
-    pub fn of(quantity: &str, period: RangeInclusive<i64>, finding: &Finding, numbers: &Numbers<'_>) -> Self {
+    pub fn of(
+        quantity: &str,
+        period: RangeInclusive<Timestamp>,
+        finding: &Finding,
+        numbers: &Numbers<'_>,
+    ) -> Self {
         let mut selection =
             Selection::of_quantity(Some(quantity), None, finding, numbers).numbered_if_simultaneous();
         selection.period = period;
@@ -92,14 +98,15 @@ impl Plot {
             series.usable.shorten(points);
             series.excluded.shorten(points / 4);
         }
-        let x = |time: i64| if has_times { milliseconds(time) } else { time as f64 };
+        let x = |time: Timestamp| if has_times { milliseconds(time) } else { time.as_nanos() as f64 };
         let lines = records.series.iter().map(|series| Line {
             name: series.name.to_owned(),
             color: if let Ink::Series(number) = series.ink { Some(number) } else { None },
             points: line(selection.parts(series), x),
             excluded: line([series.excluded.kept.as_slice()].into_iter(), x),
         });
-        let timed = selection.requirements.iter().filter(|asked| has_times && asked.until != 0);
+        let timed =
+            selection.requirements.iter().filter(|asked| has_times && asked.until != Timestamp::EPOCH);
         let periods = timed.map(|asked| (milliseconds(asked.from), milliseconds(asked.until)));
         let mut plot = Self {
             unit: format::unit(&selection.unit),
@@ -174,7 +181,7 @@ fn consensus(selection: &Selection<'_, '_>) -> Option<Line> {
     })
 }
 
-fn line<'a>(parts: impl Iterator<Item = &'a [Reading]>, x: impl Fn(i64) -> f64) -> Vec<Point> {
+fn line<'a>(parts: impl Iterator<Item = &'a [Reading]>, x: impl Fn(Timestamp) -> f64) -> Vec<Point> {
     let mut points: Vec<Point> = Vec::new();
     for part in parts {
         if let Some((before, after)) = points.last().zip(part.first()) {
@@ -187,6 +194,6 @@ fn line<'a>(parts: impl Iterator<Item = &'a [Reading]>, x: impl Fn(i64) -> f64) 
 }
 
 /// Milliseconds with three decimal places.
-fn milliseconds(nanoseconds: i64) -> f64 {
-    (nanoseconds / 1000) as f64 / 1000.0
+fn milliseconds(time: Timestamp) -> f64 {
+    (time.as_nanos() / 1000) as f64 / 1000.0
 }

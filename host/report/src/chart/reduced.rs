@@ -1,11 +1,13 @@
 //! Reduces a record of any length to what a chart can show, in one pass and without losing an extreme.
 
+use inquisitor_values::{TimeSpan, Timestamp};
+
 use super::MAX_POINTS;
 
 /// A value at a time, in nanoseconds since the Unix epoch. For rows without times, `time` is the number of the row.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Reading {
-    pub(super) time: i64,
+    pub(super) time: Timestamp,
     pub(super) value: f64,
 }
 
@@ -40,7 +42,9 @@ impl Reduced {
         if self.count <= points {
             return;
         }
-        let stretches = |shift: u32| self.kept.chunk_by(move |a, b| a.time >> shift == b.time >> shift);
+        let stretches = |shift: u32| {
+            self.kept.chunk_by(move |a, b| a.time.as_nanos() >> shift == b.time.as_nanos() >> shift)
+        };
         let is_enough = |shift: &u32| stretches(*shift).count() <= points / 2;
         let shift = (self.shift..i64::BITS).find(is_enough).unwrap_or(i64::BITS - 1);
         let mut kept = Vec::with_capacity(points);
@@ -59,16 +63,18 @@ impl Reduced {
     }
 
     /// The parts of the record between its gaps. Without `max_gap`, a gap is longer than three usual intervals.
-    pub(super) fn parts(&self, max_gap: Option<u64>) -> impl Iterator<Item = &[Reading]> {
+    pub(super) fn parts(&self, max_gap: Option<TimeSpan>) -> impl Iterator<Item = &[Reading]> {
         let usual = || {
             let distances = self.kept.windows(2).map(|pair| pair[0].time.abs_diff(pair[1].time));
-            let mut distances: Vec<u64> = distances.filter(|distance| *distance > 0).collect();
+            let mut distances: Vec<TimeSpan> =
+                distances.filter(|distance| *distance > TimeSpan::ZERO).collect();
             distances.sort_unstable();
-            distances.get(distances.len() / 2).map_or(0, |median| median.saturating_mul(3))
+            distances.get(distances.len() / 2).map_or(TimeSpan::ZERO, |median| *median * 3)
         };
         // The extremes of two neighbouring stretches may be two stretches apart.
-        let reach = if self.is_reduced() { (1_u64 << self.shift).saturating_mul(2) } else { 0 };
-        let longest = max_gap.unwrap_or_else(usual).saturating_add(reach);
+        let reach =
+            if self.is_reduced() { TimeSpan::from_nanos(1 << self.shift) * 2 } else { TimeSpan::ZERO };
+        let longest = max_gap.unwrap_or_else(usual) + reach;
         self.kept.chunk_by(move |a, b| a.time.abs_diff(b.time) <= longest)
     }
 }
@@ -94,8 +100,9 @@ mod tests {
             rest => rest as f64 / 1009.0,
         };
         let rows = (-20_000..30_000).filter(|row| !(5000..6000).contains(row));
-        let all: Vec<Reading> =
-            rows.map(|row| Reading { time: 60 * row, value: value(row + 20_000) }).collect();
+        let all: Vec<Reading> = rows
+            .map(|row| Reading { time: Timestamp::from_nanos(60 * row), value: value(row + 20_000) })
+            .collect();
         let forwards: Reduced = all.iter().copied().collect();
         let backwards: Reduced = all.iter().rev().copied().collect();
         for reduced in [forwards, backwards] {
@@ -103,14 +110,17 @@ mod tests {
                 reduced.kept.len() <= MAX_POINTS && reduced.kept.is_sorted_by_key(|reading| reading.time)
             );
             assert!(all.iter().filter(|one| one.value.abs() > 1.0).all(|spike| reduced.kept.contains(spike)));
-            assert_eq!((reduced.count, reduced.parts(Some(180)).count()), (all.len(), 2));
+            assert_eq!(
+                (reduced.count, reduced.parts(Some(TimeSpan::from_nanos(180))).count()),
+                (all.len(), 2)
+            );
         }
     }
 
     #[test]
     fn a_short_record_stays_whole() {
         let all = [(1, 5.0), (1, 6.0), (1, 7.0), (2, 5.0), (3, 5.0), (9, 5.0)]
-            .map(|(time, value)| Reading { time, value });
+            .map(|(time, value)| Reading { time: Timestamp::from_nanos(time), value });
         let reduced: Reduced = all.into_iter().collect();
         assert_eq!(reduced.parts(None).collect::<Vec<_>>(), [&all[..5], &all[5..]]);
     }

@@ -3,6 +3,7 @@
 use anstyle::Style;
 use inquisitor_findings::finding::BeliefFinding;
 use inquisitor_findings::format;
+use inquisitor_values::TimeSpan;
 
 use super::page::{BAD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, Page, name, plain};
 use crate::Summary;
@@ -18,7 +19,7 @@ pub(super) fn belief(page: &mut Page, input: &Summary<'_>, times: &Times) {
     let held = after_p(belief.held_throughout);
     let decide_at = input.belief.map(|asked| format!(", decided from {}", format::plain(asked.decide_at)));
     let unseen = match belief.unassessed {
-        0 => String::new(),
+        TimeSpan::ZERO => String::new(),
         unseen => format!(", {} not seen", format::elapsed(unseen)),
     };
     page.line(

@@ -2,6 +2,7 @@
 
 use inquisitor_findings::alarm::{Alarm, Pause, Signature};
 use inquisitor_findings::format::{counted, counted_as, whole_second};
+use inquisitor_values::Timestamp;
 
 use super::Report;
 use crate::document::Block;
@@ -83,7 +84,7 @@ impl Report<'_, '_> {
         format!("by {name}{key} on {}: “{reason}”", self.second(*at))
     }
 
-    fn second(&self, time: i64) -> String {
+    fn second(&self, time: Timestamp) -> String {
         self.times.at(whole_second(time))
     }
 }

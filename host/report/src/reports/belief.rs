@@ -2,6 +2,7 @@
 
 use inquisitor_findings::format;
 use inquisitor_manifest::spec::StateRange;
+use inquisitor_values::TimeSpan;
 
 use super::Report;
 use crate::ReportInput;
@@ -14,7 +15,7 @@ impl Report<'_, '_> {
         self.heading("State");
         self.blocks.push(Block::Paragraph(question(input)));
         let unseen = match belief.unassessed {
-            0 => String::new(),
+            TimeSpan::ZERO => String::new(),
             unseen => format!(" {} were not seen.", format::elapsed(unseen)),
         };
         self.blocks.push(Block::Paragraph(format!(

@@ -82,7 +82,7 @@ impl Report<'_, '_> {
             plan.instruments.values().map(|one| fact("Plugin", plugin_in_words(one))),
         ));
         facts.push(fact("Manifest", format!("{}, SHA-256 {}", plan.manifest_id, plan.manifest_digest)));
-        facts.push(fact("Inquiry", self.input.inquiry));
+        facts.push(fact("Inquiry", self.input.inquiry.as_str()));
         facts.extend(plan.tenant.iter().map(|tenant| fact("Tenant", tenant)));
         facts.extend(plan.kind.iter().map(|kind| fact("Kind", kind)));
         let ledger =

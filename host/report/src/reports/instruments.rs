@@ -6,6 +6,7 @@ use inquisitor_findings::finding::Decision;
 use inquisitor_findings::format;
 use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::spec::Calibration;
+use inquisitor_values::Timestamp;
 
 use super::Report;
 use crate::document::{Block, Cell};
@@ -62,7 +63,7 @@ impl Report<'_, '_> {
 }
 
 /// Whether a calibration was valid from the first reading to the last. `None` if it states only such things as a resolution.
-fn status(calibration: &Calibration, span: Option<(i64, i64)>) -> Option<Cell> {
+fn status(calibration: &Calibration, span: Option<(Timestamp, Timestamp)>) -> Option<Cell> {
     let Calibration { certificate, date, due, points, .. } = calibration;
     if certificate.is_none() && date.or(*due).is_none() && points.is_empty() {
         return calibration.offset.map(|_| "only an offset".to_owned().into());
@@ -94,7 +95,7 @@ pub(super) fn unit<'a>(observed: &'a [Observed], id: &str, calibration: &'a Cali
 }
 
 /// A date of a certificate has no zone.
-pub(super) fn day(date: i64) -> String {
+pub(super) fn day(date: Timestamp) -> String {
     times::day(&Times::utc().zoned(date))
 }
 
@@ -122,7 +123,7 @@ fn detail(id: &str, calibration: &Calibration, unit: &str) -> Vec<String> {
 }
 
 /// When each instrument gave its first and its last reading.
-fn spans(observed: &[Observed]) -> BTreeMap<&str, (i64, i64)> {
+fn spans(observed: &[Observed]) -> BTreeMap<&str, (Timestamp, Timestamp)> {
     let mut spans = BTreeMap::new();
     for one in observed.iter().filter(|one| !one.observation.is_empty()) {
         let readings = one.observation.readings.iter().map(|reading| reading.time.unwrap_or(one.time));
@@ -130,7 +131,7 @@ fn spans(observed: &[Observed]) -> BTreeMap<&str, (i64, i64)> {
         let series = series.flat_map(|series| {
             series.times.iter().copied().chain(series.times.is_empty().then_some(one.time))
         });
-        let span = spans.entry(one.instrument.as_str()).or_insert((i64::MAX, i64::MIN));
+        let span = spans.entry(one.instrument.as_str()).or_insert((Timestamp::MAX, Timestamp::MIN));
         *span = readings.chain(series).fold(*span, |(first, last), time| (first.min(time), last.max(time)));
     }
     spans

@@ -2,6 +2,7 @@
 
 use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding};
 use inquisitor_findings::format;
+use inquisitor_values::TimeSpan;
 
 use super::{Report, fact};
 use crate::chart;
@@ -54,7 +55,7 @@ impl Report<'_, '_> {
         let mut facts = vec![fact("Required", required)];
         facts.extend(key_figures::period(asked, self.times).map(|period| {
             let zone = if self.times.is_as_written() { ", times as written" } else { "" };
-            let length = Some(asked.from.abs_diff(asked.until)).filter(|length| *length > 0);
+            let length = Some(asked.from.abs_diff(asked.until)).filter(|length| *length > TimeSpan::ZERO);
             let length = length.map(|length| format!(" ({})", format::elapsed(length))).unwrap_or_default();
             fact("Period", format!("{period}{length}{zone}"))
         }));
@@ -92,14 +93,15 @@ impl Report<'_, '_> {
                 .map(|one| figure("Mean kinetic temperature", with_unit(one), of_kinetic)),
         );
 
-        let sides =
-            subject.time_above.filter(|above| (1..subject.out_of_range).contains(above)).map(|above| {
+        let sides = subject.time_above.filter(|above| !above.is_zero() && *above < subject.out_of_range).map(
+            |above| {
                 format!(
                     "{} above, {} below",
                     format::elapsed(above),
                     format::elapsed(subject.out_of_range - above)
                 )
-            });
+            },
+        );
         let counted =
             |count: usize, noun: &str| (count > 0 && has_times(asked)).then(|| format::counted(count, noun));
         let out_of_range = one.out_of_range();

@@ -2,6 +2,7 @@
 
 use inquisitor_findings::finding::{RequirementFinding, SubjectFinding};
 use inquisitor_findings::format;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::Report;
 use crate::document::Block;
@@ -15,8 +16,8 @@ const MAX_ROWS: usize = 500;
 
 /// A row of the table of excursions or gaps.
 struct Stretch<'a> {
-    from: i64,
-    until: i64,
+    from: Timestamp,
+    until: Timestamp,
     subject: &'a str,
     /// Empty for a gap.
     extreme: String,
@@ -82,7 +83,7 @@ impl Report<'_, '_> {
                 until: one.until,
                 subject: &subject.subject,
                 extreme: String::new(),
-                weight: one.from.abs_diff(one.until) as f64,
+                weight: one.from.abs_diff(one.until).as_nanos_f64(),
             })
         });
         let total = asked.subjects.iter().map(|subject| subject.gap_count).sum();
@@ -103,15 +104,17 @@ impl Report<'_, '_> {
         all.sort_by(|a, b| b.weight.total_cmp(&a.weight));
         all.truncate(MAX_ROWS);
         // A crossing that is calculated a nanosecond early would lose a whole second in print.
-        for one in all.iter_mut().filter(|one| one.from.abs_diff(one.until) >= 1_000_000_000) {
-            let rounded = |time: i64| time.saturating_add(500).div_euclid(1000).saturating_mul(1000);
+        for one in all.iter_mut().filter(|one| one.from.abs_diff(one.until) >= TimeSpan::from_secs(1)) {
+            let microsecond = TimeSpan::from_nanos(1000);
+            let rounded = |time: Timestamp| (time + microsecond / 2).round_down(microsecond);
             (one.from, one.until) = (rounded(one.from), rounded(one.until));
         }
         all.sort_by_key(|one| (one.from, one.until));
         let ends = self.times.ends(&all.iter().map(|one| (one.from, one.until)).collect::<Vec<_>>());
         let row = |(one, (from, until)): (&Stretch<'_>, (String, String))| {
             let length = one.from.abs_diff(one.until);
-            let length = if length == 0 { "one reading".to_owned() } else { format::elapsed(length) };
+            let length =
+                if length == TimeSpan::ZERO { "one reading".to_owned() } else { format::elapsed(length) };
             let subject = if asked.subjects.len() > 1 { one.subject } else { "" };
             vec![subject.to_owned(), from, until, length, one.extreme.clone()]
         };
@@ -126,7 +129,7 @@ impl Report<'_, '_> {
 
     /// How much of each allowance was used, at the subjects that used any.
     fn allowances(&mut self, asked: &RequirementFinding, scale: &Scale) {
-        let against = |(least, most): (u64, u64), permitted: Option<u64>| {
+        let against = |(least, most): (TimeSpan, TimeSpan), permitted: Option<TimeSpan>| {
             let Some(permitted) = permitted else { return String::new() };
             let [least, most] = [least, most].map(|used| format::elapsed_beside(used, permitted));
             let used = if least == most { least } else { format!("{least} to {most}") };
@@ -135,7 +138,7 @@ impl Report<'_, '_> {
         let (mut rows, mut has_ranges) = (Vec::new(), false);
         for subject in &asked.subjects {
             let name = if asked.subjects.len() > 1 { subject.subject.as_str() } else { "" };
-            for used in subject.allowances.iter().filter(|used| used.total.1 > 0) {
+            for used in subject.allowances.iter().filter(|used| used.total.1 > TimeSpan::ZERO) {
                 let Some(allowance) = asked.allowances.get(used.allowance) else { continue };
                 let sides = [("above", allowance.above), ("below", allowance.below)];
                 let sides = sides

@@ -78,10 +78,7 @@ fn outside_pauses(finding: &RequirementFinding, subject: &SubjectFinding) -> Opt
     // The ends of an excursion lie between two readings, so they may reach that far beyond its pause.
     let interval = subject.assessed / subject.readings.unwrap_or(1).saturating_sub(1).max(1);
     let is_paused = |one: &&Excursion| {
-        let (from, until) = (
-            one.from.saturating_add_unsigned(interval).min(one.until),
-            one.until.saturating_sub_unsigned(interval).max(one.from),
-        );
+        let (from, until) = ((one.from + interval).min(one.until), (one.until - interval).max(one.from));
         subject.paused.iter().any(|pause| pause.from <= from && until <= pause.until)
     };
     let (paused, others): (Vec<Excursion>, Vec<Excursion>) = subject.excursions.iter().partition(is_paused);
@@ -163,11 +160,11 @@ pub fn rule_in_words(finding: &RequirementFinding) -> String {
 fn period(finding: &RequirementFinding, reader: Reader<'_>) -> String {
     let is_untimed =
         !finding.records.is_empty() && finding.records.iter().all(|record| record.max_gap.is_none());
-    if finding.until == 0 || is_untimed {
+    if finding.until == Timestamp::EPOCH || is_untimed {
         // Without readings, or without their times, there is no period.
         return String::new();
     }
-    let time = |time: i64| reader.time(Timestamp::from_nanos(time));
+    let time = |time: Timestamp| reader.time(time);
     if finding.from == finding.until {
         return format!(" at {}", time(finding.from));
     }

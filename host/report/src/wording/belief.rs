@@ -2,7 +2,7 @@
 
 use inquisitor_findings::finding::{BeliefFinding, Finding};
 use inquisitor_findings::format::{counted, elapsed, plain, probability_in_words, significant, with_unit};
-use inquisitor_values::Timestamp;
+use inquisitor_values::TimeSpan;
 
 use super::reader::Reader;
 
@@ -29,11 +29,11 @@ pub(super) fn did_not_hold(
     let Some(first) = belief.departures.iter().find(|departure| departure.state == *state) else {
         return Some(format!("{state} was decided by {quantity} at {}", counted(belief.moments, "moment")));
     };
-    let from = reader.time(Timestamp::from_nanos(first.from));
+    let from = reader.time(first.from);
     let span = if first.from == first.until {
         format!("at {from}")
     } else {
-        format!("from {from} until {}", reader.time(Timestamp::from_nanos(first.until)))
+        format!("from {from} until {}", reader.time(first.until))
     };
     let estimate = finding.estimates.iter().find(|estimate| estimate.quantity == quantity);
     let unit = estimate.map_or("", |estimate| estimate.unit.as_str());
@@ -55,7 +55,7 @@ pub(super) fn undecided(belief: &BeliefFinding, decide_at: f64) -> String {
         .map(|(state, p)| format!("{state} {}", probability_in_words(*p)))
         .collect();
     let unseen = match belief.unassessed {
-        0 => String::new(),
+        TimeSpan::ZERO => String::new(),
         unseen => format!(", and {} were not seen", elapsed(unseen)),
     };
     format!(

@@ -7,7 +7,7 @@ use super::reader::Reader;
 
 /// What was lost and when, such as `the messages of 3 s from 2 Mar 2026 08:00 UTC`.
 pub(crate) fn data(lost: &LostData, reader: Reader<'_>) -> String {
-    let length = elapsed(lost.length().as_nanos());
+    let length = elapsed(lost.length());
     let from = reader.time(lost.from);
     let until = reader.time(lost.until);
     match lost.what {

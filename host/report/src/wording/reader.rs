@@ -26,8 +26,8 @@ impl<'a> Reader<'a> {
 
     pub(crate) fn time(self, time: Timestamp) -> String {
         match self.times {
-            Some(times) => times.at(time.as_nanos()),
-            None => format::time(time.as_nanos()),
+            Some(times) => times.at(time),
+            None => format::time(time),
         }
     }
 

@@ -4,7 +4,6 @@ use inquisitor_findings::finding::{
     DerivedFinding, Estimate, Finding, MAX_OF_ONE_KIND, Reason, ShortenedList,
 };
 use inquisitor_findings::format::{self, counted, elapsed, significant, with_unit};
-use inquisitor_values::Timestamp;
 
 use super::reader::Reader;
 use super::{answer, belief, fields, figures, remark, remedy};
@@ -27,7 +26,7 @@ pub(super) fn sentence(finding: &Finding, reason: &Reason, reader: Reader<'_>) -
              interval"
         ),
         Reason::SilentInstrument { instrument, silent_for: Some(silent_for) } => {
-            format!("no reading of {instrument} for {}", elapsed(silent_for.as_nanos()))
+            format!("no reading of {instrument} for {}", elapsed(*silent_for))
         }
         Reason::SilentInstrument { instrument, silent_for: None } => {
             format!("no reading of {instrument} yet")
@@ -130,10 +129,7 @@ fn estimated(estimate: &Estimate, instruments: usize, has_course: bool, reader: 
     let shown = |value: f64| format::between(value, least.value, greatest.value);
     let range = format!("from {} to {}", shown(least.value), shown(greatest.value));
     let over_time = match estimate.since {
-        Some(since) => format!(
-            " over the readings that are kept (since {}), {range}",
-            reader.time(Timestamp::from_nanos(since))
-        ),
+        Some(since) => format!(" over the readings that are kept (since {}), {range}", reader.time(since)),
         None if has_course => format!(" over the record, {range}"),
         None => String::new(),
     };

@@ -19,7 +19,7 @@ pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -
     match remark {
         Remark::ClockAhead { instrument, ahead } => format!(
             "the clock of {instrument} is {} ahead; its readings count at their arrival for alarms, and at their own times for the verdict",
-            elapsed(ahead.as_nanos())
+            elapsed(*ahead)
         ),
         Remark::DataLost { instrument, latest, has_earlier } => {
             let verb = if latest.is_recoverable { "has not read" } else { "lost" };
@@ -55,14 +55,14 @@ pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -
         ),
         Remark::Uncovered { from, until } => format!(
             "no record covers the {} from {} to {}",
-            elapsed(from.abs_diff(*until).as_nanos()),
+            elapsed(from.abs_diff(*until)),
             reader.time(*from),
             reader.time(*until)
         ),
         Remark::ShortRecord { subject, start, end } => short_record(subject, *start, *end, reader),
         Remark::UnchangedValue { instrument, quantity, from, duration, frozen } => format!(
             "{instrument} showed one value for {} from {}; if only a broken sensor does that, write {}",
-            elapsed(duration.as_nanos()),
+            elapsed(*duration),
             reader.time(*from),
             reader.setting(&Setting::FrozenAxiom { quantity: quantity.clone(), length: *frozen })
         ),
@@ -76,10 +76,10 @@ pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -
         }
         Remark::AcceptedGap { instrument, from, duration, interval } => format!(
             "{instrument} has no reading for {} from {}, which {} accepts; its usual interval is {}",
-            elapsed(duration.as_nanos()),
+            elapsed(*duration),
             reader.time(*from),
             reader.parameter(Parameter::MaxGap),
-            elapsed(interval.as_nanos())
+            elapsed(*interval)
         ),
         Remark::SingleInstrument { quantity, instrument } => {
             format!("{quantity} was measured by {instrument} alone, which no other instrument can outvote")
@@ -125,10 +125,10 @@ fn short_record(
 ) -> String {
     let mut ends = Vec::new();
     if let Some(RecordEnd { at, missing }) = start {
-        ends.push(format!("starts {} late, at {}", elapsed(missing.as_nanos()), reader.time(at)));
+        ends.push(format!("starts {} late, at {}", elapsed(missing), reader.time(at)));
     }
     if let Some(RecordEnd { at, missing }) = end {
-        ends.push(format!("ends {} early, at {}", elapsed(missing.as_nanos()), reader.time(at)));
+        ends.push(format!("ends {} early, at {}", elapsed(missing), reader.time(at)));
     }
     format!("the record of {subject} {}", ends.join(", and "))
 }

@@ -104,7 +104,7 @@ fn condition(remedy: &Remedy) -> String {
         Remedy::AllowPerExcursion { .. } => "if each excursion may last that long",
         Remedy::AllowInTotal { .. } => "if all excursions together may last that long",
         Remedy::AcceptLoss { max_loss } => {
-            &format!("if your procedure accepts a loss of {}", elapsed(max_loss.as_nanos()))
+            &format!("if your procedure accepts a loss of {}", elapsed(*max_loss))
         }
         Remedy::AcceptUnreadableRows { .. } => "if your procedure accepts unreadable rows or messages",
         Remedy::DeclareNullValues { values } if values.len() == 1 => {
@@ -112,7 +112,7 @@ fn condition(remedy: &Remedy) -> String {
         }
         Remedy::DeclareNullValues { .. } => "if each of these texts stands for a missing reading",
         Remedy::AcceptGap { gap, .. } => {
-            &format!("if your procedure accepts {} without a reading", elapsed(gap.as_nanos()))
+            &format!("if your procedure accepts {} without a reading", elapsed(*gap))
         }
         Remedy::OnChange => "if the sensor writes a row only when its value changes",
         Remedy::StateTimeZone => "if the logger's clock follows summer time",

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use inquisitor_findings::coverage;
 use inquisitor_findings::finding::{ACTIVATION_ENERGY, Combination, Permitted, RequirementFinding};
 use inquisitor_findings::format::{elapsed_in_full, plain, significant, with_unit};
+use inquisitor_values::TimeSpan;
 
 use super::answer::{limits, names};
 use super::scale::{Scale, difference_unit};
@@ -90,7 +91,8 @@ pub fn allowance(one: &Permitted, scale: &Scale) -> String {
     };
     let sides =
         [side(one.above, one.up_to, "above", "up to"), side(one.below, one.down_to, "below", "down to")];
-    let duration = |limit: Option<u64>, what: &str| Some(format!("for {} {what}", elapsed_in_full(limit?)));
+    let duration =
+        |limit: Option<TimeSpan>, what: &str| Some(format!("for {} {what}", elapsed_in_full(limit?)));
     let conditions = [
         duration(one.per_excursion, "per excursion"),
         duration(one.in_total, "in total"),
@@ -138,7 +140,7 @@ fn gaps(finding: &RequirementFinding) -> Vec<String> {
         .into_iter()
         .chain(finding.max_loss.map(|max_loss| {
             let unless = match max_loss {
-                0 => String::new(),
+                TimeSpan::ZERO => String::new(),
                 _ => format!(
                     ", unless the loss is no longer than {}",
                     elapsed_in_full(max_loss)

@@ -94,7 +94,7 @@ impl Writer<'_> {
             ),
             SubjectReason::TooLong { counted, permitted, lasted, is_exact } => {
                 let at_least = if *is_exact { "" } else { "at least " };
-                let lasted = elapsed_beside(lasted.as_nanos(), permitted.as_nanos());
+                let lasted = elapsed_beside(*lasted, *permitted);
                 Sentence::fact(too_long(*counted, &format!("{at_least}{lasted}"), *permitted))
             }
             SubjectReason::MayBeTooLong { counted, permitted, lasted, has_repeated_moments } => {
@@ -110,7 +110,7 @@ impl Writer<'_> {
             SubjectReason::AmbiguousAllowance { permitted, longest, total } => Sentence::new(
                 format!(
                     "`for` does not say whether {} holds per excursion or in total",
-                    elapsed_in_full(permitted.as_nanos())
+                    elapsed_in_full(*permitted)
                 ),
                 format!(
                     ": the longest excursion lasted {}, and all together {}",
@@ -122,7 +122,7 @@ impl Writer<'_> {
                 format!(
                     "the mean kinetic temperature reached {} over {}, and the limit is {}",
                     scale.beside(*reached, *limit),
-                    elapsed(window.as_nanos()),
+                    elapsed(*window),
                     scale.limit(*limit)
                 ),
                 if *is_certain { "" } else { ", which is within the guard band" },
@@ -135,7 +135,7 @@ impl Writer<'_> {
                 ),
                 match (is_certain, subject.unassessed) {
                     (true, _) => "",
-                    (false, 0) => ", which is within the guard band",
+                    (false, TimeSpan::ZERO) => ", which is within the guard band",
                     (false, _) => ", but a part of the period was not seen",
                 },
             ),
@@ -210,7 +210,7 @@ impl Writer<'_> {
         let amount = if exceedance.duration.is_zero() {
             format!("{} of {}", exceedance.readings, counted(self.subject.readings.unwrap_or(0), "reading"))
         } else {
-            elapsed(exceedance.duration.as_nanos())
+            elapsed(exceedance.duration)
         };
         let direction = match exceedance.side {
             Side::Upper => "above",
@@ -238,26 +238,19 @@ impl Writer<'_> {
 
     fn unseen(&self, max_gap: Option<TimeSpan>, excluded_by: Option<&ExcludedBy>) -> Sentence {
         let SubjectFinding { assessed, unassessed, gaps, gap_count, .. } = self.subject;
-        let fact = format!(
-            "{} of {} were not seen",
-            elapsed(*unassessed),
-            elapsed(assessed.saturating_add(*unassessed))
-        );
+        let fact = format!("{} of {} were not seen", elapsed(*unassessed), elapsed(*assessed + *unassessed));
         let mut details = String::new();
         if let Some(longest) = gaps.iter().max_by_key(|gap| gap.from.abs_diff(gap.until)) {
             let which =
                 if *gap_count == 1 { "gap".to_owned() } else { format!("longest of {gap_count} gaps") };
             let length = elapsed(longest.from.abs_diff(longest.until));
-            details += &format!(
-                "; the {which} lasted {length} from {}",
-                self.reader.time(Timestamp::from_nanos(longest.from))
-            );
+            details += &format!("; the {which} lasted {length} from {}", self.reader.time(longest.from));
         }
         if let Some(max_gap) = max_gap {
             details += &format!(
                 ", and {} is {}",
                 self.reader.parameter(Parameter::MaxGap),
-                elapsed_in_full(max_gap.as_nanos())
+                elapsed_in_full(max_gap)
             );
         }
         Sentence::new(fact, details + &self.exclusions(excluded_by))
@@ -282,7 +275,7 @@ impl Writer<'_> {
             Some(Overload { side, readings, duration }) => {
                 let side = if side == Side::Upper { "over" } else { "under" };
                 let amount = match duration {
-                    Some(duration) => elapsed(duration.as_nanos()),
+                    Some(duration) => elapsed(duration),
                     None => counted(readings, "reading"),
                 };
                 format!("the instrument was {side} its range for {amount}")
@@ -321,7 +314,7 @@ fn extreme(side: Side) -> &'static str {
 }
 
 fn too_long(counted: Counted, lasted: &str, permitted: TimeSpan) -> String {
-    let permitted = elapsed_in_full(permitted.as_nanos());
+    let permitted = elapsed_in_full(permitted);
     match counted {
         Counted::PerExcursion => {
             format!("an excursion lasted {lasted}, and {permitted} is permitted per excursion")
@@ -331,8 +324,8 @@ fn too_long(counted: Counted, lasted: &str, permitted: TimeSpan) -> String {
 }
 
 fn between((least, most): (TimeSpan, TimeSpan), permitted: TimeSpan) -> String {
-    let least = elapsed_beside(least.as_nanos(), permitted.as_nanos());
-    let most = elapsed_beside(most.as_nanos(), permitted.as_nanos());
+    let least = elapsed_beside(least, permitted);
+    let most = elapsed_beside(most, permitted);
     if least == most { least } else { format!("{least} to {most}") }
 }
 

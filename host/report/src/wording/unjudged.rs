@@ -18,8 +18,8 @@ pub(crate) fn cause(cause: &Unjudged, reader: Reader<'_>) -> String {
         }
         Unjudged::ClockAhead { instrument, ahead, tolerance } => format!(
             "the clock of {instrument} is {} ahead, more than the {} that are tolerated, so its latest readings are not judged yet",
-            elapsed(ahead.as_nanos()),
-            elapsed(tolerance.as_nanos())
+            elapsed(*ahead),
+            elapsed(*tolerance)
         ),
         Unjudged::StepFailed { step } => {
             format!("the step {step} failed, so nobody knows what it would have read")

@@ -3,14 +3,15 @@
 use inquisitor_findings::alarm::{Alarm, AlarmCause, Closing, Incident, Pause, Progress, Signature, Topic};
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
 use inquisitor_report::{AlarmLog, ReportInput, render, wording};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::common::fridge;
 
-const HOUR: i64 = 3_600_000_000_000;
+const HOUR: TimeSpan = TimeSpan::HOUR;
 
 fn report(format: ArtifactFormat) -> Vec<u8> {
     let case = fridge();
-    let at = |hours: i64| case.finding.requirements[0].from + hours * HOUR;
+    let at = |hours: u64| case.finding.requirements[0].from + hours * HOUR;
     let signature =
         |reason: &str| Signature { key: "k7".into(), name: "Ada".into(), reason: reason.into(), at: at(3) };
     let alarm = |id, cause, limit, closing, acknowledgement| {
@@ -74,13 +75,13 @@ fn an_alarm_has_the_digits_that_tell_its_reading_from_the_limit() {
             unit: "Cel".into(),
             limit,
             value,
-            since: 0,
-            raised: 0,
+            since: Timestamp::EPOCH,
+            raised: Timestamp::EPOCH,
         };
         wording::alarm::summary(&Alarm {
             id: 1,
             inquiry: "q".into(),
-            opened: 0,
+            opened: Timestamp::EPOCH,
             incident,
             closing: None,
             acknowledgement: None,

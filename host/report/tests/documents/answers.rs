@@ -3,6 +3,7 @@
 use inquisitor_findings::alarm::{Pause, Signature, mark_pauses};
 use inquisitor_manifest::spec::{Allowance, DecisionRule, Subject};
 use inquisitor_report::wording::{Reader, answer, rule};
+use inquisitor_values::TimeSpan;
 
 use crate::common::{Case, MINUTE, START, loggers};
 
@@ -64,8 +65,8 @@ fn figures_never_contradict_the_verdict() {
         }),
         // A record at 12 °C for two hours and eight seconds, where two hours are permitted.
         loggers(&[("a", &[12.0; 122])], 1, 0.1, |asked, series| {
-            series.times[121] = START + 120 * MINUTE + 8_000_000_000;
-            let longest = Some(120 * MINUTE.unsigned_abs());
+            series.times[121] = START + 120 * MINUTE + TimeSpan::from_secs(8);
+            let longest = Some(120 * MINUTE);
             asked.allow = vec![Allowance { up_to: Some(15.0), longest, ..Allowance::default() }];
         }),
     ]));
@@ -110,7 +111,7 @@ fn the_headline_names_the_worst_excursion_outside_pauses() {
 fn the_rule_is_printed_with_its_numbers() {
     let values = record(200, &[(20, 6, 12.0), (80, 6, 12.0), (140, 6, 12.0)]);
     let case = loggers(&[("a", &values)], 10, HALF_A_KELVIN, |asked, _| {
-        let in_total = Some(240 * MINUTE.unsigned_abs());
+        let in_total = Some(240 * MINUTE);
         asked.allow = vec![Allowance { up_to: Some(15.0), in_total, ..Allowance::default() }];
     });
     insta::assert_snapshot!(rule::steps(&case.finding.requirements[0]).join("\n"));

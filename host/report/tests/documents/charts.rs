@@ -5,6 +5,7 @@ use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::spec::{ArtifactFormat, ArtifactKind, Axiom, ChartKind, Parameters};
 use inquisitor_report::{ReportError, chart, check_chart, word};
+use inquisitor_values::TimeSpan;
 
 use crate::common::{
     Case, MINUTE, START, fridge, good, interrupted, measured, reading, undecided, violated, visualization,
@@ -172,7 +173,7 @@ fn a_chart_of_many_readings_stays_small() {
     case.plan.falsification.axioms.clear();
     let series = &mut case.observed[0].observation.series[0];
     series.values = (0..100_000).map(|row| 4.0 + f64::from(row % 977) / 1000.0).collect();
-    series.times = (0..100_000).map(|row| START + row).collect();
+    series.times = (0..100_000).map(|row| START + TimeSpan::from_nanos(row)).collect();
     let svg = chart(&visualization(ChartKind::TimeSeries, "{}"), &case.input(), &case.numbers()).unwrap().svg;
     assert!(svg.len() < 200_000, "{}", svg.len());
     assert!(svg.contains("reduced to the least and greatest"));

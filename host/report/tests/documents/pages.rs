@@ -3,11 +3,17 @@
 use inquisitor_findings::conclude;
 use inquisitor_findings::files::Zone;
 use inquisitor_report::{Audience, Overview, Plot, Times, word};
+use inquisitor_values::Timestamp;
 
 use crate::common::{Case, MINUTE, START, fridge, interrupted, logger, measured};
 
 fn plot(case: &Case) -> Plot {
-    Plot::of(Plot::quantities(&case.finding)[0], i64::MIN..=i64::MAX, &case.finding, &case.numbers())
+    Plot::of(
+        Plot::quantities(&case.finding)[0],
+        Timestamp::MIN..=Timestamp::MAX,
+        &case.finding,
+        &case.numbers(),
+    )
 }
 
 fn values(plot: &Plot) -> impl Iterator<Item = f64> {

@@ -3,6 +3,7 @@
 use inquisitor_findings::files::Zone;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Calibration};
 use inquisitor_report::{ReportError, check_artifact, render};
+use inquisitor_values::TimeSpan;
 use pulldown_cmark::{Event, Options, Parser, Tag};
 
 use crate::common::{
@@ -67,7 +68,7 @@ fn figures_are_in_the_unit_of_the_limits_and_of_the_period() {
     let case = logger(&[30.0, 5.0, 5.0, 10.0, 5.0], Zone::OwnOffset, |plan| {
         let asked = &mut plan.requirements[0];
         (asked.unit, asked.min, asked.max) = (Some("[degF]".into()), Some(36.0), Some(46.0));
-        asked.from = Some(crate::common::START + 1);
+        asked.from = Some(crate::common::START + TimeSpan::NANOSECOND);
     });
     let report = compliance(&case);
     assert!(report.contains("- Least: 41 °F") && report.contains("- Greatest: 50 °F"), "{report}");

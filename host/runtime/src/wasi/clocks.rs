@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use inquisitor_values::Timestamp;
 use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::clocks::{monotonic_clock, wall_clock};
 use wasmtime_wasi::p2::{DynPollable, Pollable, subscribe};
@@ -16,7 +17,7 @@ const SECOND: i64 = 1_000_000_000;
 impl wall_clock::Host for Guest {
     fn now(&mut self) -> wasmtime::Result<wall_clock::Datetime> {
         // A clock before 1970 is shown as 1970: the type has no sign.
-        let now = inquisitor_journal::now().max(0);
+        let now = Timestamp::now().as_nanos().max(0);
         Ok(wall_clock::Datetime {
             seconds: (now / SECOND).unsigned_abs(),
             nanoseconds: u32::try_from(now % SECOND).unwrap_or_default(),

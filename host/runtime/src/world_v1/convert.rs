@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
-use inquisitor_values::Failure;
 use inquisitor_values::text::escape;
+use inquisitor_values::{Failure, TimeSpan, Timestamp};
 
 use super::bindings::exports::inquisitor::instrument::metadata;
 use super::bindings::inquisitor::instrument::types;
@@ -25,9 +25,10 @@ pub(super) fn error(error: types::Error) -> Failure {
         types::Error::InvalidParameters(wrong) => {
             Failure::InvalidParameters { pointer: text(&wrong.pointer), message: text(&wrong.message) }
         }
-        types::Error::Unavailable(what) => {
-            Failure::Unavailable { message: text(&what.message), retry_after: what.retry_after }
-        }
+        types::Error::Unavailable(what) => Failure::Unavailable {
+            message: text(&what.message),
+            retry_after: what.retry_after.map(TimeSpan::from_nanos),
+        },
         types::Error::Failed(message) => Failure::Failed { message: text(&message) },
     }
 }
@@ -92,7 +93,7 @@ pub(super) fn observation(observation: types::Observation, limit: u64) -> Result
             unit: reading.unit,
             uncertainty: reading.uncertainty,
             confidence: reading.confidence,
-            time: reading.time,
+            time: reading.time.map(Timestamp::from_nanos),
             attributes,
         });
     }
@@ -101,7 +102,7 @@ pub(super) fn observation(observation: types::Observation, limit: u64) -> Result
         columns.push(Series {
             quantity: series.quantity,
             unit: series.unit,
-            times: series.times,
+            times: series.times.into_iter().map(Timestamp::from_nanos).collect(),
             values: series.values,
             uncertainties: series.uncertainties,
             confidence: series.confidence,

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use inquisitor_journal::LogLevel;
+use inquisitor_values::Timestamp;
 
 use super::bindings::inquisitor::instrument::{context, state, types};
 use crate::guest::Guest;
@@ -34,14 +35,14 @@ impl context::Host for Guest {
         let end = self.meter.deadline;
         let deadline = self.tape.answer("current", || {
             let left = end.saturating_duration_since(Instant::now());
-            inquisitor_journal::now().saturating_add(i64::try_from(left.as_nanos()).unwrap_or(i64::MAX))
+            (Timestamp::now() + left.into()).as_nanos()
         })?;
         Ok(context::Facts {
-            inquiry: self.facts.inquiry.clone(),
+            inquiry: self.facts.inquiry.to_string(),
             step: self.facts.step.clone(),
             instrument: self.facts.instrument.clone(),
             attempt: self.facts.attempt,
-            started: self.facts.started,
+            started: self.facts.started.as_nanos(),
             deadline: Some(deadline),
         })
     }

@@ -4,6 +4,7 @@
 use std::marker::PhantomData;
 
 use inquisitor_codec::packed::{pack_times, pack_values};
+use inquisitor_values::Timestamp;
 use wasmtime::Store;
 use wasmtime::component::__internal::{CanonicalAbiInfo, InstanceType, InterfaceType, LiftContext};
 use wasmtime::component::{ComponentType, Func, Lift, ResourceAny};
@@ -36,6 +37,8 @@ struct Packed<T>(Vec<u8>, PhantomData<T>);
 
 impl From<Vec<i64>> for Packed<i64> {
     fn from(times: Vec<i64>) -> Self {
+        // Both types have the same size, so this reuses the memory.
+        let times: Vec<Timestamp> = times.into_iter().map(Timestamp::from_nanos).collect();
         Self(pack_times(&times), PhantomData)
     }
 }

@@ -23,7 +23,7 @@ async fn an_endless_loop_ends_at_the_wall_limit() {
     let request = limited(|l| l.wall = Duration::from_millis(200));
     let report = misbehave(request, json!({"behaviour": "endless-loop"})).await;
     assert_eq!(report.result, Err(Failure::WallLimit { limit_ms: 200 }));
-    let took = Duration::from_nanos(report.usage.wall);
+    let took = Duration::from(report.usage.wall);
     assert!((Duration::from_millis(200)..Duration::from_secs(60)).contains(&took), "{took:?}");
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use inquisitor_findings::reading::Value;
 use inquisitor_journal::LogLevel;
 use inquisitor_runtime::request::SessionRequest;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TimeSpan, Timestamp};
 use serde_json::json;
 
 use crate::support::{Numbers, number, parameters, plain, request};
@@ -38,7 +38,9 @@ async fn a_step_opens_calibrates_and_observes() {
     assert_eq!(number(&observation), 999_000.5);
     assert_eq!(observation.readings[0].attributes["rows"], Value::Integer(1000));
     assert_eq!(report.usage.rows, 1000);
-    assert!(report.usage.wall > 0 && report.usage.host_calls > 0 && report.usage.peak_memory > 0);
+    assert!(
+        report.usage.wall > TimeSpan::ZERO && report.usage.host_calls > 0 && report.usage.peak_memory > 0
+    );
     assert_eq!(report.transcript.substrate_digest.len(), 64);
     assert!(report.denials.is_empty() && report.state.is_none());
 }
@@ -85,7 +87,7 @@ async fn a_series_comes_by_the_column() {
     let report = plain().await.run(request(), &parameters(json!({"series": true}))).await;
     let observation = report.result.unwrap();
     assert_eq!(observation.len(), 3);
-    assert_eq!(observation.series[0].times, [1, 2, 3]);
+    assert_eq!(observation.series[0].times, [1, 2, 3].map(Timestamp::from_nanos));
     assert_eq!(observation.series[0].uncertainties, [0.25]);
 }
 
@@ -142,7 +144,8 @@ async fn state_is_kept_only_by_a_step_that_succeeds() {
 async fn the_instruments_own_errors_keep_their_kind() {
     let plain = plain().await;
     let report = plain.run(request(), &parameters(json!({"unavailable": 3}))).await;
-    let expected = Failure::Unavailable { message: "asleep".to_owned(), retry_after: Some(3_000_000_000) };
+    let expected =
+        Failure::Unavailable { message: "asleep".to_owned(), retry_after: Some(TimeSpan::from_secs(3)) };
     assert_eq!(report.result, Err(expected));
     let mut wrong = request();
     wrong.parameters = parameters(json!({"gain": "high"}));

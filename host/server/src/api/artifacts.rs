@@ -10,6 +10,7 @@ use inquisitor_app::App;
 use inquisitor_app::error::shortened;
 use inquisitor_app::queries::inquiries;
 use inquisitor_report::media_type;
+use inquisitor_values::Digest;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -72,6 +73,6 @@ async fn artifact(
         return Ok((StatusCode::NOT_MODIFIED, tag).into_response());
     }
     let turn = app.budgets.large_response(principal.sees()).await?;
-    let bytes = app.conductor.artifact(&id, &digest).await?;
+    let bytes = app.conductor.artifact(&id, &Digest::from_hex(&digest)).await?;
     Ok((tag, download::response(turn, &name, media_type(&name), bytes)).into_response())
 }

@@ -11,6 +11,7 @@ use inquisitor_app::App;
 use inquisitor_app::error::AppError;
 use inquisitor_app::gate::{NO_GOOD_KEY, Principal, SESSION_COOKIE};
 use inquisitor_app::queries::inquiries;
+use inquisitor_values::InquiryId;
 
 use super::extract::Path;
 use crate::credentials::{Cookies, basic_challenge, cookie, is_push, route, sent_credentials};
@@ -76,7 +77,7 @@ impl FromRequestParts<Arc<App>> for Caller {
 }
 
 /// Extracts the id of the inquiry that the path's `{id}` names, which may be the id of its manifest.
-pub struct Named(pub String);
+pub struct Named(pub InquiryId);
 
 impl FromRequestParts<Arc<App>> for Named {
     type Rejection = HttpError;

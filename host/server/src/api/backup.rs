@@ -7,10 +7,10 @@ use axum::response::{IntoResponse as _, Response};
 use futures::stream;
 use http::{HeaderValue, header};
 use inquisitor_app::App;
-use inquisitor_app::clock::now;
 use inquisitor_app::error::AppError;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_conductor::{Backup, Volume};
+use inquisitor_values::Timestamp;
 use tokio::sync::OwnedSemaphorePermit;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -56,7 +56,7 @@ async fn backup(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
         return Err(AppError::unavailable(detail, RETRY_SECONDS).into());
     }
     app.gate.record(permit).await?;
-    let backup = app.conductor.backup(now()).await?;
+    let backup = app.conductor.backup(Timestamp::now()).await?;
     let manifest = backup.manifest();
     tracing::info!(
         request = principal.request,

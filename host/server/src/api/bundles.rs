@@ -9,6 +9,7 @@ use inquisitor_api_types::problem::Problem;
 use inquisitor_app::App;
 use inquisitor_app::gate::Principal;
 use inquisitor_app::queries::bundle;
+use inquisitor_values::InquiryId;
 use serde::Deserialize;
 use tokio_util::io::ReaderStream;
 use utoipa::{IntoParams, ToSchema};
@@ -91,7 +92,7 @@ async fn of_period(
 async fn send(
     app: &App,
     principal: &Principal,
-    id: &str,
+    id: &InquiryId,
     period: Option<&str>,
     query: BundleQuery,
 ) -> Result<Response> {

@@ -18,6 +18,7 @@ use inquisitor_app::obstacle::Obstacles;
 use inquisitor_app::queries::entry::ROUNDS;
 use inquisitor_app::queries::ledger;
 use inquisitor_ledger::{Checkpoint, export_checkpoint_line};
+use inquisitor_values::InquiryId;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
@@ -117,7 +118,7 @@ async fn inclusion(Caller(app, principal): Caller, Query(query): Query<Inclusion
     let Some(Rounds { inquiry, first, count }) = stands_for else { return Ok(Json(proof).into_response()) };
     // The rounds may have megabytes, which a slow reader holds in memory.
     let turn = app.budgets.large_response(principal.sees()).await?;
-    let rounds = app.conductor.gathered_entries(&inquiry, first, count).await?;
+    let rounds = app.conductor.gathered_entries(&InquiryId::new(inquiry), first, count).await?;
     if rounds.len() as u64 != count {
         return Ok(Json(proof).into_response());
     }

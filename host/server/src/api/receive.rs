@@ -55,7 +55,12 @@ async fn receive(incoming: &Path, limit: u64, headers: &HeaderMap, body: Body) -
     if size == 0 {
         return Err(HttpError::bad_request("the body is empty; send the bytes of a component"));
     }
-    Ok(Received { file, digest: hex::encode(hash.finalize()), size, pulled: None })
+    Ok(Received {
+        file,
+        digest: inquisitor_values::Digest::from_hex(hex::encode(hash.finalize())),
+        size,
+        pulled: None,
+    })
 }
 
 #[cfg(test)]

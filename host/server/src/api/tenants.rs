@@ -9,12 +9,12 @@ use inquisitor_api_types::policy::Policy;
 use inquisitor_api_types::problem::Problem;
 use inquisitor_api_types::tenants::{ListQuery, NewTenant, Tenant, TenantChange};
 use inquisitor_app::App;
-use inquisitor_app::clock::now;
 use inquisitor_app::error::AppError;
 use inquisitor_app::gate::{Action, no_tenant};
 use inquisitor_app::queries::tenants;
 use inquisitor_journal::{Applied, Command};
 use inquisitor_policy::{self as stored, MAX_RECORD_BYTES};
+use inquisitor_values::Timestamp;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -64,7 +64,7 @@ async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewT
              at both ends"
         )));
     }
-    let tenant = checked(new.name, new.description, &new.policy, now())?;
+    let tenant = checked(new.name, new.description, &new.policy, Timestamp::now())?;
     let answer = tenants::view(&tenant, &app);
     let at = tenant.created;
     app.gate.commit(permit, Command::CreateTenant { tenant: Box::new(tenant), at }).await?;
@@ -109,7 +109,7 @@ async fn replace(
     let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
     let tenant = checked(name, change.description, &change.policy, created)?;
     let answer = tenants::view(&tenant, &app);
-    app.gate.commit(permit, Command::UpdateTenant { tenant: Box::new(tenant), at: now() }).await?;
+    app.gate.commit(permit, Command::UpdateTenant { tenant: Box::new(tenant), at: Timestamp::now() }).await?;
     Ok(axum::Json(answer))
 }
 
@@ -128,13 +128,17 @@ async fn replace(
 async fn remove(Caller(app, principal): Caller, Path(name): Path<String>, _: NoQuery) -> Result<StatusCode> {
     principal.tenant(&app.conductor.registry(), &name)?;
     let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
-    match app.gate.commit(permit, Command::RemoveTenant { tenant: name.clone(), at: now() }).await? {
+    match app
+        .gate
+        .commit(permit, Command::RemoveTenant { tenant: name.clone(), at: Timestamp::now() })
+        .await?
+    {
         Applied::AlreadyDone => Err(no_tenant(&name).into()),
         _ => Ok(StatusCode::NO_CONTENT),
     }
 }
 
-fn checked(name: String, description: String, policy: &Policy, created: i64) -> Result<stored::Tenant> {
+fn checked(name: String, description: String, policy: &Policy, created: Timestamp) -> Result<stored::Tenant> {
     if description.chars().count() > MAX_DESCRIPTION {
         return Err(HttpError::bad_request(format!(
             "`description` has more than {MAX_DESCRIPTION} characters"

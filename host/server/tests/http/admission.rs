@@ -6,6 +6,7 @@ use std::time::Duration;
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
 use inquisitor_manifest::digest;
 use inquisitor_policy::PluginRecord;
+use inquisitor_values::Timestamp;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -116,11 +117,11 @@ async fn a_manifest_waits_for_an_uploaded_plugin_that_this_member_has_not_loaded
         size: 12,
         tenant: None,
         uploaded_by: "test".to_owned(),
-        uploaded: 0,
+        uploaded: Timestamp::EPOCH,
         pulled: None,
     });
     assert_eq!(
-        host.conductor.propose(Command::InstallPlugin { plugin, at: 0 }).await.unwrap(),
+        host.conductor.propose(Command::InstallPlugin { plugin, at: Timestamp::EPOCH }).await.unwrap(),
         Applied::Done
     );
     directory.write("a.yaml", &manifest);

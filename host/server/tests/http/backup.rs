@@ -1,6 +1,7 @@
 //! A backup over HTTP.
 
 use inquisitor_conductor::verify;
+use inquisitor_values::Timestamp;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -51,10 +52,11 @@ async fn one_backup_is_made_at_a_time() {
         size: 24 << 20,
         tenant: None,
         uploaded_by: "test".into(),
-        uploaded: 1,
+        uploaded: Timestamp::from_nanos(1),
         pulled: None,
     };
-    let command = inquisitor_journal::Command::InstallPlugin { plugin: Box::new(plugin), at: 1 };
+    let command =
+        inquisitor_journal::Command::InstallPlugin { plugin: Box::new(plugin), at: Timestamp::from_nanos(1) };
     inquisitor_journal::Journal::propose(&*host.conductor, command).await.unwrap();
     let first = host.admin(Method::POST, "/v1/backup").send().await.unwrap();
     let second = TestResponse::of(host.admin(Method::POST, "/v1/backup")).await;

@@ -1,7 +1,8 @@
 //! A client that hangs up ends the handler of its request at any point. The worst point is just after the commit, so these tests
 //! commit the handler's command and do nothing else.
 
-use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, now};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::inquiries::{echoing, ended, endless, submit};
 use crate::support::{Host, Setup};
@@ -18,10 +19,10 @@ async fn settled() -> (Host, String) {
 #[tokio::test]
 async fn an_inquiry_runs_although_its_handler_ended_with_the_commit() {
     let (host, first) = settled().await;
-    let model = host.conductor.inquiry(&first).await.unwrap().unwrap();
+    let model = host.conductor.inquiry(&InquiryId::new(&first)).await.unwrap().unwrap();
     let id = uuid::Uuid::now_v7().to_string();
     let command = Command::Submit {
-        inquiry: id.clone(),
+        inquiry: InquiryId::new(id.clone()),
         plan: Box::new(model.plan),
         manifest: model.manifest,
         text: Some(echoing("quick", 1, 0)),
@@ -30,7 +31,7 @@ async fn an_inquiry_runs_although_its_handler_ended_with_the_commit() {
         origin: model.origin,
         idempotency_key: None,
         takeover: None,
-        at: now(),
+        at: Timestamp::now(),
     };
     assert_eq!(host.conductor.propose(command).await.unwrap(), Applied::Done);
     assert_eq!(ended(&host, &id).await["status"], "concluded");
@@ -40,7 +41,7 @@ async fn an_inquiry_runs_although_its_handler_ended_with_the_commit() {
 async fn an_inquiry_ends_although_the_handler_of_its_cancellation_ended_with_the_commit() {
     let (host, _) = settled().await;
     let id = submit(&host, &endless("slow")).await;
-    let command = Command::Cancel { inquiry: id.clone(), at: now() };
+    let command = Command::Cancel { inquiry: InquiryId::new(id.clone()), at: Timestamp::now() };
     assert_eq!(host.conductor.propose(command).await.unwrap(), Applied::Done);
     assert_eq!(ended(&host, &id).await["status"], "aborted");
 }

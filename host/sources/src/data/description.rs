@@ -5,6 +5,7 @@ use inquisitor_findings::files::{ColumnRead, ColumnRole, FileRead, Label, Logger
 use inquisitor_findings::units;
 use inquisitor_substrate::description::{self, Description, ZoneOrigin};
 use inquisitor_substrate::roles;
+use inquisitor_values::Timestamp;
 
 /// Characters of a column name or a label that are recorded.
 const MAX_TEXT: usize = 100;
@@ -41,7 +42,9 @@ pub fn file_read(path: &str, description: Description, unit: Option<&str>, most:
         sha256: None,
         columns: description.columns_read.into_iter().take(most.min(MAX_COLUMNS)).map(column).collect(),
         rows: description.rows,
-        period: description.period,
+        period: description
+            .period
+            .map(|(first, last)| (Timestamp::from_nanos(first), Timestamp::from_nanos(last))),
         zone: match description.zone {
             description::Zone::NoTimes => Zone::NoTimes,
             description::Zone::AsWritten => Zone::AsWritten,

@@ -9,12 +9,13 @@ use bytes::Bytes;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_findings::reading::Observation;
+use inquisitor_journal::Inquiry;
 use inquisitor_journal::recording::MAX_KEPT_FILE_BYTES;
-use inquisitor_journal::{BlobDigest, Inquiry, now};
 use inquisitor_net::redact::Redactor;
 use inquisitor_resources::shares::Share;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::batch::Source;
+use inquisitor_values::{Digest, Timestamp};
 
 pub use self::description::file_read;
 pub(crate) use self::original::Original;
@@ -28,7 +29,7 @@ pub struct Data {
     /// The table that the instrument reads.
     pub rows: Arc<dyn Source>,
     /// When the data were written, if they come from files. Nanoseconds since the Unix epoch.
-    pub written: Option<i64>,
+    pub written: Option<Timestamp>,
     /// The size of the files that the rows are read from, or 0 for generated data. The limits of a call grow with it.
     pub bytes: u64,
     /// The files whose descriptions a step records.
@@ -44,7 +45,7 @@ pub(crate) struct DataFile {
     pub(crate) path: String,
     pub(crate) rows: Arc<dyn Source>,
     /// Its content, if it came with the submission.
-    pub(crate) blob: Option<BlobDigest>,
+    pub(crate) blob: Option<Digest>,
     /// `None` unless it is a file of the host that can be read again.
     pub(crate) original: Option<Original>,
 }
@@ -103,9 +104,12 @@ impl Data {
 
     /// The data that the source could not read. Ask after the instrument has read its rows.
     pub fn losses(&self) -> Vec<Loss> {
-        let markers = self.rows.lost(self.written.unwrap_or_else(now)).into_iter();
-        let unreadable =
-            markers.map(|marker| Loss::new(Part::Message, marker.from, marker.until, marker.cause));
+        let markers = self.rows.lost(self.written.unwrap_or_else(Timestamp::now).as_nanos()).into_iter();
+        let unreadable = markers.map(|marker| {
+            let from = Timestamp::from_nanos(marker.from);
+            let until = Timestamp::from_nanos(marker.until);
+            Loss::new(Part::Message, from, until, marker.cause)
+        });
         self.losses.iter().cloned().chain(unreadable).collect()
     }
 

@@ -5,11 +5,11 @@ use std::fs::File;
 use std::path::Path;
 
 use async_trait::async_trait;
-use inquisitor_journal::now;
 use inquisitor_manifest::spec::{NamedFile, Parameters, Substrate};
 use inquisitor_manifest::{ParameterProblem, secret};
 use inquisitor_substrate::file::Origin;
 use inquisitor_substrate::table::Table;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::connector::{Connector, Kind, Output, Registration};
 use crate::context::Context;
@@ -19,7 +19,7 @@ use crate::shared::parse::{Input, one_table, parse, table_problems};
 use crate::shared::spool::spool_parts;
 
 /// A continuous inquiry takes a file as still growing if it was written within this many nanoseconds.
-const GROWS: i64 = 24 * 3600 * 1_000_000_000;
+const GROWS: TimeSpan = TimeSpan::DAY;
 
 #[derive(Default)]
 struct Files;
@@ -97,7 +97,7 @@ async fn read_one(
             let file = host.open_file(inquiry, &name, format)?;
             let (written, original) = (modified(&file), Original::of(inquiry, &name, &file));
             let is_growing = inquiry.plan.is_continuous()
-                && written.is_some_and(|written| now().saturating_sub(written) < GROWS);
+                && written.is_some_and(|written| Timestamp::now().since(written) < GROWS);
             (file, written, original, if is_growing { Origin::Growing } else { Origin::Finished })
         }
     };
@@ -108,7 +108,7 @@ async fn read_one(
 }
 
 /// When a file was written, in nanoseconds since the Unix epoch.
-fn modified(file: &File) -> Option<i64> {
+fn modified(file: &File) -> Option<Timestamp> {
     let since = file.metadata().ok()?.modified().ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;
-    i64::try_from(since.as_nanos()).ok()
+    i64::try_from(since.as_nanos()).ok().map(Timestamp::from_nanos)
 }

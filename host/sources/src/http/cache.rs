@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use http::HeaderValue;
 use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_values::InquiryId;
 use parking_lot::Mutex;
 
 use super::pages::Fetched;
@@ -25,7 +26,7 @@ pub(super) struct Cache {
 
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Key {
-    pub(super) inquiry: String,
+    pub(super) inquiry: InquiryId,
     /// The digest of the source's URL and parameters.
     pub(super) source: String,
 }
@@ -70,7 +71,7 @@ impl Cache {
         }
     }
 
-    pub(super) fn forget(&self, inquiry: &str) {
-        self.answers.lock().retain(|key, _| key.inquiry != inquiry);
+    pub(super) fn forget(&self, inquiry: &InquiryId) {
+        self.answers.lock().retain(|key, _| key.inquiry != *inquiry);
     }
 }

@@ -24,13 +24,13 @@ use std::io::Seek as _;
 
 use async_trait::async_trait;
 use inquisitor_findings::loss::{Cause, Loss, Part};
-use inquisitor_journal::now;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::{Grants, HostHeaders};
 use inquisitor_substrate::batch::{MAX_BATCH_ROWS, Selection, SourceError};
 use inquisitor_substrate::file::Origin;
 use inquisitor_substrate::table::Table;
+use inquisitor_values::{InquiryId, Timestamp};
 use url::Url;
 
 use self::cache::{Cache, Key};
@@ -113,13 +113,16 @@ impl Connector for Http {
             missing.extend(total.missing_rows(rows).map(Cause::from));
             file.rewind().map_err(unavailable)?;
         }
-        let loss = |cause| Loss { is_recoverable: true, ..Loss::new(Part::Page, now(), now(), cause) };
+        let loss = |cause| Loss {
+            is_recoverable: true,
+            ..Loss::new(Part::Page, Timestamp::now(), Timestamp::now(), cause)
+        };
         let mut losses: Vec<Loss> = missing.into_iter().map(loss).collect();
         redact_losses(&mut losses, &context.secrets.redactor());
         Ok(Output::Spooled { file, name: NAME, parameters, losses })
     }
 
-    fn forget(&self, inquiry: &str) {
+    fn forget(&self, inquiry: &InquiryId) {
         self.cache.forget(inquiry);
     }
 }

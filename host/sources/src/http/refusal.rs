@@ -6,7 +6,7 @@ use http::header::{LOCATION, RETRY_AFTER};
 use http::{HeaderMap, StatusCode};
 use inquisitor_net::StreamedResponse;
 use inquisitor_net::redact::Redactor;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TimeSpan};
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
 
@@ -63,7 +63,7 @@ pub(super) async fn refusal(url: &str, mut answer: StreamedResponse) -> Failure 
     let message = format!("{url} answered {text}");
     if status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS {
         let wait = retry_after(answer.head.headers());
-        let retry_after = wait.map(|wait| u64::try_from(wait.as_nanos()).unwrap_or(u64::MAX));
+        let retry_after = wait.map(TimeSpan::from);
         return Failure::Unavailable { message, retry_after };
     }
     failed(message)

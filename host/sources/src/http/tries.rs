@@ -33,5 +33,5 @@ impl Tries {
 }
 
 fn key(request: Request<'_>) -> (String, String) {
-    (request.inquiry.id.clone(), request.step.to_owned())
+    (request.inquiry.id.to_string(), request.step.to_owned())
 }

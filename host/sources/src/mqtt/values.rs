@@ -9,7 +9,7 @@
 use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::message::unpacked;
-use jiff::Timestamp;
+use inquisitor_values::Timestamp;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -38,7 +38,7 @@ pub(super) struct Entry {
 pub(super) struct Values(pub(super) Vec<Entry>);
 
 impl Decode for Values {
-    fn decode(&self, message: &Message, received: i64) -> Result<Rows, MessageProblem> {
+    fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem> {
         let (topic, is_retained, mut rows) = (&message.topic, message.delivery.is_retained, Rows::default());
         let mut entries =
             Vec::from_iter(self.0.iter().enumerate().filter(|(_, entry)| delivers(&entry.topic, topic)));
@@ -56,7 +56,7 @@ impl Decode for Values {
         let too_large = MessageProblem::TooLarge { max_bytes: MAX_MESSAGE };
         let payload = unpacked(message.payload.as_deref().ok_or(too_large)?);
         let document = document(&payload?)?;
-        let received = Timestamp::from_nanosecond(received.into()).unwrap_or_default().to_string();
+        let received = received.to_jiff().to_string();
         for (position, entry) in &entries {
             let mut readings = 0;
             for (value, item) in entry.values(&document) {
@@ -168,7 +168,7 @@ mod tests {
         let delivery = Delivery { is_retained, ..Delivery::default() };
         let message =
             Message { topic: "tank/1".to_owned(), payload: Some(payload.as_ref().to_vec().into()), delivery };
-        Values(vec![serde_json::from_value(entry).unwrap()]).decode(&message, 0)
+        Values(vec![serde_json::from_value(entry).unwrap()]).decode(&message, Timestamp::EPOCH)
     }
 
     #[test]

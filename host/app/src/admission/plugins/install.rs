@@ -13,10 +13,10 @@ use inquisitor_policy::{PluginRecord, Pulled};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Share;
 use inquisitor_runtime::{CheckReport, Severity, label};
+use inquisitor_values::{Digest, Timestamp};
 use tempfile::NamedTempFile;
 
 use crate::admission::authorize::admit_bytes;
-use crate::clock::now;
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Permit, Principal, signers};
 use crate::obstacle::Obstacles;
@@ -28,7 +28,7 @@ pub struct Received {
     /// Its bytes.
     pub file: NamedTempFile,
     /// SHA-256 of its bytes, lower-case hex.
-    pub digest: String,
+    pub digest: Digest,
     /// The number of its bytes.
     pub size: u64,
     /// Where in a registry it came from; `None` for an upload.
@@ -132,7 +132,7 @@ impl Installation {
                     uploaded_by: by,
                     ..known
                 });
-                app.gate.commit(permit, Command::InstallPlugin { plugin, at: now() }).await?;
+                app.gate.commit(permit, Command::InstallPlugin { plugin, at: Timestamp::now() }).await?;
             }
             return Ok(InstalledPlugin { plugin, is_new: false });
         }
@@ -174,7 +174,7 @@ impl Installation {
                 taken.plugin.digest()
             )));
         }
-        let now = now();
+        let now = Timestamp::now();
         let record = PluginRecord {
             digest: digest.clone(),
             name: description.name.clone(),
@@ -211,7 +211,13 @@ impl Installation {
                 record.name, record.version
             ))
         })?;
-        tracing::info!(plugin = record.name, version = record.version, digest, tenant, "plugin installed");
+        tracing::info!(
+            plugin = record.name,
+            version = record.version,
+            digest = digest.as_str(),
+            tenant,
+            "plugin installed"
+        );
         Ok(InstalledPlugin { plugin, is_new: applied == Applied::Done })
     }
 }
@@ -256,7 +262,7 @@ fn namesake(app: &App, tenant: Option<&str>, (name, version): (&str, &str)) -> O
 pub async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) -> Result<()> {
     let digest = plugin.digest.clone();
     let tenant = plugin.tenant.clone();
-    app.gate.commit(permit, Command::RemovePlugin { digest, tenant, at: now() }).await?;
+    app.gate.commit(permit, Command::RemovePlugin { digest, tenant, at: Timestamp::now() }).await?;
     app.plugins.catalogue.remove_uploaded(&plugin.digest, plugin.tenant.as_deref());
     Ok(())
 }

@@ -11,6 +11,7 @@ use inquisitor_net::http::{Destination, Exchange, Transport};
 use inquisitor_net::networks::named;
 use inquisitor_policy::{Bounds, DEFAULT_TENANT, Pulled, Role};
 use inquisitor_registry::{Client, Error, Login, Reference};
+use inquisitor_values::Digest;
 use tempfile::NamedTempFile;
 
 use super::install::Received;
@@ -60,7 +61,7 @@ impl<'a> Pull<'a> {
                 file.write_all(&bytes)?;
                 std::io::Result::Ok(Received {
                     file,
-                    digest: inquisitor_manifest::digest(&bytes),
+                    digest: Digest::of(&bytes),
                     size: bytes.len() as u64,
                     pulled: Some(pulled),
                 })

@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use inquisitor_api_types::plugins::{Outdated, Plugin};
-use inquisitor_journal::{AttemptStore as _, InquiryId};
+use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
+use inquisitor_values::InquiryId;
 
 use crate::admission::files::SentFiles;
 use crate::admission::submit::submit;
@@ -28,8 +29,8 @@ pub fn run<'a>(
         app.gate.require(principal, Action::InquirySubmit).await?;
         let mut all = plugin_use::outdated(app, principal, plugin).await?;
         for one in &mut all {
-            match Box::pin(take_over(app, principal, &one.inquiry, plugin)).await {
-                Ok(successor) => one.successor = Some(successor),
+            match Box::pin(take_over(app, principal, &InquiryId::new(&one.inquiry), plugin)).await {
+                Ok(successor) => one.successor = Some(successor.to_string()),
                 Err(error) => one.error = Some(error.to_string()),
             }
         }
@@ -37,7 +38,12 @@ pub fn run<'a>(
     })
 }
 
-async fn take_over(app: &Arc<App>, principal: &Principal, id: &str, plugin: &Plugin) -> Result<InquiryId> {
+async fn take_over(
+    app: &Arc<App>,
+    principal: &Principal,
+    id: &InquiryId,
+    plugin: &Plugin,
+) -> Result<InquiryId> {
     let inquiry = inquiries::readable(app, principal, id).await?;
     let line = format!("`type: {}@{}`", plugin.name, plugin.version);
     if let Origin::Declared { file } = &inquiry.origin {
@@ -55,7 +61,7 @@ async fn take_over(app: &Arc<App>, principal: &Principal, id: &str, plugin: &Plu
     let validation =
         validate(app, &Principal { tenant: Some(inquiry.tenant), ..principal.clone() }, draft).await?;
     let has_another = |plan: &Plan| {
-        plan.instruments.values().any(|one| one.plugin == plugin.name && one.digest != plugin.digest)
+        plan.instruments.values().any(|one| one.plugin == plugin.name && one.digest != plugin.digest.as_str())
     };
     if validation.validated.plan.as_ref().is_some_and(has_another) {
         return Err(AppError::conflict(format!(

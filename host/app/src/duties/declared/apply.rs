@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_journal::InquiryId;
 use inquisitor_policy::Origin;
+use inquisitor_values::InquiryId;
 use sha2::{Digest as _, Sha256};
 
 use super::check::{DECLARED, validate};
@@ -28,7 +28,12 @@ pub(super) enum SubmitResult {
     NotNow(String),
 }
 
-pub(super) async fn cancel(app: &App, principal: &Principal, inquiry: &str, tenant: &str) -> Result<()> {
+pub(super) async fn cancel(
+    app: &App,
+    principal: &Principal,
+    inquiry: &InquiryId,
+    tenant: &str,
+) -> Result<()> {
     let permit = app.gate.permit(principal, Action::InquiryCancel, inquiry, Some(tenant)).await?;
     admission::cancel(app, permit, inquiry).await
 }
@@ -51,7 +56,9 @@ pub(super) async fn submit(
     let origin = Origin::Declared { file: file.to_owned() };
     let key = idempotency_key(file, &wanted.digest, after);
     match admission::submit(app, principal, validation, origin, Some(key), replaces).await {
-        Ok(Submitted::Created(inquiry, _)) => SubmitResult::Submitted { inquiry: inquiry.id, earlier: false },
+        Ok(Submitted::Created(inquiry, _)) => {
+            SubmitResult::Submitted { inquiry: InquiryId::new(inquiry.id), earlier: false }
+        }
         Ok(Submitted::Earlier(inquiry)) => SubmitResult::Submitted { inquiry, earlier: true },
         Err(error) if may_pass(&error) => SubmitResult::NotNow(error.detail_with_remedies()),
         Err(error) => SubmitResult::Refused(error.detail_with_remedies()),

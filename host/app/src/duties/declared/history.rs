@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_conductor::{Conductor, ConductorError, InquiryFilter, Summary, SummaryStage};
-use inquisitor_journal::InquiryId;
 use inquisitor_policy::Origin;
+use inquisitor_values::InquiryId;
 
 use super::plan::{End, Last, Live, Wanted};
 

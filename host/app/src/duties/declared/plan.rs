@@ -11,7 +11,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_journal::InquiryId;
+use inquisitor_values::InquiryId;
 
 /// A file that can be run.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_api_types::manifests::{DeclaredManifest, State};
+use inquisitor_values::Timestamp;
 use tokio::sync::Notify;
 use tokio::time::{Instant, MissedTickBehavior};
 
@@ -20,7 +21,6 @@ use super::plan::{self, End, FileState, Live};
 use super::scan::{Scan, scan};
 use super::watch::Watch;
 use crate::admission::Replaces;
-use crate::clock::now;
 use crate::state::declared::Directory;
 use crate::state::{App, off_thread};
 
@@ -57,7 +57,7 @@ struct Reconciler {
     /// Identity of the directory that was last read.
     identity: Option<Identity>,
     problem: Option<String>,
-    read_at: Option<i64>,
+    read_at: Option<Timestamp>,
     checks: BTreeMap<String, Checked>,
     history: History,
     /// Files whose text was refused, mostly by a policy.
@@ -161,7 +161,7 @@ impl Reconciler {
             }
             Ok(found) => {
                 self.identity = Some(found.names.identity);
-                self.read_at = Some(now());
+                self.read_at = Some(Timestamp::now());
                 self.checks = found.checks;
                 match found.names.beyond {
                     0 => self.problem = None,
@@ -271,14 +271,14 @@ impl Reconciler {
             match apply::cancel(&self.app, &principal, &inquiry, &tenant).await {
                 Ok(()) => {
                     tracing::info!(
-                        inquiry,
+                        inquiry = inquiry.as_str(),
                         tenant,
                         "declared manifest: the inquiry is ended, its file changed or went away"
                     );
                     acted = true;
                 }
                 Err(error) => tracing::warn!(
-                    inquiry,
+                    inquiry = inquiry.as_str(),
                     tenant,
                     "declared manifest: cannot end the inquiry: {}",
                     error.detail()
@@ -321,7 +321,12 @@ impl Reconciler {
         match outcome {
             SubmitResult::Submitted { inquiry, earlier } => {
                 if !earlier {
-                    tracing::info!(file, inquiry, tenant = wanted.tenant, "declared manifest: submitted");
+                    tracing::info!(
+                        file,
+                        inquiry = inquiry.as_str(),
+                        tenant = wanted.tenant,
+                        "declared manifest: submitted"
+                    );
                 }
                 self.history.submitted(&self.app.conductor, file, &wanted.digest, inquiry).await?;
             }
@@ -391,8 +396,8 @@ impl Reconciler {
         file_state: &FileState,
     ) -> (State, Option<String>, Option<String>) {
         match file_state {
-            FileState::Running(inquiry) => (State::Running, Some(inquiry.clone()), None),
-            FileState::Ended(inquiry) => (State::Ended, Some(inquiry.clone()), None),
+            FileState::Running(inquiry) => (State::Running, Some(inquiry.to_string()), None),
+            FileState::Ended(inquiry) => (State::Ended, Some(inquiry.to_string()), None),
             FileState::Due { .. } | FileState::Replacing(_) if leads => {
                 (State::Pending, None, Some("it is being submitted".to_owned()))
             }
@@ -402,7 +407,7 @@ impl Reconciler {
             FileState::Held => (State::Pending, None, self.holds.get(file).map(|hold| hold.message.clone())),
             FileState::Waiting(inquiry) => {
                 let message = format!("it is submitted once inquiry {inquiry} has ended");
-                (State::Pending, Some(inquiry.clone()), Some(message))
+                (State::Pending, Some(inquiry.to_string()), Some(message))
             }
             FileState::Duplicate { of } => {
                 let id = checked.manifest_id.as_deref().unwrap_or_default();
@@ -412,11 +417,15 @@ impl Reconciler {
                 (State::Broken, None, Some(message))
             }
             FileState::Broken(inquiry) if checked.progress == Progress::Waiting => {
-                (State::Pending, inquiry.clone(), checked.wanted.clone().err())
+                (State::Pending, inquiry.clone().map(String::from), checked.wanted.clone().err())
             }
             FileState::Broken(inquiry) => {
                 let refused = self.refused.get(file).map(|refused| refused.message.clone());
-                (State::Broken, inquiry.clone(), refused.or_else(|| checked.wanted.clone().err()))
+                (
+                    State::Broken,
+                    inquiry.clone().map(String::from),
+                    refused.or_else(|| checked.wanted.clone().err()),
+                )
             }
         }
     }

@@ -6,6 +6,7 @@ use inquisitor_manifest::spec::{
 };
 use inquisitor_net::policy::bounds;
 use inquisitor_policy::{Quota, Rates, Retention};
+use inquisitor_values::{Digest, TimeSpan};
 use proptest::prelude::*;
 use serde_json::json;
 
@@ -16,7 +17,7 @@ fn plan() -> Plan {
         source: None,
         plugin: "thermal-probe".into(),
         version: "1.2.0".into(),
-        digest: "ab".repeat(32),
+        digest: Digest::from_hex("ab".repeat(32)),
         parameters: Parameters::from_iter([("token".into(), json!("${TOKEN}"))]),
         signer: None,
         script_line: None,
@@ -56,7 +57,7 @@ fn plan() -> Plan {
         monitoring: None,
         analysis: Analysis::default(),
         reporting: Reporting::default(),
-        limits: Limits { memory: Some(2 << 20), fuel: None, wall: Some(1_000) },
+        limits: Limits { memory: Some(2 << 20), fuel: None, wall: Some(TimeSpan::from_nanos(1_000)) },
         capabilities: Capabilities {
             http: vec!["api.example.org:443".into()],
             headers: vec![AddedHeaders {
@@ -156,7 +157,7 @@ fn everything_that_is_not_allowed_is_named_at_once() {
     let none = Policy {
         kinds: Some(BTreeSet::new()),
         plugins: Some(BTreeSet::from(["table".to_owned()])),
-        limits: Limits { memory: Some(1 << 20), fuel: None, wall: Some(999) },
+        limits: Limits { memory: Some(1 << 20), fuel: None, wall: Some(TimeSpan::from_nanos(999)) },
         rates: Rates { steps: Some(0), ..Rates::default() },
         ..Policy::default()
     };

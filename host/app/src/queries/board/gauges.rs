@@ -10,6 +10,7 @@ use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::units::Converter;
 use inquisitor_report::reading_in_words;
 use inquisitor_report::wording::{Scale, answer};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::STUCK_AFTER;
 
@@ -38,7 +39,7 @@ pub struct Gauge {
     /// The last value and its unit, as people write them.
     pub value: Option<(String, String)>,
     /// The time of the last value, in nanoseconds since the Unix epoch.
-    pub read: Option<i64>,
+    pub read: Option<Timestamp>,
     /// Such as `2 to 8 °C`.
     pub limits: Option<String>,
     /// The UCUM code of `min`, `max` and `course`.
@@ -48,13 +49,13 @@ pub struct Gauge {
     /// The upper limit.
     pub max: Option<f64>,
     /// The longest time between two readings that counts as seen, in nanoseconds.
-    pub max_gap: Option<u64>,
+    pub max_gap: Option<TimeSpan>,
     /// The latest values, oldest first.
     pub course: Vec<Spot>,
 }
 
 /// A gauge for each subject of each requirement. Then a gauge for each other number that an instrument gives.
-pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: i64, now: i64) -> Vec<Gauge> {
+pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: Timestamp, now: Timestamp) -> Vec<Gauge> {
     let mut gauges = Vec::new();
     for asked in &finding.requirements {
         let scale = Scale::of(asked);
@@ -153,9 +154,8 @@ fn watched(
 
 impl Gauge {
     /// A finding that the host no longer updates must not show that all is well.
-    fn unless_outdated(mut self, drawn: i64, now: i64) -> Self {
-        self.is_outdated =
-            self.max_gap.is_some_and(|max_gap| now - STUCK_AFTER > drawn.saturating_add_unsigned(max_gap));
+    fn unless_outdated(mut self, drawn: Timestamp, now: Timestamp) -> Self {
+        self.is_outdated = self.max_gap.is_some_and(|max_gap| now - STUCK_AFTER > drawn + max_gap);
         if self.is_outdated {
             self.state = self.state.max(Some(State::NoData));
         }

@@ -9,10 +9,10 @@ use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
 use inquisitor_findings::finding::{Finding, Silence, State};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::inquiries;
 use super::recent::{self, Depth};
-use crate::clock::now;
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};
@@ -23,7 +23,7 @@ pub(crate) use self::waiting::Waiting;
 /// The gauges on one page.
 pub const GAUGES_ON_A_PAGE: usize = 48;
 /// How long an inquiry may make no progress before it counts as stuck, in nanoseconds.
-pub const STUCK_AFTER: i64 = 60_000_000_000;
+pub const STUCK_AFTER: TimeSpan = TimeSpan::MINUTE;
 /// A board is reused for this many times as long as it took to read, so it takes at most a hundredth of a processor.
 const FRESH_SHARE: u32 = 100;
 /// The most inquiries without a gauge that are listed, and whose steps are looked at.
@@ -87,22 +87,25 @@ async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
 }
 
 /// The gauges and the silent instruments in an inquiry's latest finding, and the time of that finding.
-pub async fn present(app: &App, inquiry: Arc<Summary>) -> Result<Option<(Vec<Gauge>, Vec<Silence>, i64)>> {
+pub async fn present(
+    app: &App,
+    inquiry: Arc<Summary>,
+) -> Result<Option<(Vec<Gauge>, Vec<Silence>, Timestamp)>> {
     let Some(stored) = inquiries::latest_finding(app, &inquiry.id).await? else { return Ok(None) };
     let read = off_thread(move || {
         let mut finding: Finding = serde_json::from_slice(&stored.json)?;
-        finding.silent = overdue(&finding, inquiry.submitted, now());
-        Ok(Some((gauges::of(&inquiry, &finding, stored.at, now()), finding.silent, stored.at)))
+        finding.silent = overdue(&finding, inquiry.submitted, Timestamp::now());
+        Ok(Some((gauges::of(&inquiry, &finding, stored.at, Timestamp::now()), finding.silent, stored.at)))
     });
     read.await?.map_err(|error: serde_json::Error| AppError::internal(&error))
 }
 
 /// The instruments whose silence is longer than their requirements tolerate. A logger may push less often than it is observed.
-pub fn overdue(finding: &Finding, submitted: i64, now: i64) -> Vec<Silence> {
+pub fn overdue(finding: &Finding, submitted: Timestamp, now: Timestamp) -> Vec<Silence> {
     let is_overdue = |silence: &&Silence| {
         let records = finding.requirements.iter().flat_map(|asked| &asked.records);
         let own = records.filter(|record| record.instrument == silence.instrument);
-        let tolerated = own.filter_map(|record| record.max_gap).min().unwrap_or(0);
+        let tolerated = own.filter_map(|record| record.max_gap).min().unwrap_or(TimeSpan::ZERO);
         now.abs_diff(silence.since.unwrap_or(submitted)) > tolerated
     };
     finding.silent.iter().filter(is_overdue).cloned().collect()

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use inquisitor_api_types::inquiries::InquiryDetails;
 use inquisitor_conductor::Summary;
+use inquisitor_values::Timestamp;
 
 use crate::error::Result;
 use crate::queries::inquiries;
@@ -14,13 +15,13 @@ pub struct Waiting {
     /// The inquiry.
     pub inquiry: Arc<Summary>,
     /// In nanoseconds since the Unix epoch.
-    pub since: i64,
+    pub since: Timestamp,
     /// What it waits for, in a sentence.
     pub why: String,
 }
 
 impl Waiting {
-    pub(super) fn for_update(inquiry: Arc<Summary>, since: i64) -> Self {
+    pub(super) fn for_update(inquiry: Arc<Summary>, since: Timestamp) -> Self {
         Self { inquiry, since, why: "its finding is no longer updated".to_owned() }
     }
 

@@ -16,6 +16,7 @@ use inquisitor_conductor::{
 use inquisitor_journal::{Attached, AttemptStore as _, LineageStore as _, LogLine};
 use inquisitor_ledger::Hash;
 use inquisitor_report::media_type;
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 use super::entry::{CONCLUDED, Entry, UPDATED};
 use super::page;
@@ -35,7 +36,7 @@ const STEPS_IN_A_MIB: usize = 32;
 /// Ledger entries that [`last_entry`] reads at once.
 const LOOK_BACK: usize = 32;
 /// Members' clocks differ by less than this, in nanoseconds.
-const CLOCKS_DIFFER: i64 = 60_000_000_000;
+const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;
 /// The most running inquiries that a page looks at.
 const MAX_RUNNING: usize = 5000;
 /// An answer has the logs of at most this many attempts.
@@ -48,14 +49,14 @@ pub fn missing(id: &str) -> AppError {
 
 fn gone(id: &str, removed: &Removed) -> AppError {
     let Removed { rule, at, .. } = removed;
-    let at = Rfc3339::from_nanos(*at);
+    let at = Rfc3339(*at);
     AppError::not_found(format!(
         "the inquiry {id} was removed at {at} ({rule}); the ledger keeps its entries"
     ))
 }
 
 /// Check that the principal may read the inquiry, and that the inquiry still has its readings and logs.
-pub(super) async fn check_has_readings(app: &App, principal: &Principal, id: &str) -> Result<()> {
+pub(super) async fn check_has_readings(app: &App, principal: &Principal, id: &InquiryId) -> Result<()> {
     readable(app, principal, id).await?;
     match app.conductor.removed_readings(id).await? {
         None => Ok(()),
@@ -68,7 +69,7 @@ pub async fn look_up(
     app: &App,
     principal: &Principal,
     action: Action,
-    id: &str,
+    id: &InquiryId,
 ) -> Result<(Summary, Permit)> {
     if id.len() > MAX_ID {
         return Err(missing(id));
@@ -89,7 +90,7 @@ pub async fn look_up(
 }
 
 /// Find an inquiry that the principal may read.
-pub async fn readable(app: &App, principal: &Principal, id: &str) -> Result<Summary> {
+pub async fn readable(app: &App, principal: &Principal, id: &InquiryId) -> Result<Summary> {
     Ok(look_up(app, principal, Action::InquiryRead, id).await?.0)
 }
 
@@ -123,7 +124,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     let page = app.conductor.inquiries(&filter, before, limit).await?;
     let mut items: Vec<InquirySummary> = page.items.into_iter().map(view::summary).collect();
     for item in items.iter_mut().filter(|item| item.continuous && item.status == InquiryStatus::Running) {
-        item.state = state::worst(app, &item.id).await?;
+        item.state = state::worst(app, &InquiryId::new(&item.id)).await?;
     }
     Ok(Page { items, next: page.next.map(|sequence| sequence.to_string()) })
 }
@@ -182,7 +183,7 @@ pub async fn details<T: Send + 'static>(
             view::details(&engine, view::summary(summary), inquiry, removed.as_ref(), queued_before, leads);
         render(&InquiryDetails {
             predecessor: link.takeover.map(Into::into),
-            successor: link.successor,
+            successor: link.successor.map(String::from),
             ..details
         })
     };
@@ -190,7 +191,7 @@ pub async fn details<T: Send + 'static>(
 }
 
 /// The final finding of an inquiry, or the present one while it runs.
-pub(crate) async fn latest_finding(app: &App, id: &str) -> Result<Option<StoredFinding>> {
+pub(crate) async fn latest_finding(app: &App, id: &InquiryId) -> Result<Option<StoredFinding>> {
     let stored = app.conductor.finding(id).await?;
     let Some(StoredFinding { interim: true, at, .. }) = stored else { return Ok(stored) };
     let present = app.execution.engine.present(id, at).await?;
@@ -198,7 +199,7 @@ pub(crate) async fn latest_finding(app: &App, id: &str) -> Result<Option<StoredF
 }
 
 /// The latest finding of an inquiry, and its place in the ledger.
-pub async fn finding(app: &App, principal: &Principal, id: String) -> Result<StoredFindingDocument> {
+pub async fn finding(app: &App, principal: &Principal, id: InquiryId) -> Result<StoredFindingDocument> {
     let summary = readable(app, principal, &id).await?;
     let Some(stored) = latest_finding(app, &id).await? else {
         return Err(AppError::not_found(match summary.stage {
@@ -214,9 +215,9 @@ pub async fn finding(app: &App, principal: &Principal, id: String) -> Result<Sto
     let checkpoint = app.conductor.ledger_checkpoint()?;
     let finding = serde_json::from_slice(&stored.json).map_err(|error| AppError::internal(&error))?;
     Ok(StoredFindingDocument {
-        inquiry: id,
+        inquiry: id.to_string(),
         interim: stored.interim,
-        at: Rfc3339::from_nanos(stored.at),
+        at: Rfc3339(stored.at),
         finding,
         provenance: Provenance {
             index: entry.map(|entry| entry.index),
@@ -229,9 +230,9 @@ pub async fn finding(app: &App, principal: &Principal, id: String) -> Result<Sto
 
 /// The inquiry's last ledger entry of this kind, which was made at `at`. Searches backwards, because few entries follow a finding.
 /// An interim finding that equals the one before has no entry, so the search ends at entries that are older.
-async fn last_entry(app: &App, id: &str, kind: &str, at: i64) -> Result<Option<Entry>> {
+async fn last_entry(app: &App, id: &InquiryId, kind: &str, at: Timestamp) -> Result<Option<Entry>> {
     // Times in the ledger have a fixed width, so they sort as text.
-    let earliest = inquisitor_ledger::rfc3339(at.saturating_sub(CLOCKS_DIFFER));
+    let earliest = inquisitor_ledger::rfc3339(at - CLOCKS_DIFFER);
     let mut before = u64::MAX;
     let mut wanted = 1;
     loop {
@@ -256,7 +257,7 @@ async fn last_entry(app: &App, id: &str, kind: &str, at: i64) -> Result<Option<E
 }
 
 /// The manifest of an inquiry, as it was submitted.
-pub async fn manifest(app: &App, principal: &Principal, id: &str) -> Result<Vec<u8>> {
+pub async fn manifest(app: &App, principal: &Principal, id: &InquiryId) -> Result<Vec<u8>> {
     let summary = readable(app, principal, id).await?;
     Ok(app.conductor.blob(&summary.manifest).await?)
 }
@@ -265,7 +266,7 @@ pub async fn manifest(app: &App, principal: &Principal, id: &str) -> Result<Vec<
 pub async fn logs(
     app: &App,
     principal: &Principal,
-    id: &str,
+    id: &InquiryId,
     position: usize,
     round: Option<u32>,
 ) -> Result<StepLogs> {
@@ -293,7 +294,7 @@ pub async fn logs(
         };
         attempts.push(AttemptLogs {
             round,
-            started: Rfc3339::from_nanos(record.started),
+            started: Rfc3339(record.started),
             outcome: view::outcome(&record).to_owned(),
             message: view::failure(&record),
             lines,
@@ -303,12 +304,16 @@ pub async fn logs(
 }
 
 /// The reports of an inquiry.
-pub async fn artifacts(app: &App, principal: &Principal, id: &str) -> Result<Artifacts> {
+pub async fn artifacts(app: &App, principal: &Principal, id: &InquiryId) -> Result<Artifacts> {
     readable(app, principal, id).await?;
     let artifacts = app.conductor.artifacts(id).await?;
     let items = artifacts
         .into_iter()
-        .map(|(name, digest)| Artifact { media_type: media_type(&name).to_owned(), name, digest })
+        .map(|(name, digest)| Artifact {
+            media_type: media_type(&name).to_owned(),
+            name,
+            digest: digest.to_string(),
+        })
         .collect();
     Ok(Artifacts { items })
 }

@@ -2,6 +2,7 @@
 
 use inquisitor_conductor::InquiryFilter;
 use inquisitor_journal::LineageStore as _;
+use inquisitor_values::InquiryId;
 
 use crate::error::{AppError, Result, shortened};
 use crate::gate::Principal;
@@ -11,9 +12,9 @@ use crate::state::App;
 const MAX_LISTED: usize = 10;
 
 /// The inquiry that runs under this manifest id, or else the latest one. Any other name is returned as it is.
-pub async fn resolve(app: &App, principal: &Principal, name: String) -> Result<String> {
+pub async fn resolve(app: &App, principal: &Principal, name: String) -> Result<InquiryId> {
     if name.contains(char::is_control) || (name.contains('-') && uuid::Uuid::try_parse(&name).is_ok()) {
-        return Ok(name);
+        return Ok(InquiryId::new(name));
     }
     let registry = app.conductor.registry();
     let mut running = Vec::new();
@@ -49,5 +50,5 @@ pub async fn resolve(app: &App, principal: &Principal, name: String) -> Result<S
             listed.join(", ")
         )));
     }
-    Ok(running.pop().map_or(name, |(id, _)| id))
+    Ok(running.pop().map_or(InquiryId::new(name), |(id, _)| id))
 }

@@ -1,6 +1,7 @@
 //! The present state of a continuous inquiry, as clients see it.
 
 use inquisitor_findings::finding::{Present, State};
+use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
 use crate::error::{AppError, Result};
@@ -24,7 +25,7 @@ struct Subject {
 }
 
 /// The worst present state in an inquiry's latest finding.
-pub(super) async fn worst(app: &App, id: &str) -> Result<Option<State>> {
+pub(super) async fn worst(app: &App, id: &InquiryId) -> Result<Option<State>> {
     let Some(stored) = app.conductor.finding(id).await? else { return Ok(None) };
     let finding = off_thread(move || serde_json::from_slice::<Finding>(&stored.json)).await?;
     let requirements = finding.map_err(|error| AppError::internal(&error))?.requirements;

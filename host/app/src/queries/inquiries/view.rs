@@ -10,12 +10,12 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::{Removed, Summary, SummaryStage};
 use inquisitor_engine::{Engine, next_attempt, outcomes};
 use inquisitor_executor::catalogue::View;
-use inquisitor_journal::{Attached, Inquiry, Status, StepRecord, StepResult, StepState};
+use inquisitor_journal::{Inquiry, Status, StepRecord, StepResult, StepState};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Calendar;
+use inquisitor_values::{TimeSpan, Timestamp};
 use semver::Version;
 
-use crate::clock::now;
 use crate::state::NO_SLOTS;
 
 /// An inquiry as a list shows it, without its present state.
@@ -26,7 +26,7 @@ pub fn summary(summary: Summary) -> InquirySummary {
         SummaryStage::Aborted { reason, at } => (InquiryStatus::Aborted, None, Some(reason), Some(at)),
     };
     InquirySummary {
-        id: summary.id,
+        id: summary.id.to_string(),
         manifest_id: summary.manifest_id,
         name: summary.name,
         manifest_digest: summary.manifest_digest,
@@ -34,12 +34,12 @@ pub fn summary(summary: Summary) -> InquirySummary {
         kind: summary.kind,
         tags: summary.tags,
         origin: summary.origin,
-        submitted: Rfc3339::from_nanos(summary.submitted),
+        submitted: Rfc3339(summary.submitted),
         status,
         verdict,
         state: None,
         reason,
-        ended: ended.map(Rfc3339::from_nanos),
+        ended: ended.map(Rfc3339),
         steps: summary.steps,
         recorded: summary.recorded,
         continuous: summary.continuous,
@@ -60,7 +60,7 @@ pub(crate) fn new_inquiry(plan: &Plan, tenant: &str, origin: InquiryOrigin) -> I
         kind: plan.kind.clone(),
         tags: plan.tags.clone(),
         origin,
-        submitted: Rfc3339::from_nanos(now()),
+        submitted: Rfc3339(Timestamp::now()),
         status: InquiryStatus::Running,
         verdict: None,
         state: None,
@@ -86,7 +86,7 @@ pub(super) fn details(
     leads: bool,
 ) -> InquiryDetails {
     let obstacle = if inquiry.status == Status::Running { obstacle(engine, leads) } else { None };
-    let step_details = steps(engine, &inquiry, obstacle, now());
+    let step_details = steps(engine, &inquiry, obstacle, Timestamp::now());
     let mut instruments = instruments(&inquiry.plan);
     if inquiry.status == Status::Running {
         let installed = engine.executor().catalogue().visible_to(&inquiry.bounds.tenant);
@@ -95,9 +95,8 @@ pub(super) fn details(
     let states = inquiry.interim.iter().flat_map(|interim| interim.finding.states());
     let states: Vec<RequirementState> = states.map(Into::into).collect();
     summary.state = states.iter().map(|one| one.state).max();
-    let interim = inquiry
-        .interim
-        .map(|interim| InterimFinding { finding: interim.finding, at: Rfc3339::from_nanos(interim.at) });
+    let interim =
+        inquiry.interim.map(|interim| InterimFinding { finding: interim.finding, at: Rfc3339(interim.at) });
     let mut details = InquiryDetails {
         inquiry: summary.clone(),
         message: obstacle.map(str::to_owned),
@@ -132,7 +131,7 @@ pub(super) fn details(
         Status::Concluded { finding, artifacts, at } => {
             summary.status = InquiryStatus::Concluded;
             summary.verdict = Some(finding.verdict);
-            summary.ended = Some(Rfc3339::from_nanos(at));
+            summary.ended = Some(Rfc3339(at));
             details.finding = Some(*finding);
             details.interim = None;
             details.artifacts = artifacts.into_iter().map(|(name, _)| name).collect();
@@ -140,7 +139,7 @@ pub(super) fn details(
         Status::Aborted { reason, at } => {
             summary.status = InquiryStatus::Aborted;
             summary.reason.get_or_insert_with(|| reason.name().to_owned());
-            summary.ended = Some(Rfc3339::from_nanos(at));
+            summary.ended = Some(Rfc3339(at));
             details.message = Some(reason.to_string());
         }
     }
@@ -159,7 +158,7 @@ pub(super) fn details(
 
 /// Why there are no readings and logs of an inquiry any more.
 pub(super) fn no_readings(removed: &Removed) -> String {
-    let at = Rfc3339::from_nanos(removed.at);
+    let at = Rfc3339(removed.at);
     format!("its readings and logs were removed at {at} ({}); the ledger keeps their digests", removed.rule)
 }
 
@@ -185,7 +184,7 @@ fn instruments(plan: &Plan) -> BTreeMap<String, InquiryInstrument> {
                 plugin: instrument.plugin.clone(),
                 version: instrument.version.clone(),
                 newer_version: None,
-                digest: instrument.digest.clone(),
+                digest: instrument.digest.to_string(),
                 probe_interval_seconds: instrument.probe_interval.map(seconds),
             };
             (id.clone(), view)
@@ -200,8 +199,8 @@ fn newer_version(installed: &View, instrument: &InquiryInstrument) -> Option<Str
     if newest > own { Some(newest.to_string()) } else { None }
 }
 
-fn seconds(nanoseconds: u64) -> f64 {
-    std::time::Duration::from_nanos(nanoseconds).as_secs_f64()
+fn seconds(span: TimeSpan) -> f64 {
+    std::time::Duration::from(span).as_secs_f64()
 }
 
 fn plan_step(plan: &Plan, position: usize) -> Option<PlanStep> {
@@ -232,7 +231,7 @@ fn obstacle(engine: &Engine, leads: bool) -> Option<&'static str> {
 }
 
 /// Steps as they stand at `now`, in nanoseconds since the Unix epoch. `of_host` says why none of them can go on.
-fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: i64) -> Vec<StepDetails> {
+fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: Timestamp) -> Vec<StepDetails> {
     let outcomes = outcomes(inquiry);
     let steps = outcomes.into_iter().enumerate().filter_map(|(position, outcome)| {
         let step = plan_step(&inquiry.plan, position)?;
@@ -255,7 +254,7 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: i64) ->
                 (Some(_), Some(_)) => "waiting".to_owned(),
             },
             message: outcome.message.or(obstacle).or(last_failure),
-            next_attempt: next_attempt.map(Rfc3339::from_nanos),
+            next_attempt: next_attempt.map(Rfc3339),
             attempts: outcome.attempts,
             round: state.map_or(0, |state| state.round),
             missed: state.map_or(0, |state| state.missed),
@@ -263,15 +262,13 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: i64) ->
             executor: state.map(|state| state.executor.clone()),
             readings: outcome.readings,
             files: outcome.files,
-            started: runs_since.unwrap_or(last.map(|record| record.started)).map(Rfc3339::from_nanos),
-            ended: if runs_since.is_none() {
-                last.map(|record| Rfc3339::from_nanos(record.ended))
-            } else {
-                None
-            },
+            started: runs_since.unwrap_or(last.map(|record| record.started)).map(Rfc3339),
+            ended: if runs_since.is_none() { last.map(|record| Rfc3339(record.ended)) } else { None },
             usage: last.filter(|record| record.transcript.is_some()).map(usage),
             denials: last.map(|record| record.denials.clone()).unwrap_or_default(),
-            transcript: last.and_then(|record| record.transcript.as_ref()).map(Attached::digest),
+            transcript: last
+                .and_then(|record| record.transcript.as_ref())
+                .map(|transcript| transcript.digest().into()),
         })
     });
     steps.collect()

@@ -94,14 +94,17 @@ fn choose(recent: Vec<Summary>) -> Vec<Shown> {
 mod tests {
     use inquisitor_findings::finding::Verdict;
     use inquisitor_policy::Origin;
+    use inquisitor_values::Digest;
+    use inquisitor_values::InquiryId;
+    use inquisitor_values::Timestamp;
 
     use super::*;
 
     fn inquiry(sequence: u64, manifest: &str, continuous: bool, stage: SummaryStage) -> Summary {
         Summary {
-            id: sequence.to_string(),
+            id: InquiryId::new(sequence.to_string()),
             sequence,
-            manifest: String::new(),
+            manifest: Digest::from_hex(String::new()),
             manifest_digest: String::new(),
             manifest_id: manifest.to_owned(),
             name: String::new(),
@@ -110,7 +113,7 @@ mod tests {
             tags: Vec::new(),
             origin: Origin::Local,
             continuous,
-            submitted: 0,
+            submitted: Timestamp::EPOCH,
             cancel_requested: None,
             steps: 1,
             recorded: 0,
@@ -122,8 +125,8 @@ mod tests {
 
     #[test]
     fn of_each_manifest_the_inquiry_that_tells_most_is_shown() {
-        let ended = SummaryStage::Concluded { verdict: Verdict::Verified, at: 0 };
-        let aborted = SummaryStage::Aborted { reason: "preflight".to_owned(), at: 0 };
+        let ended = SummaryStage::Concluded { verdict: Verdict::Verified, at: Timestamp::EPOCH };
+        let aborted = SummaryStage::Aborted { reason: "preflight".to_owned(), at: Timestamp::EPOCH };
         let chosen = choose(vec![
             inquiry(9, "nightly", false, SummaryStage::Running),
             inquiry(8, "broken", false, aborted),

@@ -10,6 +10,7 @@ use inquisitor_findings::finding::{
 use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Quota;
+use inquisitor_values::{TimeSpan, Timestamp};
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 
 use crate::error::Result;
@@ -103,8 +104,8 @@ pub(super) enum ExpositionError {
     Family(#[from] prometheus::Error),
 }
 
-/// The probe interval of each instrument that has one, in nanoseconds.
-pub(super) fn intervals(plan: Plan) -> Vec<(String, u64)> {
+/// The probe interval of each instrument that has one.
+pub(super) fn intervals(plan: Plan) -> Vec<(String, TimeSpan)> {
     plan.instruments.into_iter().filter_map(|(id, planned)| Some((id, planned.probe_interval?))).collect()
 }
 
@@ -117,14 +118,14 @@ impl Exposition {
         &mut self,
         shown: &Shown,
         stored: Option<&StoredFinding>,
-        intervals: &[(String, u64)],
+        intervals: &[(String, TimeSpan)],
     ) -> Result<(), ExpositionError> {
         let inquiry = &shown.inquiry;
         let mut of = ManifestSeries { exposition: self, inquiry: &inquiry.manifest_id };
         of.set(&INFO, &[&inquiry.name, inquiry.kind.as_deref().unwrap_or_default(), &inquiry.id], 1.0)?;
         of.set(&RUNNING, &[], flag(shown.is_running))?;
         for &(ref id, interval) in intervals {
-            of.set(&INTERVAL, &[id], seconds(i64::try_from(interval).unwrap_or(i64::MAX)))?;
+            of.set(&INTERVAL, &[id], interval.as_secs_f64())?;
             // The finding replaces this once there is a reading.
             of.set(&READING_TIME, &[id], seconds(inquiry.submitted))?;
         }
@@ -349,6 +350,6 @@ fn flag(is: bool) -> f64 {
 }
 
 #[allow(clippy::cast_precision_loss, reason = "a microsecond does not matter here")]
-fn seconds(nanoseconds: i64) -> f64 {
-    nanoseconds as f64 / 1e9
+fn seconds(time: Timestamp) -> f64 {
+    time.as_nanos() as f64 / 1e9
 }

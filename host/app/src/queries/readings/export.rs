@@ -11,6 +11,7 @@ use inquisitor_engine::{Revisions, SeriesReader};
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_resources::shares::Share;
+use inquisitor_values::Timestamp;
 
 use super::reader::{Exclusions, Parts, Reader, Selection, json};
 use super::sheet::{Lines, Sheet};
@@ -43,7 +44,7 @@ const COLUMNS: [&str; 16] = [
 pub struct Stored {
     pub(crate) reader: SeriesReader,
     pub(crate) revisions: Revisions,
-    pub(crate) times: Range<i64>,
+    pub(crate) times: Range<Timestamp>,
 }
 
 impl Stored {
@@ -99,7 +100,7 @@ pub(super) struct Export {
     pub(super) parts: Parts,
     pub(super) exclusions: Exclusions,
     pub(super) selection: Selection,
-    pub(super) since: i64,
+    pub(super) since: Timestamp,
 }
 
 impl Export {
@@ -115,7 +116,7 @@ impl Export {
         while let Some((position, parts)) = self.parts.next_step(&sheet.app).await? {
             let step = &inquiry.plan.steps[position];
             if inquiry.plan.probe_interval(step).is_some() {
-                let times = self.since..i64::MAX;
+                let times = self.since..Timestamp::MAX;
                 let kept = (inquiry.submitted, parts.first().map_or(u32::MAX, |first| first.round));
                 let chunks =
                     sheet.app.conductor.chunks(&inquiry.id, Chunks::Touching(times.clone())).await?.chunks;
@@ -157,7 +158,7 @@ fn item_of(Entry { shape, time, provenance, value, uncertainty }: &Entry<'_>) ->
         unit: shape.unit.clone(),
         uncertainty: *uncertainty,
         confidence: shape.confidence,
-        time: Rfc3339::from_nanos(*time),
+        time: Rfc3339(*time),
         attributes: shape.attributes.iter().map(|(name, value)| (name.clone(), json(value).0)).collect(),
         used: ReadingUse::Unlisted,
         exclusion: None,

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::readings::{ReadingItem, ReadingsQuery};
 use inquisitor_engine::Revisions;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::plan::from_plan;
 use super::{inquiries, page};
@@ -27,7 +27,7 @@ pub use sheet::Lines;
 pub async fn list(
     app: &App,
     principal: &Principal,
-    id: &str,
+    id: &InquiryId,
     query: ReadingsQuery,
 ) -> Result<Page<ReadingItem>> {
     let (limit, from) = paging(&query)?;
@@ -61,7 +61,7 @@ pub async fn list(
 }
 
 /// All readings of an inquiry as CSV, some lines at a time.
-pub async fn csv(app: Arc<App>, principal: Principal, id: &str, query: ReadingsQuery) -> Result<Lines> {
+pub async fn csv(app: Arc<App>, principal: Principal, id: &InquiryId, query: ReadingsQuery) -> Result<Lines> {
     let (_, from) = paging(&query)?;
     if query.limit.is_some() || from.is_some() {
         return Err(AppError::invalid("`limit` and `cursor` are for JSON; CSV has all readings"));
@@ -70,8 +70,8 @@ pub async fn csv(app: Arc<App>, principal: Principal, id: &str, query: ReadingsQ
     // An export waits for its turn before anything large is read.
     let turn = app.budgets.large_response(principal.sees()).await?;
     let (parts, selection, exclusions) = open(&app, id, selection, None).await?;
-    let since = selection.since.map_or(i64::MIN, Timestamp::as_nanos);
-    let revisions = Revisions::of(app.conductor.as_ref(), id, &(since..i64::MAX)).await?;
+    let since = selection.since.unwrap_or(Timestamp::MIN);
+    let revisions = Revisions::of(app.conductor.as_ref(), id, &(since..Timestamp::MAX)).await?;
     Export { _turn: turn, revisions, parts, exclusions, selection, since }.csv(app, principal)
 }
 
@@ -80,15 +80,15 @@ fn paging(query: &ReadingsQuery) -> Result<(usize, Option<Cursor>)> {
 }
 
 /// The readings that the query asks for, if the principal may read them.
-async fn select(app: &App, principal: &Principal, id: &str, query: ReadingsQuery) -> Result<Selection> {
-    let since = query.since.as_deref().map(since).transpose()?.map(Timestamp::from_nanos);
+async fn select(app: &App, principal: &Principal, id: &InquiryId, query: ReadingsQuery) -> Result<Selection> {
+    let since = query.since.as_deref().map(since).transpose()?;
     inquiries::check_has_readings(app, principal, id).await?;
     Ok(Selection { step: query.step, instrument: query.instrument, quantity: query.quantity, since })
 }
 
 async fn open(
     app: &App,
-    id: &str,
+    id: &InquiryId,
     selection: Selection,
     from: Option<Cursor>,
 ) -> Result<(Parts, Selection, Exclusions)> {
@@ -99,8 +99,8 @@ async fn open(
     Ok((parts, selection, Exclusions::of(inquiries::latest_finding(app, id).await?).await?))
 }
 
-fn since(text: &str) -> Result<i64> {
-    let time = text.parse::<jiff::Timestamp>().ok().and_then(|time| i64::try_from(time.as_nanosecond()).ok());
+fn since(text: &str) -> Result<Timestamp> {
+    let time = text.parse::<jiff::Timestamp>().ok().and_then(Timestamp::from_jiff);
     time.ok_or_else(|| {
         AppError::invalid("`since` is no time as in RFC 3339; write it as `2026-12-18T06:00:00Z`")
     })
@@ -143,7 +143,10 @@ mod tests {
 
     #[test]
     fn a_time_in_any_zone_is_one_that_sorts_among_those_of_readings() {
-        assert_eq!(since("2026-12-18T07:00:00+01:00").unwrap(), 1_797_573_600_000_000_000);
+        assert_eq!(
+            since("2026-12-18T07:00:00+01:00").unwrap(),
+            Timestamp::from_nanos(1_797_573_600_000_000_000)
+        );
         for wrong in ["", "yesterday", "2026-12-18", "9000-01-01T00:00:00Z"] {
             assert!(matches!(since(wrong), Err(AppError::Invalid { .. })), "{wrong}");
         }

@@ -9,10 +9,10 @@ use inquisitor_codec::{MAX_JSON_READINGS, decode_readings};
 use inquisitor_conductor::{Attempted, StoredFinding};
 use inquisitor_findings::finding::{Exclusion, Finding};
 use inquisitor_findings::reading::{Observation, Value};
-use inquisitor_journal::{AttemptStore as _, BlobDigest, StepResult};
+use inquisitor_journal::{AttemptStore as _, StepResult};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_resources::shares::Share;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use crate::error::{AppError, Result};
 use crate::state::{App, off_thread};
@@ -43,15 +43,15 @@ pub(super) struct Part {
     step: Arc<str>,
     instrument: Arc<str>,
     counts: bool,
-    started: i64,
-    ended: i64,
+    started: Timestamp,
+    ended: Timestamp,
     pub(super) content: Content,
 }
 
 pub(super) enum Content {
     Here(Observation),
     /// A blob, and the number of readings in it.
-    Blob(BlobDigest, usize),
+    Blob(Digest, usize),
 }
 
 /// A step that may have wanted readings.
@@ -64,7 +64,7 @@ struct Observed {
 
 /// The parts that may have wanted readings, in order. Each is read when it is needed.
 pub(super) struct Parts {
-    inquiry: String,
+    inquiry: InquiryId,
     steps: VecDeque<Observed>,
     /// The next round to read, of the first of these steps.
     round: u32,
@@ -73,7 +73,7 @@ pub(super) struct Parts {
 
 impl Parts {
     /// Begins at step `from.0`, round `from.1`.
-    pub(super) fn new(inquiry: &str, plan: &Plan, selection: &Selection, from: (usize, u32)) -> Self {
+    pub(super) fn new(inquiry: &InquiryId, plan: &Plan, selection: &Selection, from: (usize, u32)) -> Self {
         let is_other = |asked: &Option<String>, own: &str| asked.as_deref().is_some_and(|asked| asked != own);
         let steps = plan.steps.iter().enumerate().skip(from.0).filter_map(|(position, step)| {
             let Action::Observe { instrument, counts, .. } = &step.action else { return None };
@@ -243,7 +243,7 @@ impl Reader {
             unit: unit.clone(),
             uncertainty,
             confidence,
-            time: Rfc3339::from_nanos(time),
+            time: Rfc3339(time),
             attributes: attributes.iter().map(|(name, value)| (name.clone(), json(value).0)).collect(),
             used,
             exclusion,
@@ -266,9 +266,9 @@ pub fn json(value: &Value) -> (serde_json::Value, ValueType) {
 #[derive(Default)]
 pub(super) struct Exclusions {
     /// Only steps that had ended by then are in the finding. `None` if there is no finding.
-    until: Option<i64>,
+    until: Option<Timestamp>,
     /// Step, position and time of a reading → why it was excluded.
-    exclusions: HashMap<(String, usize, i64), ReadingExclusion>,
+    exclusions: HashMap<(String, usize, Timestamp), ReadingExclusion>,
     /// Instruments whose exclusions are not all listed.
     cut: Vec<String>,
 }
@@ -277,12 +277,12 @@ impl Exclusions {
     /// By the last finding of an inquiry. An aborted inquiry has none.
     pub(super) async fn of(finding: Option<StoredFinding>) -> Result<Self> {
         let Some(StoredFinding { json, interim, at }) = finding else { return Ok(Self::default()) };
-        let until = if interim { at } else { i64::MAX };
+        let until = if interim { at } else { Timestamp::MAX };
         let judged = off_thread(move || Ok(Self::by(&serde_json::from_slice(&json)?, until))).await?;
         judged.map_err(|error: serde_json::Error| AppError::internal(&error))
     }
 
-    fn by(finding: &Finding, until: i64) -> Self {
+    fn by(finding: &Finding, until: Timestamp) -> Self {
         let mut missing: BTreeMap<&str, usize> = BTreeMap::new();
         for count in &finding.exclusion_counts {
             *missing.entry(&count.instrument).or_default() += count.readings;
@@ -297,7 +297,12 @@ impl Exclusions {
         Self { until: Some(until), exclusions, cut }
     }
 
-    fn of_reading(&self, part: &Part, index: usize, time: i64) -> (ReadingUse, Option<ReadingExclusion>) {
+    fn of_reading(
+        &self,
+        part: &Part,
+        index: usize,
+        time: Timestamp,
+    ) -> (ReadingUse, Option<ReadingExclusion>) {
         if !part.counts {
             return (ReadingUse::NotCounted, None);
         }
@@ -312,7 +317,7 @@ impl Exclusions {
     }
 }
 
-fn keyed(exclusion: &Exclusion) -> ((String, usize, i64), ReadingExclusion) {
+fn keyed(exclusion: &Exclusion) -> ((String, usize, Timestamp), ReadingExclusion) {
     let key = (exclusion.step.clone(), exclusion.index, exclusion.time);
     let why =
         ReadingExclusion { axiom: exclusion.axiom, rule: exclusion.rule.clone(), margin: exclusion.margin };
@@ -325,7 +330,7 @@ pub(super) mod tests {
 
     use super::*;
 
-    fn reading(quantity: &str, value: Value, time: Option<i64>) -> Reading {
+    fn reading(quantity: &str, value: Value, time: Option<Timestamp>) -> Reading {
         let quantity = quantity.to_owned();
         let unit = "1".to_owned();
         Reading {
@@ -346,15 +351,15 @@ pub(super) mod tests {
             step: "measure".into(),
             instrument: "probe".into(),
             counts: true,
-            started: 10,
-            ended: 20,
+            started: Timestamp::from_nanos(10),
+            ended: Timestamp::from_nanos(20),
             content: Content::Here(Observation::default()),
         };
         Reader { part, observation, index: 0, series: 0, row: 0, _memory: None }
     }
 
     pub(crate) fn observation() -> Observation {
-        let series = |values: &[f64], times: &[i64]| Series {
+        let series = |values: &[f64], times: &[Timestamp]| Series {
             quantity: "t".into(),
             unit: "Cel".into(),
             times: times.to_vec(),
@@ -366,17 +371,21 @@ pub(super) mod tests {
         Observation {
             readings: vec![
                 reading("tag", Value::Text("=1+1,\"x\"".into()), None),
-                reading("n", Value::Integer(3), Some(5)),
+                reading("n", Value::Integer(3), Some(Timestamp::from_nanos(5))),
             ],
-            series: vec![series(&[], &[]), series(&[1.5, -2.0], &[7, 8]), series(&[4.0], &[])],
+            series: vec![
+                series(&[], &[]),
+                series(&[1.5, -2.0], &[7, 8].map(Timestamp::from_nanos)),
+                series(&[4.0], &[]),
+            ],
         }
     }
 
     pub(crate) fn exclusions() -> Exclusions {
         let why = ReadingExclusion { axiom: Some(1), rule: "t ≥ 0".into(), margin: Some(2.0) };
         Exclusions {
-            until: Some(i64::MAX),
-            exclusions: HashMap::from([(("measure".to_owned(), 3, 8), why)]),
+            until: Some(Timestamp::MAX),
+            exclusions: HashMap::from([(("measure".to_owned(), 3, Timestamp::from_nanos(8)), why)]),
             cut: vec![],
         }
     }
@@ -397,19 +406,23 @@ pub(super) mod tests {
                 (4, "4.0".to_owned(), ReadingUse::Used),
             ]
         );
-        assert_eq!(items[4].time, Rfc3339::from_nanos(10));
+        assert_eq!(items[4].time, Rfc3339(Timestamp::from_nanos(10)));
         assert_eq!(items[3].uncertainty, Some(0.5));
     }
 
     #[test]
     fn without_a_finding_nothing_is_decided_and_a_cut_list_is_said() {
         let part = reader(Observation::default()).part;
-        assert_eq!(Exclusions::default().of_reading(&part, 0, 0).0, ReadingUse::Undecided);
-        let old = Exclusions { until: Some(19), ..Exclusions::default() };
-        assert_eq!(old.of_reading(&part, 0, 0).0, ReadingUse::Undecided);
-        let cut = Exclusions { until: Some(20), cut: vec!["probe".into()], ..Exclusions::default() };
-        assert_eq!(cut.of_reading(&part, 0, 0).0, ReadingUse::Unlisted);
+        assert_eq!(Exclusions::default().of_reading(&part, 0, Timestamp::EPOCH).0, ReadingUse::Undecided);
+        let old = Exclusions { until: Some(Timestamp::from_nanos(19)), ..Exclusions::default() };
+        assert_eq!(old.of_reading(&part, 0, Timestamp::EPOCH).0, ReadingUse::Undecided);
+        let cut = Exclusions {
+            until: Some(Timestamp::from_nanos(20)),
+            cut: vec!["probe".into()],
+            ..Exclusions::default()
+        };
+        assert_eq!(cut.of_reading(&part, 0, Timestamp::EPOCH).0, ReadingUse::Unlisted);
         let apart = Part { counts: false, ..part };
-        assert_eq!(cut.of_reading(&apart, 0, 0).0, ReadingUse::NotCounted);
+        assert_eq!(cut.of_reading(&apart, 0, Timestamp::EPOCH).0, ReadingUse::NotCounted);
     }
 }

@@ -19,7 +19,7 @@ pub fn view(tenant: &stored::Tenant, app: &App) -> Tenant {
         name: tenant.name.clone(),
         description: tenant.description.clone(),
         policy: policy::view(&tenant.policy),
-        created: Rfc3339::from_nanos(tenant.created),
+        created: Rfc3339(tenant.created),
         stored: Stored { inquiries: usage.inquiries, bytes: usage.bytes },
     }
 }

@@ -10,6 +10,7 @@ use inquisitor_manifest::spec::PORT_NAME_RULE;
 use inquisitor_manifest::{show_duration as duration, show_size as size};
 use inquisitor_net::policy::secret_entry;
 use inquisitor_policy as stored;
+use inquisitor_values::TimeSpan;
 use inquisitor_values::serial_port::is_port_name;
 use serde_json::json;
 
@@ -29,23 +30,31 @@ const QUANTITIES: [Quantity; 5] = [
     ),
     (
         "/limits/wall",
-        inquisitor_manifest::duration,
-        duration,
+        parse_nanoseconds,
+        show_nanoseconds,
         "it is no length of time; write it as `10s`, `500ms` or `1h30min`",
     ),
     (
         "/retention/inquiries",
-        inquisitor_manifest::duration,
-        duration,
+        parse_nanoseconds,
+        show_nanoseconds,
         "it is no length of time; write it as `90d` or `12h`",
     ),
     (
         "/retention/readings",
-        inquisitor_manifest::duration,
-        duration,
+        parse_nanoseconds,
+        show_nanoseconds,
         "it is no length of time; write it as `90d` or `12h`",
     ),
 ];
+
+fn parse_nanoseconds(text: &str) -> Option<u64> {
+    inquisitor_manifest::duration(text).map(TimeSpan::as_nanos)
+}
+
+fn show_nanoseconds(nanoseconds: u64) -> String {
+    duration(TimeSpan::from_nanos(nanoseconds))
+}
 
 /// The policy as it is stored.
 ///
@@ -195,7 +204,7 @@ mod tests {
             let limits = inquisitor_manifest::spec::Limits {
                 memory: memory.map(|memory| u64::from(memory) * 1024_u64.pow(scale) / 1024),
                 fuel,
-                wall: wall.map(|wall| u64::from(wall) * factor),
+                wall: wall.map(|wall| TimeSpan::from_nanos(u64::from(wall) * factor)),
             };
             let policy = stored::Policy { limits, ..stored::Policy::default() };
             prop_assert_eq!(to_stored(&view(&policy)).unwrap(), policy);

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use indicatif::ProgressBar;
 use inquisitor_conductor::{Backup, Verified};
+use inquisitor_values::Timestamp;
 use reqwest::{Method, Response};
 use serde_json::json;
 
@@ -117,7 +118,7 @@ impl Origin {
     }
 
     async fn folder(folder: &Path, uncommitted: bool) -> anyhow::Result<Self> {
-        let at = i64::try_from(jiff::Timestamp::now().as_nanosecond()).unwrap_or(i64::MAX);
+        let at = Timestamp::now();
         let (backup, left_out) = Backup::of_directory(folder, uncommitted, at).await?;
         if left_out > 0 {
             print::note(&format!(

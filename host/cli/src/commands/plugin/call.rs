@@ -3,9 +3,8 @@
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use inquisitor_journal::now;
 use inquisitor_net::conversation::{Recorder, Tap};
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, Timestamp};
 
 use super::callable::{Callable, parameters};
 use super::recording::{Expected, Recording};
@@ -22,7 +21,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall)
     let runtime = host::runtime(options.cache_dir.as_deref(), settings)?;
     let callable = Callable::load(&runtime, &args.file).await?;
     let recorder = Arc::<Recorder>::default();
-    let began = now();
+    let began = Timestamp::now();
     let tap = args.record.as_ref().map(|_| Tap::Recorder(recorder.clone()));
     let report = callable.call(options, given.clone(), tap).await?;
     outcome::show(global, &report)?;
@@ -35,7 +34,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall)
             // A time within the call is the host's, and differs in each replay.
             readings.iter_mut().for_each(|one| {
                 one.time = one.time.filter(|time| {
-                    !(began / 1_000_000_000..=now() / 1_000_000_000).contains(&time.as_second())
+                    !(began.as_secs()..=Timestamp::now().as_secs()).contains(&time.as_second())
                 });
             });
             let substrate = options.substrate.clone();

@@ -20,6 +20,7 @@ use inquisitor_net::{Grants, Trust};
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_runtime::request::{Facts, Limits, Report, SessionRequest};
 use inquisitor_runtime::{Plugin, Runtime, Tape};
+use inquisitor_values::Timestamp;
 use inquisitor_values::text::escape;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -142,11 +143,11 @@ impl Callable {
         let request = SessionRequest {
             parameters,
             facts: Facts {
-                inquiry: MANIFEST_ID.to_owned(),
+                inquiry: MANIFEST_ID.into(),
                 step: STEP.to_owned(),
                 instrument: INSTRUMENT.to_owned(),
                 attempt: 1,
-                started: i64::try_from(jiff::Timestamp::now().as_nanosecond()).unwrap_or(i64::MAX),
+                started: Timestamp::now(),
             },
             limits: limits(&plan),
             grants: Grants {
@@ -321,7 +322,7 @@ fn limits(plan: &Plan) -> Limits {
     let host = Limits::default();
     Limits {
         memory: plan.limits.memory.unwrap_or(host.memory),
-        wall: plan.limits.wall.map_or(host.wall, Duration::from_nanos),
+        wall: plan.limits.wall.map_or(host.wall, Duration::from),
         fuel: plan.limits.fuel,
         ..host
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
 use inquisitor_journal::{LogLine, Usage};
 use inquisitor_runtime::request::Report;
-use inquisitor_values::{Denial, Failure};
+use inquisitor_values::{Denial, Failure, Timestamp};
 use serde::Serialize;
 
 use crate::args::Global;
@@ -89,7 +89,7 @@ fn text(report: &Report) -> anyhow::Result<String> {
         Err(failure) => {
             writeln!(out, "{}", with_flag(failure))?;
             if let Failure::Unavailable { retry_after: Some(wait), .. } = failure {
-                let wait = Duration::from_nanos(*wait).as_secs_f64();
+                let wait = Duration::from(*wait).as_secs_f64();
                 writeln!(out, "  worth another try after {wait} s")?;
             }
         }
@@ -105,7 +105,7 @@ fn text(report: &Report) -> anyhow::Result<String> {
     }
     let usage = &report.usage;
     writeln!(out, "\nused")?;
-    writeln!(out, "  time        {:.3} ms", Duration::from_nanos(usage.wall).as_secs_f64() * 1000.0)?;
+    writeln!(out, "  time        {:.3} ms", Duration::from(usage.wall).as_secs_f64() * 1000.0)?;
     match usage.fuel {
         Some(fuel) => writeln!(out, "  fuel        {fuel}")?,
         None => writeln!(out, "  fuel        not metered (ask with --fuel)")?,
@@ -134,11 +134,7 @@ fn reading_line(reading: &Reading) -> String {
     };
     let uncertainty = reading.uncertainty.map(|uncertainty| format!(" ± {uncertainty}")).unwrap_or_default();
     let unit = if reading.unit == "1" { String::new() } else { format!(" {}", reading.unit) };
-    let time = reading
-        .time
-        .and_then(|time| jiff::Timestamp::from_nanosecond(i128::from(time)).ok())
-        .map(|time| format!(" at {time}"))
-        .unwrap_or_default();
+    let time = reading.time.map(Timestamp::to_jiff).map(|time| format!(" at {time}")).unwrap_or_default();
     format!("{} = {value}{uncertainty}{unit}, confidence {}{time}", reading.quantity, reading.confidence)
 }
 
@@ -157,6 +153,7 @@ fn series_line(series: &Series) -> String {
 #[cfg(test)]
 mod tests {
     use inquisitor_journal::Transcript;
+    use inquisitor_values::TimeSpan;
 
     use super::*;
 
@@ -174,8 +171,10 @@ mod tests {
 
     #[test]
     fn a_failure_is_named_once_and_says_when_to_try_again() {
-        let unavailable =
-            Failure::Unavailable { message: "no answer".to_owned(), retry_after: Some(1_500_000_000) };
+        let unavailable = Failure::Unavailable {
+            message: "no answer".to_owned(),
+            retry_after: Some(TimeSpan::from_millis(1500)),
+        };
         let shown = text(&report(Err(unavailable))).unwrap();
         assert!(shown.starts_with("unavailable: no answer\n  worth another try after 1.5 s\n"), "{shown}");
         let shown = text(&report(Err(Failure::Failed { message: "broken".to_owned() }))).unwrap();

@@ -9,8 +9,7 @@ use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::conversation::secrets::Secrets;
 use inquisitor_net::conversation::{Conversation, Data};
 use inquisitor_runtime::request::Report;
-use inquisitor_values::Failure;
-use jiff::Timestamp;
+use inquisitor_values::{Failure, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -102,20 +101,21 @@ pub(super) struct Expected {
     confidence: Option<f64>,
     /// `None` fits any time.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) time: Option<Timestamp>,
+    pub(super) time: Option<jiff::Timestamp>,
 }
 
 impl Expected {
     /// The outcome of a call, and its readings.
     pub(super) fn all(report: &Report) -> (String, Vec<Self>) {
-        let new = |quantity: &str, value, unit: &str, uncertainty, confidence: f64, time: Option<i64>| Self {
-            quantity: quantity.to_owned(),
-            value,
-            unit: unit.to_owned(),
-            uncertainty,
-            confidence: (confidence < 1.0).then_some(confidence),
-            time: time.and_then(|time| Timestamp::from_nanosecond(time.into()).ok()),
-        };
+        let new =
+            |quantity: &str, value, unit: &str, uncertainty, confidence: f64, time: Option<Timestamp>| Self {
+                quantity: quantity.to_owned(),
+                value,
+                unit: unit.to_owned(),
+                uncertainty,
+                confidence: (confidence < 1.0).then_some(confidence),
+                time: time.map(Timestamp::to_jiff),
+            };
         let mut all = Vec::new();
         for one in report.result.iter().flat_map(|observation| &observation.readings) {
             let value = match &one.value {

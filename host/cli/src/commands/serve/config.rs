@@ -183,10 +183,6 @@ fn secret_or_file(
     }
 }
 
-fn nanoseconds(period: Period) -> u64 {
-    u64::try_from(period.0.as_nanos()).unwrap_or(u64::MAX)
-}
-
 fn log_format(format: LogFormat) -> String {
     match format {
         LogFormat::Json => "json".to_owned(),
@@ -241,8 +237,8 @@ pub(super) fn server(effective: &Settings) -> anyhow::Result<ServerConfig> {
         body_timeout: effective.body_timeout.map_or(usual.body_timeout, |period| period.0),
         shutdown_timeout: effective.shutdown_timeout.map_or(usual.shutdown_timeout, |period| period.0),
         retention: Retention {
-            inquiries: effective.keep_inquiries.map(nanoseconds),
-            readings: effective.keep_readings.map(nanoseconds),
+            inquiries: effective.keep_inquiries.map(|period| period.0.into()),
+            readings: effective.keep_readings.map(|period| period.0.into()),
             keep: effective.keep_newest.map(|keep| keep as u64),
         },
         ..usual

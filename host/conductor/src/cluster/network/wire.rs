@@ -9,7 +9,7 @@ use bytes::Bytes;
 use inquisitor_journal::Applied;
 use inquisitor_journal::execution::{Assignment, Offer};
 use inquisitor_peer::Protocol;
-use inquisitor_values::{DataFormat, default_at_end};
+use inquisitor_values::{DataFormat, InquiryId, default_at_end};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -237,7 +237,7 @@ pub(crate) struct StepOrder {
     pub(crate) applied: Option<u64>,
     /// See [`Assignment::predecessor`].
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
-    pub(crate) predecessor: Option<String>,
+    pub(crate) predecessor: Option<InquiryId>,
 }
 
 /// How many attempts a member takes, or why none now.

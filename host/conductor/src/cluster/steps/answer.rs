@@ -6,6 +6,7 @@ use inquisitor_journal::StepRecord;
 use inquisitor_journal::execution::{Lost, OnMessage, Worker};
 use inquisitor_leases::{STEP_LEASE, stream};
 use inquisitor_peer::{Payload, Refusal, Response};
+use inquisitor_values::InquiryId;
 use tokio::time::Instant;
 
 use crate::cluster::network::wire::{OfferReply, StepOrder};
@@ -72,7 +73,7 @@ async fn attempt(
 }
 
 /// Waits until the inquiry is applied here. What an attempt needs of it never changes, so once it is there it is new enough.
-async fn until_known(node: &Node, inquiry: &str, applied: Option<u64>) -> Result<(), Lost> {
+async fn until_known(node: &Node, inquiry: &InquiryId, applied: Option<u64>) -> Result<(), Lost> {
     let is_known = async || {
         let (state, inquiry) = (node.state.clone(), inquiry.to_owned());
         let read = crate::storage::blocking::blocking(move || read::has_inquiry(&state, &inquiry)).await;

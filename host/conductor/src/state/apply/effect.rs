@@ -1,6 +1,7 @@
 //! The effect of one change, and its common cases.
 
 use inquisitor_journal::{Applied, Refusal};
+use inquisitor_values::InquiryId;
 
 use crate::command::entry::Note;
 use crate::error::Result;
@@ -37,6 +38,6 @@ pub(super) fn already_done() -> Result<Effect> {
     Ok(Applied::AlreadyDone.into())
 }
 
-pub(super) fn no_such_inquiry(inquiry: &str) -> Result<Effect> {
+pub(super) fn no_such_inquiry(inquiry: &InquiryId) -> Result<Effect> {
     refused(Refusal::NoSuchInquiry { inquiry: inquiry.to_owned() })
 }

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use inquisitor_journal::Refusal;
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
@@ -16,7 +17,12 @@ use crate::state::table::Table;
 use crate::storage::encoding::{decode, encode};
 
 /// Replaces the finding of an inquiry that has not ended.
-pub(super) fn update(rows: &mut RowWriter, inquiry: &str, finding: &Bytes, at: i64) -> Result<Effect> {
+pub(super) fn update(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    finding: &Bytes,
+    at: Timestamp,
+) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage != InquiryStage::Running {
         return refused(Refusal::Ended);
@@ -30,7 +36,7 @@ pub(super) fn update(rows: &mut RowWriter, inquiry: &str, finding: &Bytes, at: i
 }
 
 /// Notes that somebody asked to cancel the inquiry.
-pub(super) fn cancel(rows: &mut RowWriter, inquiry: &str, at: i64) -> Result<Effect> {
+pub(super) fn cancel(rows: &mut RowWriter, inquiry: &InquiryId, at: Timestamp) -> Result<Effect> {
     let Some(mut row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage != InquiryStage::Running {
         return refused(Refusal::Ended);
@@ -81,7 +87,7 @@ pub(super) fn end(rows: &mut RowWriter, change: &Change) -> Result<Effect> {
 }
 
 /// Position of the first step without a final record. The caller knows that there is one.
-fn first_missing(rows: &impl ReadRows, inquiry: &str) -> Result<u32> {
+fn first_missing(rows: &impl ReadRows, inquiry: &InquiryId) -> Result<u32> {
     let mut expected = 0;
     for (key, value) in rows.starting_with(Table::Steps, &inquiry_prefix(inquiry), usize::MAX)? {
         let there: StepRow = decode("a step", &value)?;

@@ -6,6 +6,7 @@
 //! each can be proved.
 
 use inquisitor_ledger::{Frontier, Hash};
+use inquisitor_values::{InquiryId, TimeSpan};
 
 use super::inquiries::inquiry_row;
 use super::steps;
@@ -24,7 +25,7 @@ const REMOVED_AT_ONCE: u64 = 2;
 const MOST_IN_ONE: u64 = 10_000;
 
 /// Nanoseconds between two verdicts that get ledger entries of their own: a verdict may change with each reading.
-const BETWEEN_VERDICTS: i64 = 60_000_000_000;
+const BETWEEN_VERDICTS: TimeSpan = TimeSpan::MINUTE;
 
 /// Where a change is recorded.
 pub(super) enum Place {
@@ -43,8 +44,7 @@ pub(super) fn place(rows: &mut RowWriter, change: &Change) -> Result<Place> {
         Change::Record { round: 1.., .. } | Change::Push { .. } => Ok(Place::Gathered),
         Change::Update { inquiry, verdict, at, .. } => {
             let mut gathered = row(rows, inquiry)?;
-            let is_soon =
-                !gathered.verdict.is_empty() && at.saturating_sub(gathered.verdict_at) < BETWEEN_VERDICTS;
+            let is_soon = !gathered.verdict.is_empty() && at.since(gathered.verdict_at) < BETWEEN_VERDICTS;
             if gathered.verdict == *verdict || is_soon {
                 return Ok(Place::Gathered);
             }
@@ -61,7 +61,7 @@ pub(super) fn place(rows: &mut RowWriter, change: &Change) -> Result<Place> {
 /// for another.
 pub(super) fn add(
     rows: &mut RowWriter,
-    inquiry: &str,
+    inquiry: &InquiryId,
     change: &Change,
     term: u64,
     note: &Note,
@@ -89,7 +89,7 @@ pub(super) fn add(
 }
 
 /// Closes the tree, and returns what the ledger says of it; `None` if the tree is empty.
-pub(super) fn close(rows: &mut RowWriter, inquiry: &str) -> Result<Option<Note>> {
+pub(super) fn close(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Option<Note>> {
     let mut gathered = row(rows, inquiry)?;
     if gathered.next == gathered.first {
         return Ok(None);
@@ -104,13 +104,13 @@ pub(super) fn close(rows: &mut RowWriter, inquiry: &str) -> Result<Option<Note>>
 }
 
 /// For an entry that has more to say than the root.
-pub(super) fn close_even_if_empty(rows: &mut RowWriter, inquiry: &str) -> Result<Note> {
+pub(super) fn close_even_if_empty(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Note> {
     let empty = Note::Gathered { first: row(rows, inquiry)?.next, count: 0, root: Frontier::new().root() };
     Ok(close(rows, inquiry)?.unwrap_or(empty))
 }
 
 /// Removes all entries of an inquiry.
-pub(super) fn remove(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
+pub(super) fn remove(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
     if rows.has(Table::GatheredUntil, inquiry.as_bytes())? {
         rows.delete_starting_with(Table::Gathered, &inquiry_prefix(inquiry))?;
         rows.delete(Table::GatheredUntil, inquiry.as_bytes())?;
@@ -119,12 +119,12 @@ pub(super) fn remove(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
 }
 
 /// How many entries are kept: for each round that is kept, a record and at most one finding.
-fn most(rows: &RowWriter, inquiry: &str) -> Result<u64> {
+fn most(rows: &RowWriter, inquiry: &InquiryId) -> Result<u64> {
     let rounds = inquiry_row(rows, inquiry)?.and_then(|row| row.rounds);
     Ok(rounds.map_or(0, |rounds| 2 * u64::from(rounds.history) * u64::from(rounds.count())))
 }
 
-fn row(rows: &RowWriter, inquiry: &str) -> Result<GatheredRow> {
+fn row(rows: &RowWriter, inquiry: &InquiryId) -> Result<GatheredRow> {
     Ok(rows.row(Table::GatheredUntil, inquiry.as_bytes())?.unwrap_or_default())
 }
 

@@ -3,6 +3,7 @@
 use inquisitor_journal::saved::{MAX_SAVED, SavedKind};
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_policy::{Access, DEFAULT_TENANT, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Pulled};
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use super::effect::{Effect, already_done, done, done_without_entry, refused};
 use super::submission::tenant_use;
@@ -46,7 +47,7 @@ pub(super) fn create_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Resul
 pub(super) fn update_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Result<Effect> {
     let Some(mut usage) = tenant_use(rows, &tenant.name)? else { return no_such_tenant(&tenant.name) };
     let there: Option<TenantRow> = rows.row(Table::Tenants, tenant.name.as_bytes())?;
-    let new = tenant_row(tenant, there.as_ref().map_or(0, |there| there.created));
+    let new = tenant_row(tenant, there.as_ref().map_or(Timestamp::EPOCH, |there| there.created));
     if there.as_ref() == Some(&new) {
         return already_done();
     }
@@ -56,7 +57,7 @@ pub(super) fn update_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Resul
     done()
 }
 
-fn tenant_row(tenant: &TenantFacts, created: i64) -> TenantRow {
+fn tenant_row(tenant: &TenantFacts, created: Timestamp) -> TenantRow {
     TenantRow { created, description: tenant.description.clone(), policy: tenant.policy.clone() }
 }
 
@@ -134,7 +135,7 @@ pub(super) fn revoked<'a>(rows: &impl ReadRows, access: &'a Access) -> Result<Op
     Ok(row.is_some_and(|row| row.key.revoked.is_some()).then_some(id))
 }
 
-pub(super) fn revoke_key(rows: &mut RowWriter, id: &str, at: i64) -> Result<Effect> {
+pub(super) fn revoke_key(rows: &mut RowWriter, id: &str, at: Timestamp) -> Result<Effect> {
     let Some(mut row) = rows.row::<KeyRow>(Table::Keys, id.as_bytes())? else {
         return refused(Refusal::NoSuchKey { id: id.to_owned() });
     };
@@ -183,7 +184,7 @@ pub(super) fn install_plugin(
             return refused(Refusal::VersionTaken {
                 name: plugin.name.clone(),
                 version: plugin.version.clone(),
-                digest: String::from_utf8_lossy(&digest).into_owned(),
+                digest: Digest::from_hex(String::from_utf8_lossy(&digest)),
             });
         }
     }
@@ -214,7 +215,7 @@ pub(super) fn remove_plugin(rows: &mut RowWriter, digest_text: &str, tenant: Opt
     // A tenant's own plugin can only be in use by that tenant's inquiries, a plugin for everybody by any inquiry.
     let users = plugin_use_prefix(&digest(digest_text)?, tenant);
     if let Some((_, inquiry)) = rows.starting_with(Table::PluginUse, &users, 1)?.pop() {
-        let inquiry = String::from_utf8_lossy(&inquiry).into_owned();
+        let inquiry = InquiryId::new(String::from_utf8_lossy(&inquiry));
         return refused(Refusal::PluginInUse { inquiry });
     }
     rows.delete(Table::Plugins, &key)?;
@@ -228,7 +229,7 @@ pub(super) fn save(
     kind: SavedKind,
     tenant: &str,
     name: &str,
-    row: Option<(i64, &str)>,
+    row: Option<(Timestamp, &str)>,
 ) -> Result<Effect> {
     let key = text_key(&[kind.name(), tenant, name]);
     let is_full = || {

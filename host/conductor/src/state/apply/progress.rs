@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use inquisitor_ledger::Frontier;
+use inquisitor_values::InquiryId;
 
 /// What applying carries from one command to the next.
 #[derive(Debug, Clone)]
@@ -23,7 +24,7 @@ pub(crate) struct Progress {
 #[derive(Debug, Clone)]
 pub struct Gathered {
     /// The inquiry.
-    pub inquiry: String,
+    pub inquiry: InquiryId,
     /// Canonical bytes of its entry; the index counts within the inquiry.
     pub entry: Bytes,
 }

@@ -11,6 +11,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_journal::Refusal;
+use inquisitor_values::InquiryId;
 
 use super::effect::{Effect, done, no_such_inquiry, refused};
 use super::inquiries::inquiry_row;
@@ -24,7 +25,7 @@ use crate::state::table::Table;
 /// Most bytes of unread rows of one inquiry. They are in the state, so every member has them.
 const MAX_UNREAD: u64 = 16 << 20;
 
-pub(super) fn push(rows: &mut RowWriter, inquiry: &str, pushed: &[u8], format: u16) -> Result<Effect> {
+pub(super) fn push(rows: &mut RowWriter, inquiry: &InquiryId, pushed: &[u8], format: u16) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     // After a cancellation the last round may have begun, and nobody would read these rows.
     if row.stage != InquiryStage::Running || (row.cancel_requested.is_some() && format >= TRACKS_UNREAD_ROWS)
@@ -52,7 +53,7 @@ pub(super) fn push(rows: &mut RowWriter, inquiry: &str, pushed: &[u8], format: u
 }
 
 /// Called when a round of a step is leased: it reads all rows that are there by now, or the next part of its backlog.
-pub(super) fn leased(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()> {
+pub(super) fn leased(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
     let next = reading.next;
     let Some((_, from, until)) = reading.steps.iter_mut().find(|(known, ..)| *known == step) else {
@@ -67,7 +68,12 @@ pub(super) fn leased(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<(
 }
 
 /// Called when a round of a step has failed or was skipped. `is_rejected`: another attempt would end in the same way.
-pub(super) fn not_read(rows: &mut RowWriter, inquiry: &str, step: u32, is_rejected: bool) -> Result<()> {
+pub(super) fn not_read(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    step: u32,
+    is_rejected: bool,
+) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
     let unread = reading.steps.iter().find(|(known, from, until)| *known == step && from < until);
     let Some(&(_, from, until)) = unread else { return Ok(()) };
@@ -83,7 +89,7 @@ pub(super) fn not_read(rows: &mut RowWriter, inquiry: &str, step: u32, is_reject
 }
 
 /// Called when a round of a step has brought readings. Removes rows that all steps have read.
-pub(super) fn read(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()> {
+pub(super) fn read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
     let needed = |reading: &PushCursorRow| reading.steps.iter().map(|(_, from, _)| *from).min().unwrap_or(0);
     let before = needed(&reading);
@@ -108,7 +114,7 @@ pub(super) fn read(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()>
 }
 
 /// Removes all rows of an inquiry that has ended.
-pub(super) fn forget(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
+pub(super) fn forget(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
     if !rows.has(Table::PushCursor, inquiry.as_bytes())? {
         return Ok(());
     }
@@ -118,10 +124,10 @@ pub(super) fn forget(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
     rows.delete(Table::PushCursor, inquiry.as_bytes())
 }
 
-fn reading(rows: &impl ReadRows, inquiry: &str) -> Result<Option<PushCursorRow>> {
+fn reading(rows: &impl ReadRows, inquiry: &InquiryId) -> Result<Option<PushCursorRow>> {
     rows.row(Table::PushCursor, inquiry.as_bytes())
 }
 
-fn put_reading(rows: &mut RowWriter, inquiry: &str, reading: &PushCursorRow) -> Result<()> {
+fn put_reading(rows: &mut RowWriter, inquiry: &InquiryId, reading: &PushCursorRow) -> Result<()> {
     rows.put_row(Table::PushCursor, inquiry.as_bytes(), reading)
 }

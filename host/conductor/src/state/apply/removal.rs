@@ -2,6 +2,7 @@
 //! whose inquiry it was.
 
 use inquisitor_journal::Refusal;
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
 use super::inquiries::inquiry_row;
@@ -13,7 +14,7 @@ use crate::state::record::{InquiryStage, Removed};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-pub(super) fn remove(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -> Result<Effect> {
+pub(super) fn remove(rows: &mut RowWriter, inquiry: &InquiryId, rule: &str, at: Timestamp) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage == InquiryStage::Running {
         return refused(Refusal::NotEnded { inquiry: inquiry.to_owned() });
@@ -44,7 +45,12 @@ pub(super) fn remove(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -
 }
 
 /// Removes the records of an ended inquiry's steps: readings, logs and transcripts.
-pub(super) fn remove_readings(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -> Result<Effect> {
+pub(super) fn remove_readings(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    rule: &str,
+    at: Timestamp,
+) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage == InquiryStage::Running {
         return refused(Refusal::NotEnded { inquiry: inquiry.to_owned() });

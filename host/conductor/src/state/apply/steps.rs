@@ -1,7 +1,7 @@
 //! Leases and records of steps.
 
 use inquisitor_journal::{Applied, Refusal, Token};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 
 use super::effect::{Effect, already_done, no_such_inquiry, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
@@ -26,10 +26,15 @@ pub(super) struct Lease {
     /// Term of the log entry.
     pub(super) term: u64,
     /// Nanoseconds since the Unix epoch.
-    pub(super) at: i64,
+    pub(super) at: Timestamp,
 }
 
-pub(super) fn lease(rows: &mut RowWriter, inquiry: &str, asked: &Lease, executor: &str) -> Result<Effect> {
+pub(super) fn lease(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    asked: &Lease,
+    executor: &str,
+) -> Result<Effect> {
     let Some(mut row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if asked.step >= row.steps {
         return refused(Refusal::NoSuchStep { step: asked.step as usize });
@@ -82,7 +87,7 @@ pub(super) fn renew(
     record: &Change,
     executor: &str,
     current: u64,
-    at: i64,
+    at: Timestamp,
 ) -> Result<()> {
     if let Change::Record { ref inquiry, step, round: round @ 1.., term, attempt, .. } = *record
         && term == current
@@ -155,7 +160,7 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
 /// Removes the oldest round's records if there are more than the history keeps.
 fn prune(
     rows: &mut RowWriter,
-    inquiry: &str,
+    inquiry: &InquiryId,
     step: u32,
     leased: &mut StepRow,
     rounds: Option<&RepeatedSteps>,
@@ -184,7 +189,7 @@ fn prune(
 }
 
 /// Who holds the last lease of a step.
-pub(super) fn executor(rows: &impl ReadRows, inquiry: &str, step: u32) -> Result<String> {
+pub(super) fn executor(rows: &impl ReadRows, inquiry: &InquiryId, step: u32) -> Result<String> {
     let row: Option<StepRow> = rows.row(Table::Steps, &step_key(inquiry, step))?;
     Ok(row.map(|row| row.executor).unwrap_or_default())
 }

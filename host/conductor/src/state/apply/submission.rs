@@ -4,6 +4,7 @@ use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::memory_of;
 use inquisitor_policy::DEFAULT_TENANT;
+use inquisitor_values::InquiryId;
 
 use super::effect::{Effect, already_done, done, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
@@ -21,7 +22,7 @@ use crate::state::table::Table;
 use crate::storage::encoding::{decode, encode};
 
 /// The inquiry that a proposal submits, if it does.
-pub(super) fn of(proposal: &Proposal) -> Option<(&str, &PlanFacts)> {
+pub(super) fn of(proposal: &Proposal) -> Option<(&InquiryId, &PlanFacts)> {
     match proposal {
         Proposal::Plain(Change::Submit { inquiry, facts, .. })
         | Proposal::Authorized(_, Change::Submit { inquiry, facts, .. }) => Some((inquiry, facts)),
@@ -30,7 +31,7 @@ pub(super) fn of(proposal: &Proposal) -> Option<(&str, &PlanFacts)> {
 }
 
 /// Whether this very submission was accepted before.
-pub(super) fn is_there(rows: &impl ReadRows, inquiry: &str, facts: &PlanFacts) -> Result<bool> {
+pub(super) fn is_there(rows: &impl ReadRows, inquiry: &InquiryId, facts: &PlanFacts) -> Result<bool> {
     Ok(inquiry_row(rows, inquiry)?.is_some_and(|there| there.content == facts.content))
 }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use inquisitor_conductor::{Backup, restore, verify};
 use inquisitor_journal::{AttemptStore as _, Journal};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::harness::*;
 use crate::support::*;
@@ -23,7 +24,7 @@ async fn a_backup_of_any_member_becomes_a_cluster_that_others_join() {
     old.give_disk(&asked, taken);
     until("the blob is here", async || file.exists()).await;
     std::fs::remove_file(&file).unwrap();
-    let mut backup = old.member(&asked).backup(1).await.unwrap();
+    let mut backup = old.member(&asked).backup(Timestamp::from_nanos(1)).await.unwrap();
     let mut bytes = Vec::new();
     while let Some(piece) = backup.next().await.unwrap() {
         bytes.extend_from_slice(&piece);
@@ -67,7 +68,7 @@ async fn a_backup_of_any_member_becomes_a_cluster_that_others_join() {
 async fn a_restored_member_and_those_of_the_old_cluster_refuse_each_other() {
     let mut cluster = Cluster::three().await;
     cluster.submit("a", "q").await;
-    let mut backup = cluster.member("a").backup(1).await.unwrap();
+    let mut backup = cluster.member("a").backup(Timestamp::from_nanos(1)).await.unwrap();
     let mut bytes = Vec::new();
     while let Some(piece) = backup.next().await.unwrap() {
         bytes.extend_from_slice(&piece);
@@ -111,7 +112,8 @@ async fn what_a_survivor_does_not_know_to_be_committed_is_left_out_unless_it_is_
     let disk = cluster.take_disk(&leader);
     for uncommitted in [false, true] {
         let data = disk.path().join("data");
-        let (mut backup, left_out) = Backup::of_directory(&data, uncommitted, 1).await.unwrap();
+        let (mut backup, left_out) =
+            Backup::of_directory(&data, uncommitted, Timestamp::from_nanos(1)).await.unwrap();
         assert_eq!(left_out == 0, uncommitted, "{left_out}");
         let mut bytes = Vec::new();
         while let Some(piece) = backup.next().await.unwrap() {
@@ -120,7 +122,7 @@ async fn what_a_survivor_does_not_know_to_be_committed_is_left_out_unless_it_is_
         let new = disk.path().join(format!("new-{uncommitted}"));
         restore(bytes.as_slice(), &new, None).unwrap();
         let alone = open(&new).await;
-        assert!(alone.inquiry("q").await.unwrap().is_some());
-        assert_eq!(alone.inquiry("late").await.unwrap().is_some(), uncommitted);
+        assert!(alone.inquiry(&InquiryId::new("q")).await.unwrap().is_some());
+        assert_eq!(alone.inquiry(&InquiryId::new("late")).await.unwrap().is_some(), uncommitted);
     }
 }

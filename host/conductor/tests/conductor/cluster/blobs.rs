@@ -2,6 +2,7 @@
 
 use inquisitor_journal::{AttemptStore as _, Command, Journal, JournalError};
 use inquisitor_ledger::Hash;
+use inquisitor_values::Digest;
 
 use super::harness::*;
 use crate::support::*;
@@ -27,13 +28,13 @@ async fn a_manifest_that_goes_with_its_submission_can_be_read_on_every_member_an
     assert!(other.to_string().contains("not the one that it names"), "{other}");
     cluster.agree().await;
     for name in THREE {
-        assert_eq!(cluster.member(name).blob(&digest).await.unwrap(), text.as_bytes());
+        assert_eq!(cluster.member(name).blob(&Digest::from_hex(&digest)).await.unwrap(), text.as_bytes());
         assert_eq!(cluster.member(name).sizes().await.unwrap().blobs, 0);
     }
     // Also after a start, from the file.
     cluster.shutdown(&follower).await;
     cluster.start(&follower).await;
-    assert_eq!(cluster.member(&follower).blob(&digest).await.unwrap(), text.as_bytes());
+    assert_eq!(cluster.member(&follower).blob(&Digest::from_hex(&digest)).await.unwrap(), text.as_bytes());
 }
 
 async fn holders(cluster: &Cluster) -> usize {
@@ -88,6 +89,6 @@ async fn a_command_may_name_what_another_member_has_and_not_what_nobody_has() {
     let nowhere = "ab".repeat(32);
     let refused = cluster.member("c").propose(submit("r", &nowhere, plan("n", 1))).await;
     let Err(JournalError::Blob { digest, message }) = refused else { panic!("{refused:?}") };
-    assert_eq!(digest, nowhere);
+    assert_eq!(digest, nowhere.as_str());
     assert!(message.contains("no other member gave it"), "{message}");
 }

@@ -6,7 +6,7 @@ use inquisitor_conductor::{Conductor, restore};
 use inquisitor_journal::{AttemptStore as _, Command, Journal, JournalError};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_policy::{DEFAULT_TENANT, KeyRecord};
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 use serde_json::json;
 
 use super::harness::*;
@@ -20,7 +20,7 @@ fn marker(dir: &Path) -> u16 {
 
 /// The formats of a backup and of the snapshot in it, and the backup.
 async fn backup(member: &Conductor) -> ((u32, u8), Vec<u8>) {
-    let (mut backup, mut bytes) = (member.backup(1).await.unwrap(), Vec::new());
+    let (mut backup, mut bytes) = (member.backup(Timestamp::from_nanos(1)).await.unwrap(), Vec::new());
     while let Some(piece) = backup.next().await.unwrap() {
         bytes.extend_from_slice(&piece);
     }
@@ -75,7 +75,7 @@ async fn directory_snapshot_and_backup_keep_format_2_until_format_3_is_needed() 
     for data in [data, restored] {
         let member = open(&data).await;
         assert_eq!(member.status().await.unwrap().data_format, 3);
-        assert!(member.inquiry("q").await.unwrap().is_some());
+        assert!(member.inquiry(&InquiryId::new("q")).await.unwrap().is_some());
         member.shutdown().await;
     }
 }
@@ -159,8 +159,13 @@ async fn no_key_is_limited_while_a_member_would_take_it_for_an_unlimited_one() {
     cluster.replace("c", DataFormat::V8).await;
     cluster.formed().await;
     let limited = KeyRecord { push_to: Some("fridge".into()), ..key("gateway", Some(DEFAULT_TENANT)) };
-    let create =
-        || authorized("key.manage", "gateway", Command::CreateKey { key: Box::new(limited.clone()), at: 1 });
+    let create = || {
+        authorized(
+            "key.manage",
+            "gateway",
+            Command::CreateKey { key: Box::new(limited.clone()), at: Timestamp::from_nanos(1) },
+        )
+    };
     until("the key is refused", async || {
         let answer = cluster.member("a").propose(create()).await;
         assert!(

@@ -10,7 +10,7 @@ use inquisitor_conductor::{
 };
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, JournalError};
 use inquisitor_ledger::verify_export;
-use inquisitor_values::DataFormat;
+use inquisitor_values::{DataFormat, InquiryId};
 use tempfile::TempDir;
 
 use super::net::Net;
@@ -260,6 +260,6 @@ impl Cluster {
     }
 
     pub(crate) async fn has(&self, name: &str, inquiry: &str) -> bool {
-        self.member(name).inquiry(inquiry).await.unwrap().is_some()
+        self.member(name).inquiry(&InquiryId::new(inquiry)).await.unwrap().is_some()
     }
 }

@@ -7,28 +7,29 @@ use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::{Applied, Command, Inquiry, Interim, Refusal, Status, StepRecord, StepState, Token};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_policy::{Bounds, DEFAULT_TENANT, KeyRecord, PluginRecord, Tenant};
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 /// A record with its token, and whether it is final.
 type Given = (Token, StepRecord, bool);
 
 #[derive(Default)]
 pub struct Model {
-    pub inquiries: BTreeMap<String, Inquiry>,
-    pub order: Vec<String>,
+    pub inquiries: BTreeMap<InquiryId, Inquiry>,
+    pub order: Vec<InquiryId>,
     /// By inquiry, step, round and attempt; those that are still kept.
-    records: BTreeMap<(String, usize, u32, u32), Given>,
+    records: BTreeMap<(InquiryId, usize, u32, u32), Given>,
     /// By tenant and idempotency key.
-    made: BTreeMap<(String, String), String>,
+    made: BTreeMap<(String, String), InquiryId>,
     pub tenants: BTreeMap<String, Tenant>,
     /// Names of removed tenants.
     removed: BTreeSet<String>,
     pub keys: BTreeMap<String, KeyRecord>,
-    pub plugins: BTreeMap<(Option<String>, String), PluginRecord>,
+    pub plugins: BTreeMap<(Option<String>, Digest), PluginRecord>,
     /// Entries of the ledger.
     pub entries: u64,
     /// By inquiry: how many gathered entries the ledger does not have yet, and the last verdict that got a ledger entry of
     /// its own.
-    gathered: BTreeMap<String, (u64, Option<Verdict>)>,
+    gathered: BTreeMap<InquiryId, (u64, Option<Verdict>)>,
 }
 
 impl Model {
@@ -62,7 +63,9 @@ impl Model {
             | Command::Update { inquiry, .. }
             | Command::Conclude { inquiry, .. }
             | Command::Abort { inquiry, .. }
-            | Command::CloseRounds { inquiry, .. } => self.gathered.entry(inquiry.clone()).or_default(),
+            | Command::CloseRounds { inquiry, .. } => {
+                self.gathered.entry(InquiryId::new(inquiry.to_string())).or_default()
+            }
             _ => {
                 self.entries += 1;
                 return;
@@ -93,7 +96,8 @@ impl Model {
         let state = inquiry.steps.get(step).filter(|state| state.record.is_none())?;
         let token = Token { term, attempt: *attempt };
         let is_his = (state.token, state.round, &state.executor) == (token, *round, executor);
-        let is_over = self.records.contains_key(&(inquiry.id.clone(), *step, *round, *attempt));
+        let is_over =
+            self.records.contains_key(&(InquiryId::new(inquiry.id.to_string()), *step, *round, *attempt));
         (is_his && !is_over).then_some(token)
     }
 
@@ -137,7 +141,7 @@ impl Model {
 
     fn may_submit(
         &self,
-        id: &str,
+        id: &InquiryId,
         plan: &Plan,
         bounds: &Bounds,
         key: Option<&str>,
@@ -153,9 +157,9 @@ impl Model {
         {
             let inquiry = made.clone();
             return if self.inquiries[made].plan.manifest_digest == plan.manifest_digest {
-                Ok(Some(Applied::Earlier(inquiry)))
+                Ok(Some(Applied::Earlier(InquiryId::new(inquiry))))
             } else {
-                Err(Refusal::IdempotencyKeyReused { inquiry })
+                Err(Refusal::IdempotencyKeyReused { inquiry: InquiryId::new(inquiry) })
             };
         }
         let running = self.running(Some(&bounds.tenant));
@@ -174,15 +178,15 @@ impl Model {
         Ok(None)
     }
 
-    fn submit(&mut self, command: &Command, id: &str, plan: &Plan, manifest: &str) {
+    fn submit(&mut self, command: &Command, id: &InquiryId, plan: &Plan, manifest: &Digest) {
         let Command::Submit { base_dir, bounds, origin, idempotency_key, at, .. } = command else { return };
         if let Some(key) = idempotency_key {
             self.made.insert((bounds.tenant.clone(), key.clone()), id.to_owned());
         }
         let inquiry = Inquiry {
-            id: id.to_owned(),
+            id: InquiryId::new(id.to_owned()),
             plan: plan.clone(),
-            manifest: manifest.to_owned(),
+            manifest: Digest::from_hex(manifest.to_owned()),
             base_dir: base_dir.clone(),
             bounds: (**bounds).clone(),
             origin: origin.clone(),
@@ -260,7 +264,7 @@ impl Model {
         }
     }
 
-    fn record(&mut self, id: &str, step: usize, round: u32, given: Given) -> Result<Applied, Refusal> {
+    fn record(&mut self, id: &InquiryId, step: usize, round: u32, given: Given) -> Result<Applied, Refusal> {
         let inquiry = self.inquiries.get_mut(id).unwrap();
         if step >= inquiry.plan.steps.len() {
             return Err(Refusal::NoSuchStep { step });
@@ -313,7 +317,7 @@ impl Model {
             }
             Command::UpdateTenant { tenant, .. } => {
                 self.exists(&tenant.name)?;
-                let created = self.tenants.get(&tenant.name).map_or(0, |there| there.created);
+                let created = self.tenants.get(&tenant.name).map_or(Timestamp::EPOCH, |there| there.created);
                 let new = Tenant { created, ..(**tenant).clone() };
                 let before = self.tenants.insert(tenant.name.clone(), new.clone());
                 if before == Some(new) {
@@ -370,7 +374,7 @@ impl Model {
         let mut seen = vec![plugin.tenant.clone()];
         seen.extend(plugin.tenant.is_some().then_some(None));
         for tenant in &seen {
-            if self.plugins.contains_key(&(tenant.clone(), plugin.digest.clone())) {
+            if self.plugins.contains_key(&(tenant.clone(), Digest::from_hex(plugin.digest.to_string()))) {
                 return Ok(Applied::AlreadyDone);
             }
         }
@@ -386,17 +390,18 @@ impl Model {
                 });
             }
         }
-        self.plugins.insert((plugin.tenant.clone(), plugin.digest.clone()), plugin.clone());
+        self.plugins
+            .insert((plugin.tenant.clone(), Digest::from_hex(plugin.digest.to_string())), plugin.clone());
         Ok(Applied::Done)
     }
 
-    fn remove_plugin(&mut self, digest: &str, tenant: &Option<String>) -> Result<(), Refusal> {
+    fn remove_plugin(&mut self, digest: &Digest, tenant: &Option<String>) -> Result<(), Refusal> {
         tenant.as_deref().map_or(Ok(()), |tenant| self.exists(tenant))?;
         let key = (tenant.clone(), digest.to_owned());
         if !self.plugins.contains_key(&key) {
-            return Err(Refusal::NoSuchPlugin { plugin: digest.to_owned() });
+            return Err(Refusal::NoSuchPlugin { plugin: digest.to_string() });
         }
-        let uses = |one: &&Inquiry| one.plan.instruments.values().any(|used| used.digest == digest);
+        let uses = |one: &&Inquiry| one.plan.instruments.values().any(|used| used.digest == *digest);
         // By tenant, then in the order of submission.
         let mut users: Vec<_> = self.running(tenant.as_deref()).into_iter().filter(uses).collect();
         users.sort_by_key(|one| one.bounds.tenant.clone());
@@ -413,7 +418,7 @@ fn lease(
     step: usize,
     round: u32,
     token: Token,
-    (executor, at): (&str, i64),
+    (executor, at): (&str, Timestamp),
 ) -> Result<Applied, Refusal> {
     if step >= inquiry.plan.steps.len() {
         return Err(Refusal::NoSuchStep { step });

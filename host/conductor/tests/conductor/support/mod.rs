@@ -19,7 +19,7 @@ use inquisitor_policy::{
     Access, Bounds, DEFAULT_TENANT, KeyRecord, Origin, PluginRecord, Policy, Role, Tenant,
 };
 use inquisitor_testing::thermometer;
-use inquisitor_values::Failure;
+use inquisitor_values::{Digest, Failure, TimeSpan, Timestamp};
 
 pub async fn open(dir: &Path) -> Conductor {
     Conductor::open(ConductorConfig::new(dir, "a")).await.expect("the directory opens")
@@ -73,7 +73,7 @@ pub fn submit(inquiry: &str, manifest: &str, plan: Plan) -> Command {
         origin: Origin::Local,
         idempotency_key: None,
         takeover: None,
-        at: 1_000_000_001,
+        at: Timestamp::from_nanos(1_000_000_001),
     }
 }
 
@@ -89,7 +89,7 @@ pub fn submit_as(tenant: &str, inquiry: &str, manifest: &str, plan: Plan, key: O
         origin: Origin::Key { key: "k".into() },
         idempotency_key: key.map(str::to_owned),
         takeover: None,
-        at: 1_000_000_001,
+        at: Timestamp::from_nanos(1_000_000_001),
     }
 }
 
@@ -98,7 +98,8 @@ pub fn submit_as(tenant: &str, inquiry: &str, manifest: &str, plan: Plan, key: O
 pub fn continuous(history: u32, component: &str) -> Plan {
     let mut plan = plan("watch", 2);
     plan.execution.history = history;
-    let instrument = PlannedInstrument { probe_interval: Some(1_000_000_000), ..thermometer(component) };
+    let instrument =
+        PlannedInstrument { probe_interval: Some(TimeSpan::from_secs(1)), ..thermometer(component) };
     plan.instruments.insert("probe".into(), instrument);
     plan.steps[0].action =
         Action::Observe { instrument: "probe".into(), parameters: Default::default(), counts: true };
@@ -111,7 +112,14 @@ pub fn lease(inquiry: &str, step: usize, attempt: u32) -> Command {
 
 pub fn lease_round(inquiry: &str, step: usize, round: u32, attempt: u32) -> Command {
     let executor = "local".into();
-    Command::Lease { inquiry: inquiry.into(), step, round, attempt, executor, at: 2_000_000_000 }
+    Command::Lease {
+        inquiry: inquiry.into(),
+        step,
+        round,
+        attempt,
+        executor,
+        at: Timestamp::from_nanos(2_000_000_000),
+    }
 }
 
 pub fn record(inquiry: &str, step: usize, token: Token, record: StepRecord, is_final: bool) -> Command {
@@ -130,25 +138,37 @@ pub fn record_round(
 }
 
 pub fn update(inquiry: &str, reason: &str) -> Command {
-    Command::Update { inquiry: inquiry.into(), finding: Box::new(finding(reason)), at: 3_500_000_000 }
+    Command::Update {
+        inquiry: inquiry.into(),
+        finding: Box::new(finding(reason)),
+        at: Timestamp::from_nanos(3_500_000_000),
+    }
 }
 
 pub fn cancel(inquiry: &str) -> Command {
-    Command::Cancel { inquiry: inquiry.into(), at: 3_600_000_000 }
+    Command::Cancel { inquiry: inquiry.into(), at: Timestamp::from_nanos(3_600_000_000) }
 }
 
 pub fn tenant(name: &str, unfinished: Option<u32>) -> Tenant {
     let mut policy = Policy::default();
     policy.rates.unfinished_inquiries = unfinished;
-    Tenant { name: name.into(), description: format!("{name} of the tests"), policy, created: 500_000_000 }
+    Tenant {
+        name: name.into(),
+        description: format!("{name} of the tests"),
+        policy,
+        created: Timestamp::from_nanos(500_000_000),
+    }
 }
 
 pub fn create_tenant(name: &str, unfinished: Option<u32>) -> Command {
-    Command::CreateTenant { tenant: Box::new(tenant(name, unfinished)), at: 500_000_000 }
+    Command::CreateTenant {
+        tenant: Box::new(tenant(name, unfinished)),
+        at: Timestamp::from_nanos(500_000_000),
+    }
 }
 
 pub fn remove_tenant(name: &str) -> Command {
-    Command::RemoveTenant { tenant: name.into(), at: 900_000_000 }
+    Command::RemoveTenant { tenant: name.into(), at: Timestamp::from_nanos(900_000_000) }
 }
 
 /// A key whose secret is its id.
@@ -159,7 +179,7 @@ pub fn key(id: &str, tenant: Option<&str>) -> KeyRecord {
         secret_hash: secret_hash(id),
         role: Role::Submitter,
         tenant: tenant.map(str::to_owned),
-        created: 600_000_000,
+        created: Timestamp::from_nanos(600_000_000),
         expires: None,
         revoked: None,
         push_to: None,
@@ -171,11 +191,11 @@ pub fn secret_hash(secret: &str) -> String {
 }
 
 pub fn create_key(id: &str, tenant: Option<&str>) -> Command {
-    Command::CreateKey { key: Box::new(key(id, tenant)), at: 600_000_000 }
+    Command::CreateKey { key: Box::new(key(id, tenant)), at: Timestamp::from_nanos(600_000_000) }
 }
 
 pub fn revoke_key(id: &str) -> Command {
-    Command::RevokeKey { id: id.into(), at: 700_000_000 }
+    Command::RevokeKey { id: id.into(), at: Timestamp::from_nanos(700_000_000) }
 }
 
 pub fn plugin(digest: &str, version: &str, tenant: Option<&str>) -> PluginRecord {
@@ -186,17 +206,24 @@ pub fn plugin(digest: &str, version: &str, tenant: Option<&str>) -> PluginRecord
         size: 7,
         tenant: tenant.map(str::to_owned),
         uploaded_by: "k".into(),
-        uploaded: 800_000_000,
+        uploaded: Timestamp::from_nanos(800_000_000),
         pulled: None,
     }
 }
 
 pub fn install(digest: &str, version: &str, tenant: Option<&str>) -> Command {
-    Command::InstallPlugin { plugin: Box::new(plugin(digest, version, tenant)), at: 800_000_000 }
+    Command::InstallPlugin {
+        plugin: Box::new(plugin(digest, version, tenant)),
+        at: Timestamp::from_nanos(800_000_000),
+    }
 }
 
 pub fn remove_plugin(digest: &str, tenant: Option<&str>) -> Command {
-    Command::RemovePlugin { digest: digest.into(), tenant: tenant.map(str::to_owned), at: 850_000_000 }
+    Command::RemovePlugin {
+        digest: digest.into(),
+        tenant: tenant.map(str::to_owned),
+        at: Timestamp::from_nanos(850_000_000),
+    }
 }
 
 pub fn access(action: &str, resource: &str, allowed: bool) -> Access {
@@ -210,7 +237,7 @@ pub fn access(action: &str, resource: &str, allowed: bool) -> Access {
         allowed,
         reason: (!allowed).then(|| "the role may not".into()),
         count: 1,
-        at: 950_000_000,
+        at: Timestamp::from_nanos(950_000_000),
     }
 }
 
@@ -240,7 +267,7 @@ pub async fn kinds(conductor: &Conductor, from: u64) -> Vec<String> {
 }
 
 pub fn close_rounds(inquiry: &str) -> Command {
-    Command::CloseRounds { inquiry: inquiry.into(), at: 3_700_000_000 }
+    Command::CloseRounds { inquiry: inquiry.into(), at: Timestamp::from_nanos(3_700_000_000) }
 }
 
 pub fn conclude(inquiry: &str, reason: &str) -> Command {
@@ -249,12 +276,12 @@ pub fn conclude(inquiry: &str, reason: &str) -> Command {
         finding: Box::new(finding(reason)),
         artifacts: Vec::new(),
         inline: Default::default(),
-        at: 4_000_000_000,
+        at: Timestamp::from_nanos(4_000_000_000),
     }
 }
 
 pub fn abort(inquiry: &str, reason: Abort) -> Command {
-    Command::Abort { inquiry: inquiry.into(), reason, at: 5_000_000_000 }
+    Command::Abort { inquiry: inquiry.into(), reason, at: Timestamp::from_nanos(5_000_000_000) }
 }
 
 pub fn with_result(result: StepResult) -> StepRecord {
@@ -267,8 +294,8 @@ pub fn with_result(result: StepResult) -> StepRecord {
         state: None,
         subscription: None,
         denials: Vec::new(),
-        started: 2_500_000_000,
-        ended: 3_000_000_000,
+        started: Timestamp::from_nanos(2_500_000_000),
+        ended: Timestamp::from_nanos(3_000_000_000),
         memory: None,
         data_written: None,
         files: Vec::new(),
@@ -283,7 +310,7 @@ pub fn readings(value: f64) -> StepRecord {
         unit: "Cel".into(),
         uncertainty: Some(0.1),
         confidence: 1.0,
-        time: Some(i64::MAX),
+        time: Some(Timestamp::MAX),
         attributes: BTreeMap::new(),
     };
     with_result(StepResult::Inline(Observation { readings: vec![reading], series: Vec::new() }))
@@ -317,7 +344,7 @@ pub fn finding(reason: &str) -> Finding {
 }
 
 /// Stores the manifest that submissions name.
-pub async fn manifest(conductor: &Conductor) -> String {
+pub async fn manifest(conductor: &Conductor) -> Digest {
     conductor.put_blob(b"manifest".to_vec()).await.expect("a blob can be stored")
 }
 

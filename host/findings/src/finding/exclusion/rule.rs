@@ -109,15 +109,11 @@ impl From<&Axiom> for Rule {
     fn from(axiom: &Axiom) -> Self {
         match axiom.clone() {
             Axiom::Bounds { quantity, unit, min, max } => Self::Bounds { quantity, unit, min, max },
-            Axiom::Rate { quantity, unit, max_rate, per } => {
-                Self::Rate { quantity, unit, max_rate, per: TimeSpan::from_nanos(per) }
-            }
+            Axiom::Rate { quantity, unit, max_rate, per } => Self::Rate { quantity, unit, max_rate, per },
             Axiom::Agreement { quantity, unit, agree_within, of } => {
                 Self::Agreement { quantity, unit, agree_within, of }
             }
-            Axiom::Frozen { quantity, longest } => {
-                Self::Frozen { quantity, longest: TimeSpan::from_nanos(longest) }
-            }
+            Axiom::Frozen { quantity, longest } => Self::Frozen { quantity, longest },
             Axiom::Expression { expression } => Self::Expression { expression },
         }
     }

@@ -14,10 +14,11 @@ use inquisitor_manifest::spec::{
     DEFAULT_TRANSITION_TIME, DecisionRule, Execution, Falsification, KineticBound, Limits, Parameters,
     Reporting, Requirement, StateRange, Subject, Substrate,
 };
+use inquisitor_values::{Digest, TimeSpan, Timestamp};
 
-pub const SECOND: i64 = 1_000_000_000;
+pub const SECOND: TimeSpan = TimeSpan::SECOND;
 /// 2026-01-01T00:00:00Z.
-pub const START: i64 = 1_767_225_600 * SECOND;
+pub const START: Timestamp = Timestamp::from_secs(1_767_225_600);
 
 /// A plan that observes each instrument once, in this order, in a step named `observe-ID`.
 pub fn plan(instruments: &[&str]) -> Plan {
@@ -25,7 +26,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
         source: None,
         plugin: "thermal".to_owned(),
         version: "1.0.0".to_owned(),
-        digest: "0".repeat(64),
+        digest: Digest::from_hex("0".repeat(64)),
         parameters: Parameters::new(),
         signer: None,
         script_line: None,
@@ -139,8 +140,8 @@ pub fn bounds(quantity: &str, unit: &str, min: f64, max: f64) -> Axiom {
     }
 }
 
-pub fn rate(quantity: &str, max_rate: f64, per: i64) -> Axiom {
-    Axiom::Rate { quantity: quantity.to_owned(), unit: None, max_rate, per: per.unsigned_abs() }
+pub fn rate(quantity: &str, max_rate: f64, per: TimeSpan) -> Axiom {
+    Axiom::Rate { quantity: quantity.to_owned(), unit: None, max_rate, per: per }
 }
 
 pub fn agreement(quantity: &str, agree_within: f64) -> Axiom {
@@ -171,8 +172,8 @@ pub fn storage(of: Subject) -> Requirement {
             down_to: None,
             per_excursion: None,
             in_total: None,
-            longest: Some(24 * 3600 * SECOND.unsigned_abs()),
-            kinetic: Some(KineticBound { max: 8.0, window: 24 * 3600 * SECOND.unsigned_abs() }),
+            longest: Some(24 * 3600 * SECOND),
+            kinetic: Some(KineticBound { max: 8.0, window: 24 * 3600 * SECOND }),
         }],
         decision: DecisionRule::GuardBand { risk: DEFAULT_RISK },
         warning: None,
@@ -231,10 +232,10 @@ pub fn normal(seed: u64) -> impl Iterator<Item = f64> {
     })
 }
 
-pub const MINUTE: i64 = 60 * SECOND;
+pub const MINUTE: TimeSpan = TimeSpan::MINUTE;
 
 /// A logger with an accuracy of ± 0.5 K that reads every `interval` minutes. NaN is a missing reading.
-pub fn logger(id: &str, interval: i64, values: &[f64]) -> Observed {
+pub fn logger(id: &str, interval: u64, values: &[f64]) -> Observed {
     let read = (0..).zip(values).filter(|(_, value)| !value.is_nan());
     let (times, values) = read.map(|(i, value)| (START + i * interval * MINUTE, *value)).unzip();
     of_series(id, Series { times, values, ..temperatures(&[], 0.5 / 3.0_f64.sqrt()) })
@@ -272,4 +273,10 @@ pub fn record(length: usize, runs: &[(usize, usize, f64)]) -> Vec<f64> {
         values[*first..first + length].fill(*value);
     }
     values
+}
+
+/// A time that is moved by this many seconds, in either direction.
+pub fn shifted_by(time: Timestamp, seconds: i64) -> Timestamp {
+    let shift = seconds.unsigned_abs() * SECOND;
+    if seconds < 0 { time - shift } else { time + shift }
 }

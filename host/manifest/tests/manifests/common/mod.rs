@@ -6,6 +6,7 @@ use std::sync::Arc;
 use inquisitor_manifest::{
     Catalogue, PluginInfo, PluginReference, Quantity, ResolveError, WantedCapability, resolve_among,
 };
+use inquisitor_values::Digest;
 use serde_json::{Value, json};
 
 /// Installed plugins. Knows a few units, and refuses expressions that contain `@`.
@@ -15,7 +16,7 @@ pub fn plugin(name: &str, version: &str, digest: char) -> PluginInfo {
     PluginInfo {
         name: name.into(),
         version: version.into(),
-        digest: digest.to_string().repeat(64),
+        digest: Digest::from_hex(digest.to_string().repeat(64)),
         aliases: Vec::new(),
         parameters_schema: json!({ "type": "object" }).into(),
         step_parameters_schema: json!({ "type": "object" }).into(),

@@ -11,6 +11,7 @@ use std::io::Write as _;
 
 use flate2::Compression;
 use flate2::write::ZlibEncoder;
+use inquisitor_values::Timestamp;
 use pdf_writer::{Date, Filter, Name, Pdf, Rect, Ref, Str, TextStr};
 
 use self::pages::Pages;
@@ -24,7 +25,7 @@ use crate::times::Times;
 pub(crate) struct Properties<'a> {
     pub(crate) author: Option<&'a str>,
     /// Nanoseconds since the Unix epoch.
-    pub(crate) created: i64,
+    pub(crate) created: Timestamp,
     /// In the order of their names.
     pub(crate) attachments: &'a [Attachment],
 }

@@ -49,8 +49,8 @@ pub fn derived_note(note: &DerivedNote) -> String {
         }
         DerivedNote::PartOfRecord { quantity, covered, whole } => format!(
             "{quantity} covers {} of {}: only then were all its quantities read",
-            elapsed(covered.as_nanos()),
-            elapsed(whole.as_nanos())
+            elapsed(*covered),
+            elapsed(*whole)
         ),
         DerivedNote::Median { quantity } => {
             format!("a few extreme values would decide the mean of {quantity}, so it is the median")

@@ -29,7 +29,7 @@ pub fn rule(rule: &Rule, reader: Reader<'_>) -> String {
         Rule::Rate { quantity, unit, max_rate, per } => format!(
             "{quantity} changes by at most {} in {}",
             with_unit(&plain(*max_rate), unit.as_deref()),
-            duration(per.as_nanos())
+            duration(*per)
         ),
         Rule::Agreement { quantity, unit, agree_within, of } => {
             let distance = with_unit(&plain(*agree_within), unit.as_deref());
@@ -40,7 +40,7 @@ pub fn rule(rule: &Rule, reader: Reader<'_>) -> String {
             format!("{quantity} within {distance} of the instruments' {center}")
         }
         Rule::Frozen { quantity, longest } => {
-            format!("{quantity} changes at least once in {}", duration(longest.as_nanos()))
+            format!("{quantity} changes at least once in {}", duration(*longest))
         }
         Rule::Expression { expression } => expression.clone(),
         Rule::FiniteValue { max_magnitude } => {
@@ -132,6 +132,6 @@ pub fn not_applied(note: &NotApplied, reader: Reader<'_>) -> String {
 
 /// Says that a calibration was overdue.
 pub fn overdue_calibration(overdue: &OverdueCalibration) -> String {
-    let due = format::date(overdue.due.as_nanos());
+    let due = format::date(overdue.due);
     format!("the calibration of {} was overdue: it was due on {due}", overdue.instrument)
 }

@@ -2,6 +2,7 @@
 #![allow(dead_code, clippy::unwrap_used, clippy::cast_precision_loss)]
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::files::{FileRead, Logger, Zone};
@@ -19,12 +20,14 @@ use inquisitor_manifest::spec::{
 };
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
 use inquisitor_report::{ReportInput, SOFTWARE, StepOutcome, StepStatus, render, word};
+use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
-pub(crate) const MINUTE: i64 = 60_000_000_000;
-pub(crate) const DAY: i64 = 24 * 60 * MINUTE;
+pub(crate) const MINUTE: TimeSpan = TimeSpan::MINUTE;
+pub(crate) const DAY: TimeSpan = TimeSpan::DAY;
 /// 2026-01-01T00:00:00Z.
-pub(crate) const START: i64 = 1_767_225_600_000_000_000;
-pub(crate) const INQUIRY: &str = "019b76da-a800-7000-8000-000000000001";
+pub(crate) const START: Timestamp = Timestamp::from_secs(1_767_225_600);
+pub(crate) static INQUIRY: LazyLock<InquiryId> =
+    LazyLock::new(|| InquiryId::new("019b76da-a800-7000-8000-000000000001"));
 pub(crate) const ROOT: &str = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
 
 /// Everything that a report is made of.
@@ -88,7 +91,7 @@ impl Case {
 
     pub(crate) fn input(&self) -> ReportInput<'_> {
         ReportInput {
-            inquiry: INQUIRY,
+            inquiry: &INQUIRY,
             plan: &self.plan,
             edits: const { &Edits::NONE },
             finding: &self.finding,
@@ -107,7 +110,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         source: None,
         plugin: "thermal".into(),
         version: "1.2.0".into(),
-        digest: "4aa586517a9be8b4737b0dba20955de9097dc8148cb4cf84e9a2fd497775d2d5".to_owned(),
+        digest: Digest::from_hex("4aa586517a9be8b4737b0dba20955de9097dc8148cb4cf84e9a2fd497775d2d5"),
         parameters: Parameters::new(),
         signer: None,
         script_line: None,
@@ -217,7 +220,7 @@ fn shipment_plan() -> Plan {
             quantity: "temperature".into(),
             unit: Some("K".into()),
             max_rate: 6.0,
-            per: 10 * MINUTE.unsigned_abs(),
+            per: 10 * MINUTE,
         },
     ];
     plan.requirements = vec![Requirement {
@@ -232,7 +235,7 @@ fn shipment_plan() -> Plan {
         from: None,
         until: None,
         period: Default::default(),
-        max_gap: Some(120 * MINUTE.unsigned_abs()),
+        max_gap: Some(120 * MINUTE),
         allow: Vec::new(),
         decision: DecisionRule::GuardBand { risk: DEFAULT_RISK },
         warning: None,
@@ -249,7 +252,7 @@ fn shipment_plan() -> Plan {
             serial: Some(format!("TL{}", 40_311 + position)),
             date: Some(START - 200 * DAY),
             // One calibration is overdue.
-            due: Some(START + if id == "logger-d" { -20 * DAY } else { 165 * DAY }),
+            due: Some(if id == "logger-d" { START - 20 * DAY } else { START + 165 * DAY }),
             points: [0.0, 10.0]
                 .map(|at| CalibrationPoint {
                     at,
@@ -270,7 +273,7 @@ fn shipment_plan() -> Plan {
     plan
 }
 
-fn shipment_with(change: impl Fn(usize, &mut Vec<i64>, &mut Vec<f64>), plan: Plan) -> Case {
+fn shipment_with(change: impl Fn(usize, &mut Vec<Timestamp>, &mut Vec<f64>), plan: Plan) -> Case {
     let observed = LOGGERS.iter().enumerate().map(|(logger, id)| {
         let mut values = temperatures(logger);
         let mut times = (0..).take(values.len()).map(|row| START + row * 30 * MINUTE).collect();
@@ -299,10 +302,10 @@ pub(crate) fn violated() -> Case {
     plan.requirements[0].allow = vec![Allowance {
         up_to: Some(15.0),
         down_to: None,
-        per_excursion: Some(4 * 60 * MINUTE.unsigned_abs()),
+        per_excursion: Some(4 * 60 * MINUTE),
         in_total: None,
         longest: None,
-        kinetic: Some(KineticBound { max: 8.0, window: DAY.unsigned_abs() }),
+        kinetic: Some(KineticBound { max: 8.0, window: DAY }),
     }];
     shipment_with(
         |logger, _, values| match logger {
@@ -341,7 +344,7 @@ pub(crate) fn logger(values: &[f64], zone: Zone, change: impl Fn(&mut Plan)) -> 
     plan.substrate = Some(Substrate::File { path: path.clone(), parameters: Parameters::new() });
     change(&mut plan);
     let rows = (0..).zip(values).filter(|(_, value)| !value.is_nan());
-    let (times, values): (Vec<i64>, Vec<f64>) =
+    let (times, values): (Vec<Timestamp>, Vec<f64>) =
         rows.map(|(row, value)| (START + row * 10 * MINUTE, *value)).unzip();
     let file = FileRead {
         path,
@@ -366,7 +369,7 @@ pub(crate) fn logger(values: &[f64], zone: Zone, change: impl Fn(&mut Plan)) -> 
 /// the series of each logger.
 pub(crate) fn loggers(
     records: &[(&str, &[f64])],
-    interval: i64,
+    interval: u64,
     uncertainty: f64,
     change: impl Fn(&mut Requirement, &mut Series),
 ) -> Case {
@@ -467,7 +470,7 @@ pub(crate) fn measured() -> Case {
 
 /// A room that is watched: one of two loggers has said nothing for hours.
 pub(crate) fn silent() -> Case {
-    const INTERVAL: i64 = 30 * MINUTE;
+    const INTERVAL: TimeSpan = TimeSpan::from_mins(30);
     let mut case = shipment_with(
         |logger, times, values| {
             times.truncate(if logger == 0 { 60 } else { 48 });
@@ -476,7 +479,7 @@ pub(crate) fn silent() -> Case {
         shipment_plan(),
     );
     for planned in case.plan.instruments.values_mut() {
-        planned.probe_interval = Some(INTERVAL.unsigned_abs());
+        planned.probe_interval = Some(INTERVAL);
     }
     case.plan.instruments.retain(|id, _| id < &"logger-c".to_owned());
     let clock = Clock { since: START, now: START + 60 * INTERVAL, has_ended: false };
@@ -561,7 +564,7 @@ fn poisoned(value: serde_json::Value) -> serde_json::Value {
 }
 
 /// Temperatures with a standard uncertainty of 0.1 K.
-fn in_celsius(times: Vec<i64>, values: Vec<f64>) -> Series {
+fn in_celsius(times: Vec<Timestamp>, values: Vec<f64>) -> Series {
     Series {
         quantity: "temperature".into(),
         unit: "Cel".into(),

@@ -15,7 +15,7 @@ use inquisitor_runtime::{CompilerCommand, Plugin, Runtime, RuntimeConfig, Tape, 
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
 };
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, InquiryId, Timestamp};
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
@@ -110,11 +110,11 @@ pub(crate) fn request() -> SessionRequest {
     SessionRequest {
         parameters: Parameters::new(),
         facts: Facts {
-            inquiry: "inquiry".to_owned(),
+            inquiry: InquiryId::new("inquiry"),
             step: "step".to_owned(),
             instrument: "instrument".to_owned(),
             attempt: 1,
-            started: 0,
+            started: Timestamp::EPOCH,
         },
         limits: Limits { wall: Duration::from_secs(120), ..Limits::default() },
         grants: Grants::default(),

@@ -29,6 +29,7 @@ use inquisitor_findings::reading::Observation;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::{StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::InquiryId;
 use serde::Deserialize;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::watch;
@@ -146,7 +147,7 @@ struct Follower {
     principal: Principal,
     /// Tells when keys may have been revoked.
     registry: watch::Receiver<u64>,
-    id: String,
+    id: InquiryId,
     watcher: Watcher,
     names: Arc<Names>,
     /// Position of the first ledger entry that the client does not have.
@@ -204,7 +205,7 @@ impl Follower {
             (Err(error), _) | (_, Err(error)) => {
                 tracing::error!(
                     error = &error as &dyn std::error::Error,
-                    inquiry = self.id,
+                    inquiry = self.id.as_str(),
                     "a stream of events ends: the ledger cannot be read"
                 );
                 return self.state = FollowerState::Ending;
@@ -302,7 +303,7 @@ impl Follower {
                 let error = &error as &dyn std::error::Error;
                 tracing::error!(
                     error,
-                    inquiry = self.id,
+                    inquiry = self.id.as_str(),
                     "an event lacks its values: the record cannot be read"
                 );
                 Vec::new()
@@ -370,8 +371,8 @@ fn durable(parsed: Entry, names: &Names) -> DurableEvent {
         alarm: body.alarm,
         pause: body.pause,
         period: body.period,
-        predecessor: body.predecessor,
-        successor: body.successor,
+        predecessor: body.predecessor.map(String::from),
+        successor: body.successor.map(String::from),
     }
 }
 

@@ -12,12 +12,12 @@ use http::{StatusCode, header};
 use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails, InquirySummary, ListQuery, StepLogs};
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::problem::Problem;
-use inquisitor_app::clock::now;
 use inquisitor_app::gate::Action;
 use inquisitor_app::queries::inquiries;
 use inquisitor_app::{App, admission};
 use inquisitor_conductor::SummaryStage;
 use inquisitor_journal::{Applied, Command};
+use inquisitor_values::Timestamp;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
@@ -122,7 +122,7 @@ async fn cancel(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) ->
 )]
 async fn remove(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<StatusCode> {
     let (found, permit) = inquiries::look_up(&app, &principal, Action::InquiryRemove, &id).await?;
-    let command = Command::RemoveInquiry { inquiry: id, rule: "by request".to_owned(), at: now() };
+    let command = Command::RemoveInquiry { inquiry: id, rule: "by request".to_owned(), at: Timestamp::now() };
     if app.gate.commit(permit, command).await? == Applied::Done {
         app.quotas.remove_inquiry(&found.tenant);
     }

@@ -121,7 +121,7 @@ pub(super) async fn submit(
         };
     let location = [(header::LOCATION, format!("/v1/inquiries/{}", inquiry.id))];
     let submitted = SubmittedInquiry {
-        also_running: if replayed.is_none() { running } else { None },
+        also_running: if replayed.is_none() { running.map(String::from) } else { None },
         inquiry,
         predecessor,
         warnings,

@@ -16,6 +16,7 @@ use inquisitor_app::queries::plugins;
 use inquisitor_app::state::off_thread;
 use inquisitor_executor::catalogue::{Source, read_component};
 use inquisitor_journal::AttemptStore as _;
+use inquisitor_values::Digest;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
@@ -123,7 +124,7 @@ async fn component(
     }
     let turn = app.budgets.large_response(principal.sees()).await?;
     let bytes = match installed.source {
-        Source::Uploaded { .. } => app.conductor.blob(&digest).await?,
+        Source::Uploaded { .. } => app.conductor.blob(&Digest::from_hex(&digest)).await?,
         Source::BuiltIn(built_in) => built_in.bytes.to_vec(),
         Source::File(path) => {
             let expected = digest.clone();

@@ -106,7 +106,7 @@ pub(super) async fn upload(
         return Ok((status, [(header::LOCATION, plugin.location())], Json(plugin)).into_response());
     }
     let Installation { tenant, received, .. } = &installation;
-    let id = app.plugins.uploads.begin(tenant.clone(), received.digest.clone(), received.size);
+    let id = app.plugins.uploads.begin(tenant.clone(), received.digest.to_string(), received.size);
     let location = format!("/v1/uploads/{id}");
     let upload = app.plugins.uploads.get(&id).map(uploads::view);
     tokio::spawn(async move {

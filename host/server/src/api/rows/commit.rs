@@ -6,7 +6,6 @@ use http::{HeaderMap, header};
 use inquisitor_api_types::rows::Pushed;
 use inquisitor_app::App;
 use inquisitor_app::admission::admit_bytes;
-use inquisitor_app::clock::now;
 use inquisitor_app::error::{AppError, Mistake};
 use inquisitor_app::gate::{Action, Permit, Principal};
 use inquisitor_app::metrics::PushOutcome;
@@ -18,6 +17,7 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_substrate::file::TextFormat;
 use inquisitor_substrate::message::{self, Decoded, Decoder, Message, Refused};
+use inquisitor_values::{InquiryId, Timestamp};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -77,7 +77,7 @@ pub(super) async fn keep(
     app: &App,
     principal: &Principal,
     permit: Permit,
-    (tenant, inquiry): (&str, &str),
+    (tenant, inquiry): (&str, &InquiryId),
     sent: Sent,
 ) -> Result<Pushed> {
     let substrate = from_plan(app, inquiry, |plan| plan.pushed_source().cloned()).await?;
@@ -86,12 +86,13 @@ pub(super) async fn keep(
             "the inquiry takes no rows: its substrate is not of the type `push`",
         ));
     };
-    let at = now();
+    let at = Timestamp::now();
     let decode = move || {
         let Sent { body, format, precision } = sent;
         let decoder = Decoder::new(&parameters)
             .map_err(|problems| HttpError::conflict(ParameterProblem::list(&problems)))?;
-        let message = Message { format, precision: Some(precision as i64), ..Message::new(&body, at) };
+        let message =
+            Message { format, precision: Some(precision as i64), ..Message::new(&body, at.as_nanos()) };
         decoder.decode(&message).map_err(|refused| match refused {
             Refused::TooLarge => HttpError::App(AppError::TooLarge(refused.to_string())),
             Refused::BrokenGzip(_) => HttpError::bad_request(refused.to_string()),

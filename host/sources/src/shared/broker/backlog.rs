@@ -5,6 +5,7 @@
 //! messages only while the most that it allows are unacknowledged, and all unacknowledged ones arrive between the ping and its answer.
 
 use inquisitor_findings::loss::{Cause, Loss, Part};
+use inquisitor_values::Timestamp;
 
 use super::message::Delivery;
 
@@ -21,16 +22,16 @@ pub(super) struct Backlog {
     in_flight: u64,
     /// Messages since the queue was last empty, and when the first of them arrived.
     count: u64,
-    since: i64,
+    since: Timestamp,
 }
 
 impl Backlog {
     pub(super) fn new(max_queued: u64, max_in_flight: u64) -> Self {
-        Self { max_queued, max_in_flight, most_in_flight: 0, in_flight: 0, count: 0, since: 0 }
+        Self { max_queued, max_in_flight, most_in_flight: 0, in_flight: 0, count: 0, since: Timestamp::EPOCH }
     }
 
     /// Counts a message that arrived at `now`. Returns a loss for the first one that the queue could not have held.
-    pub(super) fn message(&mut self, delivery: Delivery, now: i64) -> Option<Loss> {
+    pub(super) fn message(&mut self, delivery: Delivery, now: Timestamp) -> Option<Loss> {
         self.in_flight += u64::from(delivery.is_durable);
         // A subscription to a large tree begins with thousands of retained messages, and none of them is news.
         if delivery.is_retained {
@@ -52,7 +53,7 @@ impl Backlog {
     }
 
     /// Takes the answer to a ping. Returns the loss so far while the queue may be overflowing.
-    pub(super) fn answered(&mut self, now: i64) -> Option<Loss> {
+    pub(super) fn answered(&mut self, now: Timestamp) -> Option<Loss> {
         let loss = (self.count > self.max_queued).then(|| self.loss(now));
         if self.in_flight < self.most_in_flight.max(1) {
             self.count = 0;
@@ -61,7 +62,7 @@ impl Backlog {
         loss
     }
 
-    fn loss(&self, now: i64) -> Loss {
+    fn loss(&self, now: Timestamp) -> Loss {
         Loss::new(Part::Window, self.since, now, Cause::Burst { max_queued: self.max_queued })
     }
 }
@@ -75,10 +76,11 @@ mod tests {
         let (mut backlog, mut losses) = (Backlog::new(100, max_in_flight), Vec::new());
         for (now, messages) in (0..).zip(pings) {
             backlog.pinged();
-            losses.extend((0..*messages).filter_map(|_| backlog.message(delivery, now)));
-            losses.extend(backlog.answered(now));
+            losses
+                .extend((0..*messages).filter_map(|_| backlog.message(delivery, Timestamp::from_nanos(now))));
+            losses.extend(backlog.answered(Timestamp::from_nanos(now)));
         }
-        losses.last().map(|loss| (loss.from, loss.until))
+        losses.last().map(|loss| (loss.from.as_nanos(), loss.until.as_nanos()))
     }
 
     const DURABLE: Delivery = Delivery { is_durable: true, is_retained: false, expiry: None };

@@ -5,6 +5,7 @@ use std::marker::PhantomData;
 use async_trait::async_trait;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_values::InquiryId;
 
 use super::listen::listen;
 use super::listener::Listeners;
@@ -44,23 +45,23 @@ impl<P: Protocol> Connector for Broker<P> {
         listen::<P>(context, &self.listeners).await
     }
 
-    fn acknowledge(&self, inquiry: &str, step: usize) {
+    fn acknowledge(&self, inquiry: &InquiryId, step: usize) {
         self.listeners.acknowledge(inquiry, step);
     }
 
-    fn behind(&self, inquiry: &str) -> Vec<usize> {
+    fn behind(&self, inquiry: &InquiryId) -> Vec<usize> {
         self.listeners.behind(inquiry)
     }
 
-    fn leave(&self, inquiry: &str, leaving: Leaving) {
+    fn leave(&self, inquiry: &InquiryId, leaving: Leaving) {
         self.listeners.leave(inquiry, leaving);
     }
 
-    fn pass_on(&self, from: (&str, usize), to: (&str, usize)) {
+    fn pass_on(&self, from: (&InquiryId, usize), to: (&InquiryId, usize)) {
         self.listeners.pass_on(from, to);
     }
 
-    fn forget(&self, inquiry: &str) {
+    fn forget(&self, inquiry: &InquiryId) {
         self.listeners.close(inquiry);
     }
 }

@@ -4,6 +4,7 @@ use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::message::{self, Decoder};
+use inquisitor_values::Timestamp;
 use serde_json::Value;
 
 use super::message::{Delivery, Message};
@@ -11,7 +12,7 @@ use super::message::{Delivery, Message};
 /// Turns messages into rows.
 pub(crate) trait Decode: Send + Sync {
     /// The rows of a message that arrived at `received`. The error says why the whole message is lost.
-    fn decode(&self, message: &Message, received: i64) -> Result<Rows, MessageProblem>;
+    fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem>;
 
     /// The parameters for reading the lines of all messages as one file.
     fn file_parameters(&self) -> Parameters;
@@ -49,7 +50,7 @@ pub(super) fn of_source(mut parameters: Parameters) -> Result<Decoder, Vec<Param
 }
 
 impl Decode for Decoder {
-    fn decode(&self, message: &Message, received: i64) -> Result<Rows, MessageProblem> {
+    fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem> {
         // Nobody knows how old a retained message is.
         if message.delivery.is_retained {
             return Ok(Rows::default());
@@ -57,8 +58,10 @@ impl Decode for Decoder {
         let topic = message.topic.as_str();
         let body =
             message.payload.as_deref().ok_or(MessageProblem::TooLarge { max_bytes: message::MAX_BYTES })?;
-        let decoded =
-            self.decode(&message::Message { topic: Some(topic), ..message::Message::new(body, received) })?;
+        let decoded = self.decode(&message::Message {
+            topic: Some(topic),
+            ..message::Message::new(body, received.as_nanos())
+        })?;
         let hint = decoded.notice.map(|notice| format!("messages arrive on `{topic}`, but {notice}"));
         Ok(Rows { lines: decoded.lines, counts: vec![(0, decoded.rows as u64)], hint })
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_journal::{StepRecord, StepState};
 use inquisitor_resources::shares::{Share, Shares};
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::decode::RowsSoFar;
 use super::message::Delivery;
@@ -45,7 +45,7 @@ pub(super) struct Batch {
 
 impl Inbox {
     /// The inbox of a step that an earlier driver has begun. That driver's unrecorded messages are lost, unless it has handed over.
-    pub(super) fn after(step: &StepState, submitted: i64) -> Self {
+    pub(super) fn after(step: &StepState, submitted: Timestamp) -> Self {
         let outage = |record: &StepRecord| record.losses.iter().find(|loss| loss.is_recoverable).cloned();
         let earlier = step.history.iter().map(|(_, record)| record);
         let completed = earlier.chain(&step.record).rfind(|record| record.result.is_completed());
@@ -54,7 +54,7 @@ impl Inbox {
         // Only a leased round connects. So if no lease follows the mark of a handover, nobody has taken a message from the broker
         // since. A longer outage proves nothing, because that driver may have been receiving the kept messages.
         let last = step.record.as_ref().filter(|last| last.result.is_completed());
-        let mark = last.and_then(outage).filter(|loss| loss.length() == 0);
+        let mark = last.and_then(outage).filter(|loss| loss.length() == TimeSpan::ZERO);
         let is_kept = mark.is_some();
         let expiry = match mark {
             Some(Loss { cause: Cause::KeptByBroker { expiry }, .. }) => expiry,
@@ -71,7 +71,7 @@ impl Inbox {
     }
 
     /// Takes what arrived at `now`. `memory` counts in KiB.
-    pub(super) fn push(&mut self, heard: Heard, now: i64, memory: &Shares, tenant: &str) {
+    pub(super) fn push(&mut self, heard: Heard, now: Timestamp, memory: &Shares, tenant: &str) {
         self.so_far.note(&heard.rows, heard.delivery);
         if let Some(delivery) = heard.delivery.filter(|delivery| !delivery.is_retained) {
             self.learn(delivery);
@@ -116,7 +116,7 @@ impl Inbox {
     }
 
     /// Notes that nobody listens from `since` on, unless that is known. `has_session` says whether the broker goes on collecting.
-    pub(super) fn disconnected(&mut self, since: i64, cause: Cause, has_session: bool) {
+    pub(super) fn disconnected(&mut self, since: Timestamp, cause: Cause, has_session: bool) {
         let is_kept = has_session && self.is_durable == Some(true);
         let outage = self
             .outage
@@ -125,7 +125,7 @@ impl Inbox {
     }
 
     /// The mark of an orderly stop at `now`, if the broker keeps all later messages. [`Inbox::after`] looks for it.
-    pub(super) fn handover(&self, now: i64) -> Option<Loss> {
+    pub(super) fn handover(&self, now: Timestamp) -> Option<Loss> {
         if self.outage.is_some() || self.is_durable != Some(true) {
             return None;
         }
@@ -139,7 +139,7 @@ impl Inbox {
     }
 
     /// Notes a new subscription at `now`. A recoverable outage lasts until the resumed session has delivered its messages.
-    pub(super) fn connected(&mut self, now: i64, is_resumed: bool, max_queued: u64) {
+    pub(super) fn connected(&mut self, now: Timestamp, is_resumed: bool, max_queued: u64) {
         self.queue_left = max_queued;
         if !(is_resumed && self.outage.as_ref().is_some_and(|outage| outage.is_recoverable)) {
             self.give_up_recovery();
@@ -153,12 +153,12 @@ impl Inbox {
     }
 
     /// Ends the outage at `now`. It is a loss unless the broker has delivered its messages.
-    pub(super) fn end_outage(&mut self, now: i64) {
+    pub(super) fn end_outage(&mut self, now: Timestamp) {
         let Some(outage) = self.outage.take() else { return };
         let mut outage = Loss { until: now.max(outage.from), ..outage };
         if let Some(expiry) = self.expiry
             && outage.is_recoverable
-            && outage.length() >= expiry.as_nanos()
+            && outage.length() >= expiry
         {
             outage.cause = Cause::Expired { expiry };
             outage.is_recoverable = false;
@@ -169,7 +169,7 @@ impl Inbox {
     }
 
     /// The rows and losses for a round at `now`. They stay until [`Inbox::acknowledge`].
-    pub(super) fn take(&mut self, now: i64) -> (Vec<Arc<Batch>>, Vec<Loss>) {
+    pub(super) fn take(&mut self, now: Timestamp) -> (Vec<Arc<Batch>>, Vec<Loss>) {
         let Self { fresh, given, .. } = self;
         given.extend((!fresh.rows.is_empty()).then(|| Arc::new(std::mem::take(fresh))));
         self.losses.drain(..).for_each(|loss| loss.append_to(&mut self.given_losses));
@@ -212,7 +212,11 @@ mod tests {
 
     /// A step whose last round ended with this loss.
     fn ended_with(loss: Loss) -> StepState {
-        let mut record = StepRecord::without_call(StepResult::Inline(Default::default()), 1, 3);
+        let mut record = StepRecord::without_call(
+            StepResult::Inline(Default::default()),
+            Timestamp::from_nanos(1),
+            Timestamp::from_nanos(3),
+        );
         record.losses = vec![loss];
         StepState {
             token: Token { term: 1, attempt: 1 },
@@ -227,41 +231,52 @@ mod tests {
     }
 
     /// The rows, and the span of each loss with whether it is recoverable.
-    fn take(inbox: &mut Inbox, now: i64) -> (String, Vec<(i64, i64, bool)>) {
+    fn take(inbox: &mut Inbox, now: Timestamp) -> (String, Vec<(i64, i64, bool)>) {
         let (batches, losses) = inbox.take(now);
         let rows = batches.iter().flat_map(|batch| batch.rows.clone()).collect();
         (
             String::from_utf8(rows).unwrap(),
-            losses.iter().map(|one| (one.from, one.until, one.is_recoverable)).collect(),
+            losses
+                .iter()
+                .map(|one| (one.from.as_nanos(), one.until.as_nanos(), one.is_recoverable))
+                .collect(),
         )
     }
 
     #[test]
     fn rows_and_losses_stay_until_they_are_acknowledged() {
         let (mut inbox, memory) = (Inbox::default(), memory());
-        inbox.push(heard("a", false), 1, &memory, "acme");
-        assert_eq!(take(&mut inbox, 2).0, "a");
+        inbox.push(heard("a", false), Timestamp::from_nanos(1), &memory, "acme");
+        assert_eq!(take(&mut inbox, Timestamp::from_nanos(2)).0, "a");
         assert!(inbox.is_behind());
         let others = memory.take(Some("acme"), MIN_MESSAGE_KIB, "KiB").unwrap();
-        inbox.push(heard(&"x".repeat(RESERVED << 11), false), 3, &memory, "acme");
+        inbox.push(heard(&"x".repeat(RESERVED << 11), false), Timestamp::from_nanos(3), &memory, "acme");
         drop(others);
-        inbox.push(heard("b", false), 4, &memory, "acme");
-        assert_eq!(take(&mut inbox, 5), ("ab".to_owned(), vec![(3, 3, false)]));
+        inbox.push(heard("b", false), Timestamp::from_nanos(4), &memory, "acme");
+        assert_eq!(take(&mut inbox, Timestamp::from_nanos(5)), ("ab".to_owned(), vec![(3, 3, false)]));
         inbox.acknowledge();
-        assert_eq!((take(&mut inbox, 6), memory.taken()), ((String::new(), vec![]), 0));
+        assert_eq!(
+            (take(&mut inbox, Timestamp::from_nanos(6)), memory.taken()),
+            ((String::new(), vec![]), 0)
+        );
     }
 
     #[test]
     fn an_outage_is_recoverable_only_if_every_message_so_far_was_durable() {
         for (messages, is_recoverable) in [(&[true, true][..], true), (&[false, true], false), (&[], false)] {
             let mut inbox = Inbox::default();
-            messages.iter().for_each(|is_durable| inbox.push(heard("a", *is_durable), 1, &memory(), "acme"));
-            inbox.disconnected(2, cut(), true);
-            assert_eq!(take(&mut inbox, 5).1, [(2, 5, is_recoverable)]);
+            messages.iter().for_each(|is_durable| {
+                inbox.push(heard("a", *is_durable), Timestamp::from_nanos(1), &memory(), "acme")
+            });
+            inbox.disconnected(Timestamp::from_nanos(2), cut(), true);
+            assert_eq!(take(&mut inbox, Timestamp::from_nanos(5)).1, [(2, 5, is_recoverable)]);
             inbox.acknowledge();
-            inbox.connected(7, true, 9);
-            inbox.end_outage(7);
-            assert_eq!(take(&mut inbox, 8).1, if is_recoverable { vec![] } else { vec![(2, 7, false)] });
+            inbox.connected(Timestamp::from_nanos(7), true, 9);
+            inbox.end_outage(Timestamp::from_nanos(7));
+            assert_eq!(
+                take(&mut inbox, Timestamp::from_nanos(8)).1,
+                if is_recoverable { vec![] } else { vec![(2, 7, false)] }
+            );
         }
     }
 
@@ -270,28 +285,36 @@ mod tests {
         for (until, is_recoverable) in [(2, true), (3, false)] {
             let step = ended_with(Loss {
                 is_recoverable: true,
-                ..Loss::new(Part::Window, 2, until, Cause::KeptByBroker { expiry: None })
+                ..Loss::new(
+                    Part::Window,
+                    Timestamp::from_nanos(2),
+                    Timestamp::from_nanos(until),
+                    Cause::KeptByBroker { expiry: None },
+                )
             });
-            assert_eq!(take(&mut Inbox::after(&step, 0), 5).1, [(2, 5, is_recoverable)]);
+            assert_eq!(
+                take(&mut Inbox::after(&step, Timestamp::EPOCH), Timestamp::from_nanos(5)).1,
+                [(2, 5, is_recoverable)]
+            );
         }
     }
 
     #[test]
     fn an_outage_that_outlasts_the_messages_is_a_loss_also_for_the_next_driver() {
-        const SECOND: i64 = 1_000_000_000;
         let expiring = |seconds| Heard {
             delivery: Some(Delivery { is_durable: true, is_retained: false, expiry: Some(seconds) }),
             ..Heard::default()
         };
-        for (away, losses) in [(59 * SECOND, vec![]), (60 * SECOND, vec![(0, 60 * SECOND, false)])] {
+        for (away, losses) in [(59_000_000_000, vec![]), (60_000_000_000, vec![(0, 60_000_000_000, false)])] {
             let mut first = Inbox::default();
             for heard in [expiring(3600), expiring(60), heard("a", true)] {
-                first.push(heard, 0, &memory(), "acme");
+                first.push(heard, Timestamp::EPOCH, &memory(), "acme");
             }
-            let mark = first.handover(0).unwrap();
+            let mark = first.handover(Timestamp::EPOCH).unwrap();
             assert_eq!(mark.cause, Cause::KeptByBroker { expiry: Some(TimeSpan::MINUTE) });
-            let next = Inbox::after(&ended_with(mark), 0);
-            first.disconnected(0, cut(), true);
+            let next = Inbox::after(&ended_with(mark), Timestamp::EPOCH);
+            first.disconnected(Timestamp::EPOCH, cut(), true);
+            let away = Timestamp::from_nanos(away);
             for mut inbox in [first, next] {
                 inbox.connected(away, true, 9);
                 inbox.push(expiring(1), away, &memory(), "acme");
@@ -305,12 +328,12 @@ mod tests {
     fn as_many_kept_messages_as_the_queue_holds_may_not_be_all() {
         for (kept, losses) in [(2, 0), (3, 1)] {
             let mut inbox = Inbox::default();
-            inbox.push(heard("a", true), 1, &memory(), "acme");
-            inbox.disconnected(2, cut(), true);
-            inbox.connected(7, true, 3);
-            (0..kept).for_each(|_| inbox.push(heard("a", true), 7, &memory(), "acme"));
-            inbox.end_outage(8);
-            assert_eq!(take(&mut inbox, 9).1.len(), losses);
+            inbox.push(heard("a", true), Timestamp::from_nanos(1), &memory(), "acme");
+            inbox.disconnected(Timestamp::from_nanos(2), cut(), true);
+            inbox.connected(Timestamp::from_nanos(7), true, 3);
+            (0..kept).for_each(|_| inbox.push(heard("a", true), Timestamp::from_nanos(7), &memory(), "acme"));
+            inbox.end_outage(Timestamp::from_nanos(8));
+            assert_eq!(take(&mut inbox, Timestamp::from_nanos(9)).1.len(), losses);
         }
     }
 }

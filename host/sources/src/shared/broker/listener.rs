@@ -9,8 +9,8 @@ use std::sync::Arc;
 
 use inquisitor_findings::legacy::losses::of_failure;
 use inquisitor_findings::loss::Loss;
-use inquisitor_journal::{Inquiry, now};
-use inquisitor_values::Failure;
+use inquisitor_journal::Inquiry;
+use inquisitor_values::{Failure, InquiryId, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -32,7 +32,7 @@ const MORE_CATCHING_UP: usize = 20;
 
 /// The listeners of one source.
 #[derive(Default)]
-pub(crate) struct Listeners(Mutex<HashMap<String, OfInquiry>>);
+pub(crate) struct Listeners(Mutex<HashMap<InquiryId, OfInquiry>>);
 
 #[derive(Default)]
 struct OfInquiry {
@@ -50,7 +50,7 @@ pub(super) struct Listener {
     /// Cancelled once the rows have arrived that end the first round's window early.
     pub(super) has_enough: CancellationToken,
     /// The inquiry that began to listen. A successor may have inherited the listener.
-    pub(super) begun_by: String,
+    pub(super) begun_by: InquiryId,
 }
 
 enum Link {
@@ -92,24 +92,24 @@ impl Listeners {
     }
 
     /// Forget the rows of a round whose record makes another attempt pointless.
-    pub(crate) fn acknowledge(&self, inquiry: &str, step: usize) {
+    pub(crate) fn acknowledge(&self, inquiry: &InquiryId, step: usize) {
         if let Some(listener) = self.0.lock().get(inquiry).and_then(|own| own.steps.get(&step)) {
             listener.inbox.lock().acknowledge();
         }
     }
 
     /// The steps of an inquiry that has ended whose last messages no round has read.
-    pub(crate) fn behind(&self, inquiry: &str) -> Vec<usize> {
+    pub(crate) fn behind(&self, inquiry: &InquiryId) -> Vec<usize> {
         let all = self.0.lock();
         let steps = all.get(inquiry).into_iter().flat_map(|own| &own.steps);
         steps.filter(|(_, listener)| listener.is_behind()).map(|(step, _)| *step).collect()
     }
 
-    pub(crate) fn leave(&self, inquiry: &str, leaving: Leaving) {
-        self.0.lock().entry(inquiry.to_owned()).or_default().leaving = Some(leaving);
+    pub(crate) fn leave(&self, inquiry: &InquiryId, leaving: Leaving) {
+        self.0.lock().entry(inquiry.clone()).or_default().leaving = Some(leaving);
     }
 
-    pub(crate) fn pass_on(&self, from: (&str, usize), to: (&str, usize)) {
+    pub(crate) fn pass_on(&self, from: (&InquiryId, usize), to: (&InquiryId, usize)) {
         let mut all = self.0.lock();
         if let Some(listener) = all.get_mut(from.0).and_then(|own| own.steps.remove(&from.1)) {
             all.entry(to.0.to_owned()).or_default().steps.insert(to.1, listener);
@@ -117,7 +117,7 @@ impl Listeners {
     }
 
     /// Stop listening for an inquiry.
-    pub(crate) fn close(&self, inquiry: &str) {
+    pub(crate) fn close(&self, inquiry: &InquiryId) {
         self.0.lock().remove(inquiry);
     }
 }
@@ -152,7 +152,7 @@ impl Listener {
             // The broker would send the packet again that could not be read.
             self.delete_session::<P>(endpoint, asked).await;
         }
-        let began = now();
+        let began = Timestamp::now();
         let session = (P::HAS_SESSIONS && (has_outage || !is_last_round)).then(|| self.session.clone());
         let subscribed = self.subscribe::<P>(context, endpoint, asked, session).await;
         subscribed.inspect_err(|failure| {
@@ -177,7 +177,7 @@ impl Listener {
         let descriptor = host.descriptors.take(Some(tenant), 1, "connections");
         let held = [buffer.map_err(unavailable)?, descriptor.map_err(unavailable)?];
         let mut subscription = Subscription::<P>::open(endpoint, asked, session).await?;
-        inbox.lock().connected(now(), subscription.is_resumed, asked.max_queued);
+        inbox.lock().connected(Timestamp::now(), subscription.is_resumed, asked.max_queued);
 
         let (stop, caught_up) = (CancellationToken::new(), CancellationToken::new());
         let (stopped, catching_up) = (stop.clone(), caught_up.clone().drop_guard());
@@ -187,7 +187,7 @@ impl Listener {
             let _held = held;
             let mut take = |heard: Heard| {
                 let is_complete = heard.rows.complete(&mut wanted);
-                inbox.lock().push(heard, now(), &memory, &owner);
+                inbox.lock().push(heard, Timestamp::now(), &memory, &owner);
                 if is_complete {
                     has_enough.cancel();
                 }
@@ -196,7 +196,7 @@ impl Listener {
                 let mut is_caught_up = !subscription.is_resumed || subscription.catch_up(&mut take).await?;
                 if is_caught_up {
                     // The round that waits must not see an outage that has ended.
-                    inbox.lock().end_outage(now());
+                    inbox.lock().end_outage(Timestamp::now());
                 }
                 drop(catching_up);
                 for _ in 0..MORE_CATCHING_UP {
@@ -206,7 +206,7 @@ impl Listener {
                     is_caught_up = subscription.catch_up(&mut take).await?;
                 }
                 if is_caught_up || !stopped.is_cancelled() {
-                    inbox.lock().end_outage(now());
+                    inbox.lock().end_outage(Timestamp::now());
                 }
                 loop {
                     tokio::select! {
@@ -260,7 +260,7 @@ impl Listener {
         let _ = self.stop_task().await;
         *self.link.lock() = Link::Closed;
         match leaving {
-            Leaving::ToNextDriver => self.inbox.lock().handover(now()),
+            Leaving::ToNextDriver => self.inbox.lock().handover(Timestamp::now()),
             Leaving::ForGood => {
                 self.inbox.lock().give_up_recovery();
                 self.delete_session::<P>(endpoint, asked).await;
@@ -287,7 +287,7 @@ impl Listener {
     pub(super) async fn take(&self) -> Result<(Option<File>, RowsSoFar, Vec<Loss>), Failure> {
         let ((batches, losses), so_far) = {
             let mut inbox = self.inbox.lock();
-            (inbox.take(now()), inbox.so_far.clone())
+            (inbox.take(Timestamp::now()), inbox.so_far.clone())
         };
         if batches.is_empty() {
             return Ok((None, so_far, losses));

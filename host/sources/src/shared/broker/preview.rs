@@ -7,7 +7,7 @@ use futures::future::BoxFuture;
 use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::{Grants, Trust};
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, Timestamp};
 use tokio::sync::mpsc;
 
 use super::decode::{Decode, Rows};
@@ -27,7 +27,7 @@ const MAX_SHOWN: usize = 32 << 10;
 pub(crate) type Viewer = mpsc::Sender<(String, Bytes)>;
 
 impl Decode for Viewer {
-    fn decode(&self, message: &Message, _: i64) -> Result<Rows, MessageProblem> {
+    fn decode(&self, message: &Message, _: Timestamp) -> Result<Rows, MessageProblem> {
         if let Some(payload) = &message.payload {
             let _ = self.try_send((message.topic.clone(), payload.clone()));
         }

@@ -4,8 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_findings::loss::{Cause, Loss, Part};
-use inquisitor_journal::now;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, Timestamp};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::backlog::Backlog;
@@ -30,7 +29,7 @@ pub(super) struct Subscription<P> {
     /// Whether the broker had the persistent session, with the messages that it kept for it.
     pub(super) is_resumed: bool,
     /// When the last packet came, in nanoseconds since the Unix epoch.
-    pub(super) alive_at: i64,
+    pub(super) alive_at: Timestamp,
     yielded: Instant,
     /// How often the broker is asked for a sign of life, and how long it may take to give one.
     ping_every: Duration,
@@ -68,7 +67,7 @@ impl<P: Protocol> Subscription<P> {
                 url: own.url,
                 decoder: asked.decoder,
                 is_resumed,
-                alive_at: now(),
+                alive_at: Timestamp::now(),
                 yielded: Instant::now(),
                 ping_every,
                 ping_timeout: asked.ping_timeout,
@@ -169,7 +168,7 @@ impl<P: Protocol> Subscription<P> {
             }
             if let Ok(packet) = timeout_at(self.next_ping, self.broker.next(&self.url)).await {
                 let packet = packet?;
-                (self.silent_since, self.alive_at) = (None, now());
+                (self.silent_since, self.alive_at) = (None, Timestamp::now());
                 return Ok(packet);
             }
         }

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use inquisitor_findings::legacy::losses::of_failure;
 use inquisitor_findings::loss::{Loss, Part};
-use inquisitor_journal::now;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, Timestamp};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::decode::RowsSoFar;
@@ -61,7 +60,7 @@ pub(super) async fn listen<P: Protocol>(
             }
         };
         subscription = timeout_at(end, reconnect).await.ok();
-        Loss { until: now(), ..broken }.append_to(&mut window.losses);
+        Loss { until: Timestamp::now(), ..broken }.append_to(&mut window.losses);
     }
     Ok((window.rows.finish().await?, window.so_far, window.losses))
 }

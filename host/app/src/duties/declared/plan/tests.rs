@@ -83,7 +83,7 @@ fn a_text_that_changed_waits_for_the_end_of_the_one_before() {
     let mut running = live("i", "a.yaml", "1", "x");
     let plan = simple(&files, &[running.clone()], &BTreeMap::new());
     assert_eq!(plan.files["a.yaml"], FileState::Waiting("i".into()));
-    assert_eq!(plan.cancel, [("i".to_owned(), "default".to_owned())]);
+    assert_eq!(plan.cancel, [("i".into(), "default".to_owned())]);
     running.stopping = true;
     let plan = simple(&files, &[running], &BTreeMap::new());
     assert_eq!(plan.files["a.yaml"], FileState::Waiting("i".into()));
@@ -249,7 +249,7 @@ impl World {
             self.next += 1;
             self.live.push(Live {
                 continuous: true,
-                inquiry: self.next.to_string(),
+                inquiry: InquiryId::new(self.next.to_string()),
                 file: file.clone(),
                 tenant: wanted.tenant,
                 manifest_id: wanted.manifest_id,

@@ -3,6 +3,7 @@
 use inquisitor_findings::alarm::{Alarm, Closing, Pause, Progress, Signature, Standing, Transition};
 use inquisitor_journal::lineage::{Delivery, Link, MAX_PAUSES, Receipt, StoredAlarm};
 use inquisitor_journal::{Applied, Refusal};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::command::entry::Note;
 use crate::error::Result;
@@ -16,11 +17,11 @@ use crate::state::table::Table;
 
 pub(super) fn transition(
     rows: &mut RowWriter,
-    (inquiry, row): (&str, &InquiryRow),
+    (inquiry, row): (&InquiryId, &InquiryRow),
     link: &Link,
     transition: &Transition,
     entry: u64,
-    at: i64,
+    at: Timestamp,
 ) -> Result<Effect> {
     let topic = transition.topic();
     let key = topic_key(&link.lineage, topic);
@@ -90,8 +91,8 @@ fn go_on(rows: &mut RowWriter, id: u64, seen: Progress, unit: &str) -> Result<Ef
 /// The closings of the alarms that nobody watches once this inquiry has ended.
 pub(in crate::state::apply) fn left_open(
     rows: &impl ReadRows,
-    inquiry: &str,
-    at: i64,
+    inquiry: &InquiryId,
+    at: Timestamp,
 ) -> Result<Vec<Transition>> {
     let Some(link) = rows.row::<Link>(Table::Links, inquiry.as_bytes())? else { return Ok(Vec::new()) };
     let topics: Vec<TopicRow> = lineages::all(rows, Table::Topics, &link.lineage)?;
@@ -176,7 +177,7 @@ pub(super) fn pause(
     lineage: &str,
     pause: &Pause,
     entry: u64,
-    at: i64,
+    at: Timestamp,
 ) -> Result<Effect> {
     if lineages::pauses(rows, lineage, at)?.len() >= MAX_PAUSES {
         return refused(Refusal::TooMany {
@@ -190,7 +191,7 @@ pub(super) fn pause(
 }
 
 /// A pause that has not begun is removed. The ledger keeps both entries.
-pub(super) fn end_pause(rows: &mut RowWriter, lineage: &str, id: u64, at: i64) -> Result<Effect> {
+pub(super) fn end_pause(rows: &mut RowWriter, lineage: &str, id: u64, at: Timestamp) -> Result<Effect> {
     let Some(pause) = lineages::pauses(rows, lineage, at)?.into_iter().find(|pause| pause.id == id) else {
         return refused(Refusal::NoSuchPause { pause: id });
     };

@@ -1,6 +1,7 @@
 //! Adds inquiries to a lineage, and removes what a lineage no longer keeps.
 
 use inquisitor_journal::lineage::{Link, Takeover};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::{alarms, periods};
 use crate::error::Result;
@@ -13,7 +14,7 @@ use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
 /// The link of an inquiry. From now on it has a row, so that its removal finds the lineage.
-pub(super) fn stored_link(rows: &mut RowWriter, inquiry: &str) -> Result<Link> {
+pub(super) fn stored_link(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Link> {
     let link = lineages::link(rows, inquiry)?;
     if !rows.has(Table::Links, inquiry.as_bytes())? {
         rows.put_row(Table::Links, inquiry.as_bytes(), &link)?;
@@ -24,7 +25,7 @@ pub(super) fn stored_link(rows: &mut RowWriter, inquiry: &str) -> Result<Link> {
 /// Whether an inquiry of this tenant may take over from `predecessor`. That is cancelled with the takeover, so it has one successor.
 pub(in crate::state::apply) fn may_take_over(
     rows: &impl ReadRows,
-    predecessor: &str,
+    predecessor: &InquiryId,
     tenant: &str,
 ) -> Result<bool> {
     Ok(inquiry_row(rows, predecessor)?.is_some_and(|row| {
@@ -37,7 +38,7 @@ pub(in crate::state::apply) fn may_take_over(
 
 pub(in crate::state::apply) fn take_over(
     rows: &mut RowWriter,
-    inquiry: &str,
+    inquiry: &InquiryId,
     takeover: &Takeover,
 ) -> Result<()> {
     let (mut before, mut lineage) = lineages::link_and_lineage(rows, &takeover.predecessor)?;
@@ -54,14 +55,14 @@ pub(in crate::state::apply) fn take_over(
 }
 
 /// Removes the periods and closed alarms of an inquiry. The rest of a lineage goes with its last inquiry.
-pub(in crate::state::apply) fn remove(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
+pub(in crate::state::apply) fn remove(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
     let Some(Link { lineage: id, .. }) = rows.row(Table::Links, inquiry.as_bytes())? else { return Ok(()) };
     let mut lineage = lineages::lineage(rows, &id)?;
     lineage.inquiries = lineage.inquiries.saturating_sub(1);
     let is_last = lineage.inquiries == 0;
     rows.delete(Table::Links, inquiry.as_bytes())?;
-    periods::remove(rows, &id, false, |period| is_last || period.inquiry == inquiry)?;
-    alarms::remove(rows, &id, |alarm| is_last || (alarm.inquiry == inquiry && !alarm.needs_attention()))?;
+    periods::remove(rows, &id, false, |period| is_last || period.inquiry == *inquiry)?;
+    alarms::remove(rows, &id, |alarm| is_last || (alarm.inquiry == *inquiry && !alarm.needs_attention()))?;
     if !is_last {
         return rows.put_row(Table::Lineages, id.as_bytes(), &lineage);
     }
@@ -72,12 +73,17 @@ pub(in crate::state::apply) fn remove(rows: &mut RowWriter, inquiry: &str) -> Re
 }
 
 /// Removes the readings of an inquiry's periods.
-pub(in crate::state::apply) fn remove_readings(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
+pub(in crate::state::apply) fn remove_readings(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
     let Some(link) = rows.row::<Link>(Table::Links, inquiry.as_bytes())? else { return Ok(()) };
-    periods::remove(rows, &link.lineage, true, |period| period.inquiry == inquiry).map(drop)
+    periods::remove(rows, &link.lineage, true, |period| period.inquiry == *inquiry).map(drop)
 }
 
-pub(super) fn expire(rows: &mut RowWriter, id: &str, before: i64, only_readings: bool) -> Result<Effect> {
+pub(super) fn expire(
+    rows: &mut RowWriter,
+    id: &str,
+    before: Timestamp,
+    only_readings: bool,
+) -> Result<Effect> {
     let before = lineages::expiry(&lineages::lineage(rows, id)?, before);
     let mut removed = periods::remove(rows, id, only_readings, |period| period.until < before)?;
     if !only_readings {

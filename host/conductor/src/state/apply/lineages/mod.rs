@@ -8,6 +8,7 @@ mod series;
 
 use inquisitor_journal::Refusal;
 use inquisitor_journal::lineage::LineageChange;
+use inquisitor_values::{InquiryId, Timestamp};
 
 pub(super) use self::alarms::left_open;
 use self::links::stored_link;
@@ -22,10 +23,10 @@ use crate::state::rows::RowWriter;
 /// Applies a change. `entry` is the index that its ledger entry will have.
 pub(super) fn change(
     rows: &mut RowWriter,
-    inquiry: &str,
+    inquiry: &InquiryId,
     change: &LineageChange,
     entry: u64,
-    at: i64,
+    at: Timestamp,
 ) -> Result<Effect> {
     // An alarm outlives the inquiry that opened it.
     match change {

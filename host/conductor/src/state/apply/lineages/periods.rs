@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_journal::lineage::{Chunk, ClosedPeriod, Link, Period};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::error::Result;
 use crate::state::apply::effect::{Effect, already_done, done, done_without_entry};
@@ -14,7 +15,7 @@ use crate::storage::encoding::decode;
 
 pub(super) fn archive(
     rows: &mut RowWriter,
-    inquiry: &str,
+    inquiry: &InquiryId,
     link: Link,
     batch: u64,
     archived: &BTreeMap<usize, u32>,
@@ -64,7 +65,7 @@ pub(super) fn close(rows: &mut RowWriter, id: &str, closed: &ClosedPeriod) -> Re
     done()
 }
 
-pub(super) fn delivered(rows: &mut RowWriter, id: &str, until: i64) -> Result<Effect> {
+pub(super) fn delivered(rows: &mut RowWriter, id: &str, until: Timestamp) -> Result<Effect> {
     let mut lineage = lineages::lineage(rows, id)?;
     lineage.delivered = lineage.delivered.max(until);
     rows.put_row(Table::Lineages, id.as_bytes(), &lineage)?;

@@ -1,6 +1,7 @@
 //! Keeps the archived readings of inquiries without periods.
 
 use inquisitor_journal::lineage::{Chunk, SeriesChunk};
+use inquisitor_values::Timestamp;
 
 use crate::error::Result;
 use crate::state::apply::effect::{Effect, already_done, done};
@@ -15,7 +16,7 @@ pub(super) fn append(
     id: &str,
     tenant: &str,
     chunk: &Chunk,
-    archived: i64,
+    archived: Timestamp,
 ) -> Result<()> {
     let mut lineage = lineages::lineage(rows, id)?;
     let row = SeriesChunk {
@@ -51,7 +52,7 @@ pub(super) fn seal(rows: &mut RowWriter, id: &str, numbers: &[u64], chunk: &Chun
     done()
 }
 
-pub(super) fn expire(rows: &mut RowWriter, id: &str, before: i64) -> Result<Effect> {
+pub(super) fn expire(rows: &mut RowWriter, id: &str, before: Timestamp) -> Result<Effect> {
     let mut outcome = already_done();
     while let Some((key, row)) = rows.starting_with(Table::Series, &text_key(&[id]), 1)?.pop()
         && decode::<SeriesChunk>("a chunk", &row)?.archived < before

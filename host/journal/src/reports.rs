@@ -1,16 +1,12 @@
-//! How commands and records refer to inquiries and blobs.
+//! How commands refer to the reports of an inquiry.
 
 use std::collections::BTreeMap;
 
-/// Identifier of an inquiry: a UUIDv7 in its usual text form.
-pub type InquiryId = String;
-
-/// SHA-256 of a blob, in lower-case hex.
-pub type BlobDigest = String;
+use inquisitor_values::Digest;
 
 /// The texts of small reports, by digest. They are stored with the finding, because a blob costs a file and two syncs on every
 /// member.
-pub type InlineReports = BTreeMap<BlobDigest, String>;
+pub type InlineReports = BTreeMap<Digest, String>;
 
 /// The name of the artifact that says what a continuous finding was drawn from. It is stored and entered in the ledger like a
 /// report, but no list of reports has it.
