@@ -8,6 +8,7 @@ use inquisitor_findings::loss::{Loss, Part, SkipReason};
 use inquisitor_findings::reading::Observation;
 use inquisitor_values::{Digest, Failure, Timestamp};
 use serde::{Deserialize, Serialize};
+use inquisitor_findings::legacy::steps::is_of_unreadable_row;
 
 use crate::call::{LogLine, Transcript, Usage};
 use crate::recording::Recording;
@@ -91,10 +92,9 @@ impl StepRecord {
 
     /// Whether the attempt failed because the host could not parse a row that had arrived.
     pub fn has_unreadable_row(&self) -> bool {
-        /// Records of members that know no losses have only this beginning of the failure's message.
-        const WITHOUT_LOSSES: &str = "substrate: a row cannot be read: ";
+        
         self.losses.iter().any(|loss| loss.what == Part::Round)
-            || matches!(&self.result, StepResult::Failed(Failure::Failed { message }) if message.starts_with(WITHOUT_LOSSES))
+            || matches!(&self.result, StepResult::Failed(Failure::Failed { message }) if is_of_unreadable_row(message))
     }
 }
 

@@ -46,8 +46,7 @@ impl Description {
 pub(crate) const ANY_QUANTITY: &str = "*";
 
 /// A quantity that an instrument may give readings of.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[schema(as = PluginQuantity)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quantity {
     /// Name in readings and axioms; `*` if the parameters decide.
     pub name: String,

@@ -17,6 +17,7 @@ use jiff::Timestamp;
 use reqwest::Method;
 use reqwest::header::ACCEPT;
 use serde_json::{Value, json};
+use inquisitor_findings::legacy::steps::without_outcome;
 
 use crate::args::client::{InquiryArgs, InquiryCommand, InquiryList, InquiryRemoval, Readings};
 use crate::args::remote::Remote;
@@ -423,7 +424,7 @@ async fn logs(global: &Global, client: &Client, id: &str, step: Option<&str>) ->
         for step in &found {
             for attempt in &step.attempts {
                 let why = attempt.message.as_deref().unwrap_or_default();
-                let why = why.strip_prefix(&format!("{}: ", attempt.outcome)).unwrap_or(why);
+                let why = without_outcome(why, &attempt.outcome);
                 let why = if why.is_empty() { String::new() } else { format!("  {}", printable(why)) };
                 let _ = writeln!(text, "{}  {}  {}{why}", time(&attempt.started), step.step, attempt.outcome);
                 for line in &attempt.lines {

@@ -5,7 +5,6 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
-use utoipa::ToSchema;
 
 use super::Conductor;
 use crate::cluster::identity::show_id;
@@ -17,8 +16,7 @@ use crate::cluster::switch;
 use crate::error::Result;
 
 /// A member of the cluster as another one sees it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[schema(as = Member)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberStatus {
     /// Its name.
     pub name: String,

@@ -13,7 +13,6 @@ use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use openraft::ServerState;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{broadcast, watch};
-use utoipa::ToSchema;
 
 use super::{Conductor, MemberStatus};
 use crate::cluster::identity::show_id;
@@ -37,8 +36,7 @@ use crate::storage::volume::Volume;
 const FEW_ROWS: usize = 64;
 
 /// What a member says of itself.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[schema(as = Raft)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RaftStatus {
     /// Name for people.
     pub name: String,
@@ -48,7 +46,6 @@ pub struct RaftStatus {
     pub cluster: String,
     /// `leader`, `follower`, `candidate`, `learner`, `shutdown`, or `joining` before it has found the others. A leader that has
     /// lost contact with its majority is a `candidate`.
-    #[schema(example = "leader")]
     pub role: String,
     /// Whether there is a leader that this member has heard lately.
     pub has_leader: bool,

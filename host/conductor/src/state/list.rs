@@ -6,7 +6,6 @@ use inquisitor_findings::finding::Verdict;
 use inquisitor_policy::Origin;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::error::{ConductorError, Result};
 use crate::state::keys::{number_of, prefix_end, text_key};
@@ -87,9 +86,8 @@ pub enum SummaryStage {
 }
 
 /// How far an inquiry is, in a word.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[schema(as = InquiryStatus)]
 pub enum InquiryState {
     /// Steps are running or wait.
     Running,

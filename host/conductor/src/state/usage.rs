@@ -25,8 +25,7 @@ use crate::storage::encoding::{decode, decode_json};
 const SLICE: usize = 500;
 
 /// What a tenant has stored.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, utoipa::ToSchema)]
-#[schema(as = Stored)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Usage {
     /// Inquiries that are kept, ended or not.
     pub inquiries: u64,

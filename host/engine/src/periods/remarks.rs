@@ -10,6 +10,7 @@ use inquisitor_journal::lineage::Takeover;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_findings::legacy::changes::is_about;
 
 use crate::error::EngineError;
 use crate::series::spans::Span;
@@ -23,11 +24,9 @@ pub(super) async fn edits(
     let mut remarks = Vec::new();
     let own = Vec::from_iter(entries(judged));
     let all = BTreeSet::from_iter(span.revisions.iter().flat_map(|one| entries(&one.plan)));
-    let names = |entry: &String, change: &str| {
-        change.strip_prefix(entry).is_some_and(|rest| rest.starts_with(['.', ':']))
-    };
+    
     let concerns = |change: &String| {
-        own.iter().any(|entry| names(entry, change)) || !all.iter().any(|entry| names(entry, change))
+        own.iter().any(|entry| is_about(change, entry)) || !all.iter().any(|entry| is_about(change, entry))
     };
     for (number, inquiry) in span.revisions.iter().enumerate() {
         let (link, _) = store.lineage(&inquiry.id).await?;

@@ -4,6 +4,8 @@
 //! that writes or parses them. Its texts are a part of the stored data, so never reword one: `report` words what users read.
 
 pub mod advice;
+pub mod changes;
 pub mod findings;
 pub mod losses;
 mod rows;
+pub mod steps;

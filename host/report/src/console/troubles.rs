@@ -2,6 +2,7 @@
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::{counted, counted_as};
+use inquisitor_findings::legacy::steps::without_outcome;
 
 use super::page::{BAD, DIM, INDENT, MAX_LINES, Page, name, plain};
 use crate::losses::{self, Unreadable};
@@ -73,7 +74,7 @@ pub(super) fn failures(page: &mut Page, steps: &[StepOutcome]) {
             attempts => format!(" after {}", counted(attempts, "attempt")),
         };
         // The line names the outcome already.
-        let message = step.message.as_deref().map(|text| text.strip_prefix("failed: ").unwrap_or(text));
+        let message = step.message.as_deref().map(|text| without_outcome(text, "failed"));
         let message = message.map(|message| format!(": {}", printable(message))).unwrap_or_default();
         page.line(
             INDENT,

@@ -1,0 +1,31 @@
+//! The messages of failed steps.
+
+/// Whether a step's message says that the host could not parse a row. Members that knew no losses recorded only this message.
+pub fn is_of_unreadable_row(message: &str) -> bool {
+    message.starts_with("substrate: a row cannot be read: ")
+}
+
+/// A step's message without the name of its outcome, such as `failed`. The API has always put that name first.
+pub fn without_outcome<'m>(message: &'m str, outcome: &str) -> &'m str {
+    match message.split_once(": ") {
+        Some((first, rest)) if first == outcome => rest,
+        _ => message,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_message_loses_only_the_name_of_its_own_outcome() {
+        assert_eq!(without_outcome("failed: line 3: no such port", "failed"), "line 3: no such port");
+        assert_eq!(without_outcome("unavailable: no answer", "failed"), "unavailable: no answer");
+    }
+
+    #[test]
+    fn an_unreadable_row_is_known_by_its_stored_message() {
+        assert!(is_of_unreadable_row("substrate: a row cannot be read: line 2 has 3 cells"));
+        assert!(!is_of_unreadable_row("substrate: the file is gone"));
+    }
+}
