@@ -1,4 +1,4 @@
-//! What the events of a stream hold.
+//! The payloads of the events in a stream.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// Items of a page at most.
+/// The maximum number of items on a page.
 pub const MAX_LIMIT: usize = 500;
 
 /// A page of a list.

@@ -73,9 +73,9 @@ pub struct ListQuery {
     pub cursor: Option<String>,
 }
 
-/// The name of a range. An empty part is left open.
+/// Builds the name of a range. An empty `from` or `until` leaves that end open.
 pub fn range_name(from: &str, until: &str, instrument: &str) -> String {
-    // A URL cannot have `..` alone as a part of its path.
+    // Avoid the name `..`, which cannot be used as a path segment of a URL.
     let until = if from.is_empty() && until.is_empty() { "0s" } else { until };
     format!("{from}..{until}{}{instrument}", if instrument.is_empty() { "" } else { "@" })
 }

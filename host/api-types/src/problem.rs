@@ -49,9 +49,9 @@ pub struct Problem {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "kebab-case")]
 pub enum ProblemKind {
-    /// 400: not what the endpoint takes.
+    /// 400: the request is not valid for the endpoint.
     BadRequest,
-    /// 401: no key, or not a good one.
+    /// 401: the key is missing or invalid.
     Unauthorized,
     /// 403: the key, the tenant's policy or the host's configuration does not allow it; `errors` says which.
     Forbidden,
@@ -67,15 +67,15 @@ pub enum ProblemKind {
     UpgradeIncomplete,
     /// 413: too large.
     TooLarge,
-    /// 415: not a content type that is read.
+    /// 415: the content type is not supported.
     UnsupportedMediaType,
     /// 422: a manifest with mistakes; `errors` has them.
     InvalidManifest,
-    /// 422: a component that cannot be installed; `errors` has why.
+    /// 422: the component cannot be installed. `errors` gives the reasons.
     InvalidPlugin,
     /// 422: an idempotency key that was used for something else.
     IdempotencyKeyReused,
-    /// 429: too often or too much at once.
+    /// 429: a rate limit or a concurrency limit was exceeded.
     TooManyRequests,
     /// 500: a defect of this host.
     Internal,

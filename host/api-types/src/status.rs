@@ -28,7 +28,7 @@ pub struct Ready {
 }
 
 impl Ready {
-    /// Ready, unless there are reasons against it.
+    /// Returns "ready" if `reasons` is empty, and "not-ready" otherwise.
     pub fn unless(reasons: Vec<String>) -> Self {
         let status = if reasons.is_empty() { "ready" } else { "not-ready" };
         Self { status: status.to_owned(), reasons, waits_for_peers: None }

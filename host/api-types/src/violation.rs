@@ -1,4 +1,5 @@
-//! Why a request is refused: whose decision it is, and the one command that changes it.
+//! Explains why a request is refused: which decision causes the refusal, and which single command changes
+//! that decision.
 
 use std::fmt;
 

@@ -21,9 +21,10 @@ pub struct ServerConfig {
     pub api_key: Option<String>,
     /// The key that `api_key` replaces. It is accepted too, so that clients can change over.
     pub previous_api_key: Option<String>,
-    /// What workers must prove. Without it, this member accepts none.
+    /// The credentials with which workers must authenticate. Without them, this member accepts no workers.
     pub worker_credentials: Option<Credentials>,
-    /// Whether a member without a leader says that it is ready while too few of its peers exist. Kubernetes may create them only then.
+    /// Whether a member without a leader reports itself as ready while too few of its peers exist. Kubernetes
+    /// may wait for this member to be ready before it creates the peers.
     pub is_ready_without_peers: bool,
     /// Whether the data directory lies on a container's own file system.
     pub is_data_ephemeral: bool,
@@ -35,7 +36,7 @@ pub struct ServerConfig {
     pub substrate_dir: Option<PathBuf>,
     /// Further names of this host or its cluster. Instruments are kept away from their addresses.
     pub own_names: Vec<String>,
-    /// Plugins that the leader installs for all tenants, unless they are installed.
+    /// Plugins that the leader installs for all tenants, unless they are already installed.
     pub pulled_plugins: Vec<inquisitor_registry::Reference>,
     /// The address at which people reach this host or its cluster. Notices of alarms link to it.
     pub external_url: Option<url::Url>,
@@ -43,15 +44,15 @@ pub struct ServerConfig {
     pub timestamp_url: Option<url::Url>,
     /// Origins whose pages may call this host from a browser.
     pub origins: Vec<Origin>,
-    /// Bytes of an uploaded component.
+    /// The maximum size of an uploaded component, in bytes.
     pub max_plugin_bytes: u64,
-    /// Bytes of any other request body.
+    /// The maximum size of any other request body, in bytes.
     pub max_body_bytes: u64,
-    /// Connections that are open at once; beyond them, only probes are answered.
+    /// The maximum number of open connections. Beyond this limit, only probes are answered.
     pub max_connections: usize,
-    /// Requests that are answered at once, over all tenants; more get 429.
+    /// The maximum number of concurrent requests of all tenants together. Further requests get 429.
     pub max_requests: usize,
-    /// Event streams that are open at once, over all tenants; more get 429.
+    /// The maximum number of open event streams of all tenants together. Further streams get 429.
     pub max_event_streams: usize,
     /// How long a client may take to send the headers of a request, and between two parts of a body. After the first request
     /// of a connection, headers may take up to twice as long. Between two requests a connection may be idle for 75 seconds.
@@ -107,7 +108,7 @@ impl ServerConfig {
         }
     }
 
-    /// What an operator should change, although the host works.
+    /// Returns warnings about settings that work, but that an operator should change.
     pub fn warnings(&self) -> Vec<String> {
         let ephemeral = "the data directory lies on the container's own file system, and is lost with the container; mount a volume \
                          at DATA_DIR";

@@ -1,18 +1,20 @@
-//! Streams of events: gives ledger entries and live events to those who watch an inquiry.
+//! Event streams: delivers ledger entries and live events to the watchers of an inquiry.
 //!
-//! One task, [`Hub::follow`], reads ledger entries in order and gives each to the watchers of its inquiry. If nobody watches
-//! that inquiry, the entry costs one lookup in a map. While nobody watches any inquiry, the ledger is not read at all.
+//! One task, [`Hub::follow`], reads ledger entries in order and passes each to the watchers of its inquiry.
+//! If nobody watches that inquiry, the entry costs one map lookup. While nobody watches any inquiry, the
+//! ledger is not read at all.
 //!
-//! Live events are log lines and progress, which the engine tells the hub as an [`Observer`] and which are stored nowhere,
-//! and the results of later rounds of a continuous inquiry, which share entries of the ledger.
+//! There are two kinds of live event. The engine reports log lines and progress to the hub, which is an
+//! [`Observer`]; these are stored nowhere. The second kind is the results of later rounds of a continuous
+//! inquiry, which share ledger entries.
 //!
-//! A slow watcher never holds up the hub. For each watched inquiry the hub keeps at most [`KEPT_ENTRIES`] entries and
-//! [`KEPT_LIVE`] live events. A watcher that falls behind reads the missed entries from the ledger, and loses the missed
-//! live events. So memory depends only on the number of watched inquiries. The live events of all of them share the memory
-//! for answers.
+//! A slow watcher never blocks the hub. For each watched inquiry, the hub keeps at most [`KEPT_ENTRIES`]
+//! entries and [`KEPT_LIVE`] live events. A watcher that falls behind reads the missed entries from the
+//! ledger, and loses the missed live events. Memory use therefore depends only on the number of watched
+//! inquiries. The live events of all inquiries count against the memory budget for responses.
 //!
-//! For a stream without gap or repetition: call [`Hub::watch`] first, then read the history, and skip what comes a second
-//! time.
+//! To get a stream without gaps or duplicates, call [`Hub::watch`] first, then read the history, and skip any
+//! entry that arrives twice.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -35,7 +37,8 @@ use crate::error::AppError;
 const KEPT_ENTRIES: usize = 64;
 /// Live events kept for each watched inquiry.
 const KEPT_LIVE: usize = 256;
-/// A live event has at most this many bytes of text. Longer text is cut, because instruments choose it.
+/// The maximum number of bytes of text in a live event. Longer text is truncated, because instruments control
+/// its length.
 const MAX_LIVE_TEXT: usize = 8 << 10;
 /// Entries read from the ledger at once.
 const SLICE: usize = 500;
@@ -65,13 +68,13 @@ pub struct Live {
 /// An event that has no entry of its own in the ledger.
 #[derive(Debug, Clone)]
 pub enum LiveEvent {
-    /// A log line or progress of an instrument, or a new present state.
+    /// A log line or progress report of an instrument, or a change of the present state.
     Said(Arc<Event>),
     /// Canonical bytes of the entry of a later round.
     Round(Bytes),
 }
 
-/// Gives entries and events to those who watch.
+/// Delivers ledger entries and live events to watchers.
 pub struct Hub {
     channels: Mutex<HashMap<InquiryId, Channel>>,
     streams: Shares,
@@ -86,11 +89,11 @@ struct Channel {
     entries: broadcast::Sender<Entry>,
     live: broadcast::Sender<Live>,
     watchers: usize,
-    /// Tenant of the key that watched first. Waiting events count as its memory.
+    /// The tenant of the first watcher's key. Queued events count against this tenant's memory.
     tenant: Option<String>,
 }
 
-/// One who watches an inquiry. Stops watching when dropped.
+/// A subscription to the events of an inquiry. Dropping it unsubscribes.
 pub struct Watcher {
     hub: Arc<Hub>,
     inquiry: InquiryId,
@@ -102,7 +105,7 @@ pub struct Watcher {
 }
 
 impl Hub {
-    /// `memory` is for live events that wait for watchers.
+    /// Creates a hub. `memory` is the budget for live events that watchers have not received yet.
     pub(crate) fn new(max_streams: usize, memory: Shares) -> Arc<Self> {
         Arc::new(Self {
             channels: Mutex::default(),
@@ -164,7 +167,8 @@ impl Hub {
             self.registry.send_if_modified(|known| std::mem::replace(known, registry) != registry);
             let size = *applied.borrow_and_update();
             next = if self.channels().is_empty() {
-                // A later watcher registers before it reads the history, and so finds these entries there.
+                // Skipping these entries is safe: a new watcher registers before it reads the history, so it
+                // finds them in the history.
                 size
             } else {
                 match self.hand_out(&conductor, next, size).await {
@@ -250,7 +254,7 @@ impl Drop for Watcher {
             channel.watchers -= 1;
             if channel.watchers == 0 {
                 channels.remove(&self.inquiry);
-                // Give back the memory of thousands of streams.
+                // Shrink the map, which may once have held thousands of streams.
                 if channels.capacity() > 64 && channels.len() < channels.capacity() / 4 {
                     channels.shrink_to_fit();
                 }

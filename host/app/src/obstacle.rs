@@ -22,7 +22,7 @@ impl From<FileProblem> for Obstacle {
     }
 }
 
-/// All that refuses one request, and what would allow it.
+/// All reasons for refusing one request, and the remedies that would allow it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Obstacles {
     /// Each rule that is violated.
@@ -32,7 +32,7 @@ pub struct Obstacles {
 }
 
 impl Obstacles {
-    /// For an inquiry of this tenant.
+    /// Builds the violations and remedies for an inquiry of this tenant.
     pub(crate) fn of(tenant: &str, obstacles: Vec<Obstacle>) -> Self {
         let policy =
             command("inquisitor tenant set", Some(tenant), &obstacles, |allowed_by| match allowed_by {
@@ -61,7 +61,8 @@ impl Obstacles {
         Self { violations: violations.collect(), remedies: policy.into_iter().chain(host).collect() }
     }
 
-    /// For a key that may not do `action`. A key with this role and tenant may.
+    /// Builds the refusal for a key that may not perform `action`. The remedy creates a key with `role` and
+    /// `tenant`, which may perform it.
     pub fn of_key(action: &str, message: &str, role: &str, tenant: Option<&str>) -> Self {
         let mut command = format!("inquisitor key create {role} --role {role}");
         if let Some(tenant) = tenant {
@@ -78,13 +79,14 @@ impl Obstacles {
         }
     }
 
-    /// For a key that is limited to a manifest, and was sent with something else.
+    /// Builds the refusal for a key that is limited to a manifest and was used for something else.
     pub(crate) fn of_limited_key(action: &str, message: &str) -> Self {
         let violation = Violation { cause: Cause::Key, rule: action.to_owned(), message: message.to_owned() };
         Self { violations: vec![violation], remedies: Vec::new() }
     }
 
-    /// For a host that asks for no key, and so answers only its own machine.
+    /// Builds the refusal for a host that requires no key, and therefore answers only requests from its own
+    /// machine.
     pub(crate) fn of_open_host(message: &str) -> Self {
         let violation =
             Violation { cause: Cause::Host, rule: "API_KEY".to_owned(), message: message.to_owned() };
@@ -113,8 +115,9 @@ impl Obstacles {
     }
 }
 
-/// One command with all the options that allow something. `None` if there are none, or if a value cannot be written in a
-/// command: half of the options would not do.
+/// Builds one command with all the options that remove the obstacles. Returns `None` if there are no such
+/// options. Also returns `None` if any value cannot be written in a command, because a command with only some
+/// of the options would not help.
 fn command(
     program: &str,
     name: Option<&str>,
@@ -145,7 +148,7 @@ fn is_visible(character: char) -> bool {
     character == ' ' || character.is_ascii_graphic() || character.is_alphanumeric()
 }
 
-/// The values of the Helm chart that stand for the operator's options.
+/// Returns the Helm chart values that correspond to the operator's options.
 fn in_chart(obstacles: &[Obstacle]) -> String {
     let values: BTreeSet<&str> = obstacles
         .iter()

@@ -26,10 +26,11 @@ const INQUIRIES_RULE: &str = "quota.inquiries";
 const BYTES_RULE: &str = "quota.bytes";
 
 const MIB: u64 = 1 << 20;
-/// A disk with this many free bytes cannot fill up in this time, so the system need not be asked for each reading.
+/// An amount of free space, and a time in which a disk with that much space cannot fill up. During that time,
+/// the free space need not be checked again for each reading.
 const PLENTY: (u64, Duration) = (1 << 30, Duration::from_millis(100));
 
-/// What each tenant had stored when it was measured last, and what this host took in since.
+/// The storage use of each tenant: the last measurement, plus the data that this host has accepted since.
 pub struct Quotas {
     conductor: Arc<Conductor>,
     data_dir: PathBuf,
@@ -54,7 +55,7 @@ impl Quotas {
         self.usage.read().get(tenant).copied().unwrap_or_default()
     }
 
-    /// Count what a tenant stores until the next measurement.
+    /// Adds newly stored data to a tenant's usage. The next measurement replaces this estimate.
     pub fn add(&self, tenant: &str, inquiries: u64, bytes: u64) {
         let mut usage = self.usage.write();
         let stored = usage.entry(tenant.to_owned()).or_default();
@@ -104,7 +105,8 @@ impl Quotas {
         }
     }
 
-    /// Whether the disk has room for `bytes` more. If the system does not tell, it has.
+    /// Returns whether the disk has room for `bytes` more. If the system does not report its free space,
+    /// assumes that there is room.
     fn is_on_disk(&self, bytes: u64) -> bool {
         if bytes < PLENTY.0 && self.had_plenty.read().is_some_and(|at| at.elapsed() < PLENTY.1) {
             return true;
@@ -116,7 +118,7 @@ impl Quotas {
     }
 }
 
-/// Room for what instruments bring: within the tenant's quota, and on the disk.
+/// Admits the data that instruments produce if they fit within the tenant's quota and on the disk.
 impl Storage for Quotas {
     fn is_full(&self) -> bool {
         !self.is_on_disk(0)
@@ -138,7 +140,7 @@ impl Storage for Quotas {
     }
 }
 
-/// Why the tenant may store nothing more; empty if it may.
+/// Returns the quotas that the tenant has reached. The list is empty if the tenant may store more.
 pub(crate) fn obstacles(stored: Usage, tenant: &Tenant) -> Vec<Obstacle> {
     let over = |rule: &str, option, has: u64, most: Option<u64>, show: fn(u64) -> String| {
         let most = most.filter(|most| has >= *most)?;

@@ -5,12 +5,12 @@ use std::time::{Duration, Instant};
 use inquisitor_conductor::Conductor;
 use parking_lot::{Mutex, MutexGuard};
 
-/// How long a successful round trip to the cluster counts.
+/// How long the result of a successful round trip to the cluster is reused.
 const FRESH: Duration = Duration::from_secs(1);
 /// How long a round trip may take.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How far the host is.
+/// The host's stage in its life cycle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum HostState {
     /// Loading the plugins of the host's folders, then the uploaded ones.
@@ -22,13 +22,14 @@ enum HostState {
     Stopping,
 }
 
-/// How far the host is, and when the cluster last answered.
+/// Tracks the host's stage in its life cycle, and when the cluster last answered.
 pub(crate) struct Readiness {
     pub(crate) started: Instant,
     stage: Mutex<HostState>,
-    /// Plugins that ship with the host and that it could not load, though they may be good.
+    /// Plugins that ship with the host and failed to load. The plugins themselves may be fine.
     lacks: Mutex<Vec<String>>,
-    /// When the cluster last answered. Locked while it is asked, so that many probes are one question.
+    /// When the cluster last answered. The lock is held during the round trip, so that concurrent probes
+    /// share one round trip.
     answered: tokio::sync::Mutex<Option<Instant>>,
     /// The result of the last periodic check.
     checked: Mutex<Checked>,
@@ -38,7 +39,7 @@ pub(crate) struct Readiness {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Checked {
     Ready,
-    /// The host cannot work, but says that it is ready, so that Kubernetes creates its peers.
+    /// The host cannot work yet, but reports itself as ready so that Kubernetes creates its peers.
     LacksPeers,
     NotReady,
 }
@@ -63,7 +64,7 @@ impl Readiness {
         }
     }
 
-    /// How far the plugins are loaded, while the host starts; `None` after that.
+    /// Returns the progress of loading plugins while the host starts, and `None` afterwards.
     pub(crate) fn loading(&self) -> Option<String> {
         match *self.stage() {
             HostState::Loading { loaded, of } => Some(format!("plugins are loading: {loaded} of {of}")),
@@ -86,7 +87,7 @@ impl Readiness {
 
     fn set(&self, stage: HostState) {
         let mut current = self.stage();
-        // A stopping host stays so, even if its plugins are loaded at last.
+        // A stopping host stays in that state, even if its plugins finish loading afterwards.
         if *current != HostState::Stopping {
             *current = stage;
         }
@@ -96,7 +97,8 @@ impl Readiness {
         *self.checked.lock() = checked;
     }
 
-    /// The result of the last periodic check, unless something in the host itself speaks against it. Costs nothing.
+    /// Returns the result of the last periodic check, or `NotReady` if the host is not serving or lacks
+    /// plugins. This is cheap.
     pub(crate) fn checked(&self) -> Checked {
         let is_fit = *self.stage() == HostState::Serving && self.lacks.lock().is_empty();
         if is_fit { *self.checked.lock() } else { Checked::NotReady }
@@ -117,7 +119,7 @@ impl Readiness {
             ));
         }
         reasons.extend(conductor.obstacles());
-        // Ask the cluster only if there is no other reason, which would say more.
+        // Ask the cluster only if there is no other reason, because any other reason is more informative.
         if stage != HostState::Stopping
             && reasons.is_empty()
             && let Err(reason) = self.can_commit(conductor).await

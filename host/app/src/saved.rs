@@ -7,10 +7,11 @@ use inquisitor_policy::{Access, KeyRecord};
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// Its name is the hash of the code in its link.
+/// An invitation. It is saved under the hash of the code in its link.
 #[derive(Serialize, Deserialize)]
 pub struct Invitation {
-    /// The key that accepting creates. Its id can be taken only once.
+    /// The key that is created when the invitation is accepted. A key's id can be used only once, so the
+    /// invitation works only once.
     pub key: KeyRecord,
     /// The decision that allowed the invitation.
     pub(crate) access: Access,
@@ -18,20 +19,20 @@ pub struct Invitation {
     pub expires: Timestamp,
 }
 
-/// A sensor between the pages that add it.
+/// The state of a sensor that is being added, kept between the pages of the form.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct SensorDraft {
     /// The id and the name of its manifest.
     pub watch: (String, String),
-    /// The entry for `instruments`, without a name and the choice of a value.
+    /// The entry for `instruments`, still without a name and without the chosen value.
     pub instrument: serde_json::Value,
-    /// The sensor whose place it takes.
+    /// The sensor that this one replaces.
     pub replaces: Option<String>,
     /// The address at which the browser reached the host.
     pub origin: String,
-    /// Until when messages become samples.
+    /// The time until which incoming messages are saved as samples.
     pub listens_until: Timestamp,
-    /// What the names of its samples begin with. Drafts that listen to the same messages share it.
+    /// The prefix of the names of its samples. Drafts that listen to the same messages share this prefix.
     pub channel: String,
 }
 
@@ -40,7 +41,7 @@ pub struct SensorDraft {
 pub struct Sample {
     /// The topic of the message, if it came from a broker.
     pub topic: Option<String>,
-    /// Names and texts.
+    /// The name and the text of each cell.
     pub cells: Vec<(String, String)>,
     /// If a plugin gave the cells: the unit of each, and whether it has an uncertainty.
     pub measured: BTreeMap<String, (String, bool)>,

@@ -18,10 +18,10 @@ use crate::metrics::Metrics;
 use crate::quota::Quotas;
 use crate::ready::{Checked, Readiness};
 
-/// In this time, every worker asks for this member's status.
+/// The time within which every worker polls this member's status.
 const ALL_ASK_WITHIN: Duration = STATUS_EVERY.saturating_mul(2);
 
-/// The workers of a member. It may accept none.
+/// The workers of a member. The value is `None` if the member accepts no workers.
 pub struct Workers(Option<(Arc<WorkerService>, Arc<MemberParts>)>);
 
 /// The parts of a member that workers use.
@@ -62,7 +62,8 @@ impl Workers {
         self.0.as_ref().map(|(service, _)| service.connected()).unwrap_or_default()
     }
 
-    /// Waits until the workers have heard that this member is stopping. A request that meets a closing tunnel could not be repeated.
+    /// Waits until the workers have learned that this member is stopping. Otherwise a worker might send a
+    /// request into a closing tunnel, and could not retry that request.
     pub(crate) async fn until_told(&self) {
         let asked = self.0.as_ref().and_then(|(_, parts)| *parts.asked.lock());
         if asked.is_some_and(|asked| asked.elapsed() < ALL_ASK_WITHIN) {

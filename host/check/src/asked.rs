@@ -1,4 +1,4 @@
-//! What the options ask of each quantity.
+//! The limits that the options set for each quantity.
 
 use anyhow::bail;
 use inquisitor_columns::Unit;
@@ -19,16 +19,16 @@ const QUANTITIES: [(&str, &str); 4] =
 /// The limits of one quantity. They become one requirement.
 pub(crate) struct Asked<'o> {
     pub(crate) quantity: Option<&'static str>,
-    /// UCUM code of the limits, if the options tell it.
+    /// The UCUM code of the limits' unit, if the options specify one.
     pub(crate) unit: Option<&'o str>,
     pub(crate) min: Option<f64>,
     pub(crate) max: Option<f64>,
     pub(crate) max_mkt: Option<f64>,
     pub(crate) accuracy: Option<f64>,
     pub(crate) allowances: Vec<Allowance>,
-    /// The option that names its columns, and that option's values.
+    /// The name of the option that selects this quantity's columns, and that option's values.
     pub(crate) columns: (&'static str, &'o [String]),
-    /// Whether it is the humidity beside another quantity.
+    /// Whether this is the humidity, checked in addition to a main quantity.
     pub(crate) is_beside: bool,
     pub(crate) audience: Audience,
 }
@@ -119,7 +119,7 @@ impl<'o> Asked<'o> {
         }
         let is_humidity = options.unit.as_ref().is_some_and(|unit| unit.is_humidity);
         let mut quantity = if is_humidity { Some(HUMIDITY) } else { unit.and_then(quantity_of) };
-        // Limits beside those of the humidity are nearly always those of the temperature.
+        // When humidity limits are given too, the main limits are nearly always temperature limits.
         if unit.is_none() && max_mkt.or(options.humidity_min).or(options.humidity_max).is_some() {
             quantity = Some("temperature");
         }
@@ -186,12 +186,12 @@ impl<'o> Asked<'o> {
         Ok((allowance != Allowance::default()).then_some(allowance))
     }
 
-    /// What the names of its options begin with.
+    /// Returns the prefix of this quantity's option names: `humidity-`, or the empty string.
     pub(crate) fn prefix(&self) -> &'static str {
         self.columns.0.trim_end_matches("column")
     }
 
-    /// How a unit that a file states compares with the quantity.
+    /// Compares the unit that a file states with the unit of this quantity.
     pub(crate) fn compare(&self, stated: Option<&str>) -> Unit {
         let of_quantity =
             || QUANTITIES.into_iter().find(|(name, _)| Some(*name) == self.quantity).map(|(_, unit)| unit);

@@ -1,4 +1,5 @@
-//! Chooses the columns of an export that hold the readings, by their roles. It asks about a column that could change the verdict.
+//! Chooses the columns of an export that hold the readings, by their roles. Asks the user about any doubtful
+//! column that could change the verdict.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,9 @@ use crate::options::{Options, selects};
 use crate::question::{Choice, Question};
 use crate::survey::Survey;
 
-/// An unknown column is another quantity if all its values are further from the limits than this, and than the limits are from zero.
+/// A threshold for the distance between a column's values and a limit. An unknown column counts as another
+/// quantity if all its values are further from the limit than both this threshold and the limit's absolute
+/// value.
 const FAR: f64 = 100.0;
 
 /// The columns of one export, without those that the user ignores.
@@ -50,7 +53,7 @@ impl<'e> Columns<'e> {
         role.map_or(&Role::Unknown, |(_, role)| role)
     }
 
-    /// The minima, maxima and means of a column's sensor.
+    /// Returns the columns that hold the minima, maxima and means of the same sensor as `main`.
     pub(crate) fn extremes(&self, main: &ColumnInfo) -> Vec<&'e ColumnInfo> {
         let is_its =
             |column: &&ColumnInfo| matches!(self.role(column), Role::Extreme(of) if *of == main.name);
@@ -64,7 +67,8 @@ impl<'e> Columns<'e> {
         self.used.iter().copied().filter(|column| named.contains(column)).collect()
     }
 
-    /// A column without a telling name has the quantity of its extremes.
+    /// Rates how well a column fits the quantity. If the column's own name and unit do not decide this, the
+    /// columns with its extremes do.
     fn fit(&self, column: &ColumnInfo, asked: &Asked<'_>) -> Fit {
         let own = |column: &ColumnInfo| fit(&column.name, asked.compare(unit_of(column)), asked.quantity);
         match own(column) {
@@ -79,7 +83,7 @@ impl<'e> Columns<'e> {
             .map_err(|error| Question::new(self.audience.explain(&error.explanation())))
     }
 
-    /// Asks about a column that may hold the times of a file that seems to have none.
+    /// If no time column was detected, asks the user about any column that may hold the times.
     pub(crate) fn check_times(&self, asked: &Asked<'_>) -> Result<(), Question> {
         if self.description.time_column.is_some() {
             return Ok(());
@@ -91,7 +95,8 @@ impl<'e> Columns<'e> {
                 ..Question::new(format!("the column \"{}\" {text}", column.name))
             })
         };
-        // A climate is watched over time. The dates of weighings, on the other hand, usually name batches.
+        // Temperature and humidity are monitored over time. For other quantities, such as weights, dates
+        // usually identify batches.
         let is_watched = matches!(asked.quantity, Some("temperature" | HUMIDITY));
         if let Some(dates) = self.used.iter().find(|column| is_watched && *self.role(column) == Role::Time) {
             return question(
@@ -115,7 +120,8 @@ impl<'e> Columns<'e> {
         }
     }
 
-    /// The columns that an option names in this file. If it names none, the one column that fits best. Empty if none fits.
+    /// Returns the columns that an option names in this file. If the option names none, returns the one
+    /// column that fits best. The result is empty if no column fits.
     pub(crate) fn choose(&self, asked: &Asked<'_>) -> Result<Vec<&'e ColumnInfo>, Question> {
         let named = self.named_by(asked);
         if !named.is_empty() {
@@ -176,7 +182,8 @@ impl<'e> Columns<'e> {
         }
     }
 
-    /// The columns that would not conform if they were readings in `unit`. Flags and codes are no readings.
+    /// Returns the columns that would violate the limits if they were readings in `unit`. Flags and codes do
+    /// not count as readings.
     fn beyond_limits(
         &self,
         columns: &[&'e ColumnInfo],
@@ -209,7 +216,8 @@ impl<'e> Columns<'e> {
         columns.iter().flat_map(|column| [vec![*column], self.extremes(column)].concat()).collect()
     }
 
-    /// Asks about the code for a missing probe if no lower limit judges it. It would conform to any upper limit.
+    /// Asks the user if a column holds an error code for a missing probe and there is no lower limit. Such a
+    /// code would otherwise pass any upper limit.
     pub(crate) fn check_codes(&self, chosen: &[&'e ColumnInfo], asked: &Asked<'_>) -> Result<(), Question> {
         if asked.min.is_some() || asked.max.or(asked.max_mkt).is_none() {
             return Ok(());
@@ -219,7 +227,7 @@ impl<'e> Columns<'e> {
             let Some((code, _)) = survey.range.filter(|(least, _)| ERROR_CODES.contains(least)) else {
                 continue;
             };
-            // Twice the code is a limit that accepts it with any guard band.
+            // A lower limit of twice the (negative) code accepts the code with any guard band.
             let min = converted(2.0 * code, column.unit.as_deref(), asked.unit).floor();
             let answers = vec![
                 Choice::new("null-value", [&code.to_string()]),
@@ -291,7 +299,8 @@ fn which(several: &[&ColumnInfo], asked: &Asked<'_>, is_any_stated: bool) -> Que
     Question { answers, ..Question::new(text) }
 }
 
-/// The columns that an option means: by name, or else by number, or else as a pattern.
+/// Returns the columns that an option value selects. The value is tried as a name, then as a column number,
+/// then as a pattern.
 pub(crate) fn called<'c>(columns: &'c [ColumnInfo], wanted: &str) -> Vec<&'c ColumnInfo> {
     let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
     let numbered = || wanted.parse::<usize>().ok()?.checked_sub(1);
@@ -301,7 +310,8 @@ pub(crate) fn called<'c>(columns: &'c [ColumnInfo], wanted: &str) -> Vec<&'c Col
     columns.iter().filter(|column| has_readings(column) && selects(wanted, &[&column.name])).collect()
 }
 
-/// A column of text has readings too if its name has a unit: its probe may have failed.
+/// Returns whether a column may hold readings. A text column counts if its name contains a unit, because its
+/// probe may have failed.
 fn has_readings(column: &ColumnInfo) -> bool {
     is_numeric(column) || (column.kind == ColumnType::Text && unit_of(column).is_some())
 }

@@ -50,9 +50,9 @@ pub struct Record {
     pub unit: Option<String>,
     /// The labels that select the sensor's rows. Empty if the file has only one sensor.
     pub sensor: Sensor,
-    /// The position of its quantity among those that are asked about.
+    /// The index of this record's quantity in the list of checked quantities.
     pub(crate) asked: usize,
-    /// Those of its columns whose unit does not come from the file.
+    /// The names of this record's columns whose unit does not come from the file.
     pub(crate) unstated: Vec<String>,
     /// Whether `--file-unit` gave the unit.
     pub(crate) has_given_unit: bool,
@@ -72,7 +72,8 @@ impl Export {
             source.columns().map_err(|error| reader::unreadable(&shown, error, options.audience))?;
         let (description, mut notes) = (source.description().unwrap_or_default(), Vec::from_iter(note));
         if is_saved {
-            // The saved manifest states what was assumed here, so its run has nothing to assume.
+            // The saved manifest states these assumptions as explicit options, so running it will not report
+            // them. Report them here instead.
             notes.extend(
                 description.assumptions.iter().map(|assumption| options.audience.explain(assumption)),
             );
@@ -92,7 +93,8 @@ impl Export {
         })
     }
 
-    /// Finds the records of each quantity. The file needs only one of them. `is_alone` says that there is no other export.
+    /// Finds the records of each quantity. The file needs records of only one of the quantities. `is_alone`
+    /// is true if there is no other export.
     pub(crate) fn find_records(
         &mut self,
         all: &[Asked<'_>],
@@ -151,7 +153,8 @@ impl Export {
         if records.is_empty() {
             return Err(self.none_fits(&all[0], options));
         }
-        // `table` would take whole numbers for counts, and not for a record over time.
+        // Declare integer columns as numbers. Otherwise the `table` plugin would treat them as counts, not as
+        // a record over time.
         let names = || records.iter().flat_map(|record| record.extremes.iter().chain([&record.column]));
         for column in self
             .columns
@@ -168,7 +171,7 @@ impl Export {
         Ok(())
     }
 
-    /// The question for a quantity of which no file has a record.
+    /// Returns the question to ask when no file has a record of a quantity.
     pub(crate) fn none_fits(&self, asked: &Asked<'_>, options: &Options) -> Question {
         self.question(
             Columns::new(&self.columns, options, &self.description, self.source.as_ref()).none_fits(asked),
@@ -198,7 +201,8 @@ impl Export {
         ))
     }
 
-    /// Asks for the unit if the header has one that is not understood, or if the values may be shares of 1.
+    /// Asks for the unit if the header has a unit that is not understood, or if the values may be fractions
+    /// of 1 rather than percentages.
     fn check_unit(
         &self,
         record: &Record,
@@ -218,7 +222,7 @@ impl Export {
                 let text = "has only values between 0 and 1. Does 0.71 mean 71 % (the unit 1), or 0.71 %?";
                 (text.to_owned(), vec!["1", "%"])
             }
-            // Limits without a unit are in that of the file, whatever it is.
+            // Ask only if the limits have a unit. Limits without one use the file's unit, whatever that is.
             Some((_, unit)) if let Some(code) = asked.unit => {
                 let choices = if units::is_comparable(code, "K") {
                     vec!["°C", "°F", "K"]
@@ -243,7 +247,7 @@ impl Export {
         }))
     }
 
-    /// The question with the name and the first lines of this file.
+    /// Adds this file's name and first lines to a question.
     pub(crate) fn question(&self, Question { text, answers, .. }: Question) -> Question {
         let first_lines = self.description.first_lines.clone();
         Question { text: format!("{}: {text}", self.shown), first_lines, answers }

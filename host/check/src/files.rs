@@ -1,4 +1,4 @@
-//! Which of the given files are exports. Every other file is named as not read.
+//! Decides which of the given files are exports. Every other file is listed as not read.
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -8,7 +8,8 @@ use inquisitor_report::REPORT_TAIL;
 
 use crate::options::{Options, selects};
 
-/// The endings of documents and pictures. A file with any other ending may hold readings, so it is read or asked about.
+/// File extensions of documents and pictures. A file with any other extension may hold readings, so the check
+/// reads it or asks about it.
 #[rustfmt::skip]
 const NO_EXPORTS: &[&str] = &[
     "doc", "docx", "odt", "rtf", "ppt", "pptx", "odp", "md", "html", "eml", "msg", "yaml", "yml", "ini", "lnk", "zst",
@@ -27,7 +28,8 @@ pub struct Input {
 }
 
 impl Input {
-    /// The names by which an option may select it: with its folder, without, and without its ending too.
+    /// Returns the names by which an option may select this file: the path with its folder, the file name,
+    /// and the file name without its extension.
     pub(crate) fn names(&self) -> [&str; 3] {
         let own = self.name.rsplit('/').next().unwrap_or_default();
         [&self.name, own, own.rsplit_once('.').map_or(own, |(stem, _)| stem)]
@@ -37,7 +39,8 @@ impl Input {
         self.names()[1].rsplit_once('.').map(|(_, ending)| ending.to_lowercase()).unwrap_or_default()
     }
 
-    /// Why it is not read, if it is one of these files.
+    /// Returns the reason to skip this file, or `None` if it should be read. `all` lists every file of the
+    /// check.
     pub(crate) fn why_left_out(&self, all: &[Self], options: &Options) -> Option<&'static str> {
         let ending = self.ending();
         let is_its_export = |other: &Self| {

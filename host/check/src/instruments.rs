@@ -14,11 +14,13 @@ use crate::export::{Export, Record};
 use crate::loggers::Logger;
 use crate::options::{Each, Options, selects};
 
-/// Characters of an id that is made from the names of a file, a column and a sensor.
+/// The most characters in an id that is built from the names of a file, a column and a sensor.
 const MAX_ID: usize = 120;
-/// A longer name of a column would be cut in the output, so the column's number stands for it.
+/// The longest column name that is used in an id. A longer name would be truncated in the output, so the id
+/// uses the column's number instead.
 const MAX_COLUMN_IN_ID: usize = 24;
-/// Digits of an accuracy after its conversion. More would only show the rounding of the conversion.
+/// Significant digits of an accuracy after unit conversion. More digits would only show the conversion's
+/// rounding error.
 const ACCURACY_DIGITS: u8 = 12;
 
 #[derive(Serialize)]
@@ -66,7 +68,7 @@ pub(crate) struct Named<'e> {
 }
 
 impl<'e> Named<'e> {
-    /// The loggers that `--sensor` leaves, and the ids of the others.
+    /// Returns the loggers that `--sensor` selects, and the ids of the other loggers.
     ///
     /// # Errors
     /// If an option names a logger that does not exist.
@@ -97,7 +99,7 @@ impl<'e> Named<'e> {
             );
         }
         let is_chosen = |one: &Self| options.sensor.iter().any(|name| selects(name, &one.names()));
-        // A quantity of which no sensor is named keeps them all.
+        // If `--sensor` names no sensor of a quantity, all sensors of that quantity are kept.
         let narrowed: BTreeSet<usize> =
             all.iter().filter(|one| is_chosen(one)).map(|one| one.record().asked).collect();
         let (kept, others): (Vec<Self>, _) =
@@ -109,7 +111,7 @@ impl<'e> Named<'e> {
         self.logger.0[0].1
     }
 
-    /// The names by which an option may select it.
+    /// Returns the names by which an option may select this logger.
     fn names(&self) -> Vec<&str> {
         let of_files = self.logger.0.iter().flat_map(|(export, _)| {
             export.input.names().into_iter().chain(export.description.logger.serial.as_deref())
@@ -118,7 +120,8 @@ impl<'e> Named<'e> {
         own.map(String::as_str).chain(of_files).collect()
     }
 
-    /// `unit` is that of the limits. `is_saved` says that the manifest states every option that was detected.
+    /// Builds the manifest's instrument for this logger. `unit` is the unit of the limits. If `is_saved` is
+    /// true, the manifest states every option that was detected.
     pub(crate) fn instrument(
         &self,
         asked: &Asked<'_>,
@@ -132,7 +135,8 @@ impl<'e> Named<'e> {
         if options.on_change && time.is_none() {
             bail!("{} needs times, and the rows of {} have none", options.name("on-change"), first.shown);
         }
-        // If the run detects the options itself, the report can say what it had to assume.
+        // Write the detected options only into a saved manifest. Otherwise the run detects them again, so
+        // that the report can list its assumptions.
         let mut parameters = first.given.clone();
         for (name, value) in first.description.parameters.iter().filter(|_| is_saved) {
             if self.logger.0.iter().all(|(export, _)| export.description.parameters.get(name) == Some(value))
@@ -188,15 +192,15 @@ impl<'e> Named<'e> {
     }
 }
 
-/// An accuracy in the unit of a file's readings.
+/// Converts an accuracy to the unit of a file's readings.
 fn converted(accuracy: f64, from: Option<&str>, to: Option<&str>) -> anyhow::Result<f64> {
     let Some((from, to)) = from.zip(to).filter(|(from, to)| from != to) else { return Ok(accuracy) };
     let converted = units::convert_uncertainty(0.0, accuracy, from, to)?;
     Ok(format::significant(converted, ACCURACY_DIGITS).parse().unwrap_or(converted))
 }
 
-/// As much of a logger's name, its column and its sensor as tells it from the others. A logger with several files is named by its
-/// serial number.
+/// Builds an id from the logger's name, column and sensor, using only the parts that distinguish it from the
+/// other loggers. A logger with several files is named by its serial number.
 fn id(logger: &Logger<'_>, all: &[Export], is_one_logger: bool) -> String {
     let (export, record) = logger.0[0];
     let stem =
@@ -220,7 +224,7 @@ fn id(logger: &Logger<'_>, all: &[Export], is_one_logger: bool) -> String {
     as_name(&parts.join("/"))
 }
 
-/// A text as a manifest accepts it for a name. Of a long text, the beginning and the end are kept.
+/// Converts a text to a name that a manifest accepts. A long text is shortened in the middle.
 pub(crate) fn as_name(text: &str) -> String {
     let all: Vec<char> = inquisitor_report::printable(text).replace("${", "$ {").chars().collect();
     if all.len() <= MAX_ID {

@@ -1,8 +1,10 @@
-//! From logger exports and limits to a manifest. `inquisitor check` and the host's page "Check files" both use this crate.
+//! Builds a manifest from logger exports and limits. `inquisitor check` and the host's page "Check files"
+//! both use this crate.
 //!
-//! [`open`] sorts out the `files`, opens each `export` with the `reader`, chooses its `columns` and `sensors` for each quantity that is
-//! `asked` about, and finds out which files are of the same `loggers`. [`write()`] then writes the manifest. Everything after that is
-//! the code that runs any other manifest.
+//! [`open`] filters the files (module `files`) and opens each export (`export`, `reader`). It chooses the
+//! columns and sensors (`columns`, `sensors`) for each quantity that has limits (`asked`). It then groups the
+//! files by logger (`loggers`). [`write()`] writes the manifest, which is run by the same code as any other
+//! manifest.
 
 mod allowance;
 mod asked;
@@ -34,9 +36,9 @@ pub use self::question::{Choice, Question};
 
 /// The files of a check.
 pub struct Files {
-    /// Those that are read.
+    /// The files that are read.
     pub exports: Vec<Export>,
-    /// The others, each with the reason.
+    /// The files that are not read, each with the reason.
     pub not_read: Vec<String>,
 }
 

@@ -1,4 +1,5 @@
-//! Which files are of one logger. Its records become one instrument, so gaps between the files count and overlaps count once.
+//! Groups files by logger. The records of one logger become one instrument, so gaps between its files count,
+//! and overlaps count once.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +15,7 @@ use crate::question::{Choice, Question};
 /// The records of one sensor, each with its file. There is at least one.
 pub(crate) struct Logger<'e>(pub(crate) Vec<(&'e Export, &'e Record)>);
 
-/// What files of one logger have in common.
+/// The key by which the files of one logger are grouped.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Clone, Copy)]
 enum Identity<'e> {
     All,
@@ -46,7 +47,8 @@ pub(crate) fn all<'e>(exports: &'e [Export], options: &Options) -> Vec<Logger<'e
     loggers
 }
 
-/// Asks if files cannot be joined although they are of one logger, or if nothing tells whether they are.
+/// Asks the user if the files of one logger cannot be joined, or if it is unclear whether files come from the
+/// same logger.
 pub(crate) fn check(exports: &[Export], asked: &[Asked<'_>], options: &Options) -> Result<(), Question> {
     let mut by_identity: BTreeMap<Identity<'_>, Vec<&Export>> = BTreeMap::new();
     exports.iter().for_each(|export| by_identity.entry(identity(export, options)).or_default().push(export));
@@ -65,7 +67,7 @@ pub(crate) fn check(exports: &[Export], asked: &[Asked<'_>], options: &Options) 
         }));
     }
     spans.sort_by_key(|(from, until, ..)| (*from, *until));
-    // These options give another answer for one record than for its parts.
+    // With these options, one joined record can give a different result than its files judged separately.
     let joins_files = !asked[0].allowances.is_empty()
         || asked[0].max_mkt.is_some()
         || options.from.is_some()
@@ -92,7 +94,7 @@ pub(crate) fn check(exports: &[Export], asked: &[Asked<'_>], options: &Options) 
     Ok(())
 }
 
-/// The files of one logger must have a quantity in the same columns and units.
+/// Checks that all files of one logger hold a quantity in the same columns and units.
 fn check_alike(files: &[&Export], quantity: usize) -> Result<(), Question> {
     fn columns(export: &Export, quantity: usize) -> BTreeSet<(&String, &Vec<String>, &Option<String>)> {
         let records = export.records.iter().filter(|record| record.asked == quantity);

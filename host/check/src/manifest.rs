@@ -19,7 +19,7 @@ use crate::options::Options;
 use crate::period::moment;
 use crate::{Files, loggers};
 
-/// The files and sensors that the report lists as not read. The others are counted.
+/// The most files and sensors that the report lists by name as not read. Any further ones are only counted.
 const MAX_NOT_READ: usize = 20;
 
 #[derive(Serialize)]
@@ -65,7 +65,7 @@ struct Requirement<'a> {
     decision: Value,
 }
 
-/// What is to become of a manifest.
+/// How the manifest will be used.
 #[derive(Debug, Clone, Copy)]
 pub struct Purpose {
     /// The `format` of the compliance report, if one is wanted.
@@ -83,7 +83,8 @@ pub struct Written {
     pub text: String,
     /// What was assumed about the options.
     pub assumptions: Vec<String>,
-    /// What the report says beside the finding: the source of named limits, and what is not read.
+    /// Notes that the report shows beside the finding: the source of named limits, and the inputs that were
+    /// not read.
     pub notes: Vec<String>,
 }
 
@@ -169,7 +170,8 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
     Ok(Written { text: serde_saphyr::to_string(&manifest)?, assumptions, notes })
 }
 
-/// The report. Times with their own offsets would be shown in UTC, so `--time-zone` chooses their zone.
+/// Builds the manifest's entry for the report. If all times carry their own offsets, the report would show
+/// them in UTC, so `--time-zone` sets the zone for display.
 fn artifact(format: &str, options: &Options, exports: &[Export], not_read: &[String]) -> Value {
     let has_offsets = exports.iter().all(|export| export.description.zone == Zone::InEachTime);
     let is_zone = |name: &String| has_offsets && DateTimeParser::new().parse_time_zone(name).is_ok();
@@ -189,7 +191,8 @@ fn artifact(format: &str, options: &Options, exports: &[Export], not_read: &[Str
     json!({ "type": "compliance_report", "format": format, "parameters": parameters })
 }
 
-/// The unit of the limits: that of the options, or else the one that all files state.
+/// Returns the unit of the limits. This is the unit from the options, or else the one unit that the files
+/// state.
 fn unit<'a>(asked: &Asked<'a>, records: &[&'a Record]) -> anyhow::Result<Option<&'a str>> {
     let stated: BTreeSet<&str> = records.iter().filter_map(|record| record.unit.as_deref()).collect();
     match (asked.unit, stated.len()) {

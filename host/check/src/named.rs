@@ -42,7 +42,7 @@ impl NamedLimits {
         }
     }
 
-    /// The source, with all numbers.
+    /// Returns the citation of the standard, including all its limits.
     pub(crate) fn source(self) -> &'static str {
         match self {
             Self::Refrigerated => "USP <659>, refrigerator: 2 to 8 °C",

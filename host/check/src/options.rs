@@ -294,7 +294,7 @@ fn accuracy(text: &str) -> Result<f64, String> {
     if accuracy < 0.0 { Err("write the ± without its sign, as 0.5".to_owned()) } else { Ok(accuracy) }
 }
 
-/// A length of time in nanoseconds.
+/// A length of time.
 fn duration(text: &str) -> Result<TimeSpan, String> {
     inquisitor_manifest::duration(text).ok_or_else(|| {
         format!("`{text}` is no length of time; write it with a unit, as `30min` or `1h30min`")

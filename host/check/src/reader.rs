@@ -1,4 +1,4 @@
-//! Opens one file with the parameters that the options stand for.
+//! Opens one file, and translates the options into parameters of the reader.
 
 use std::fs::File;
 use std::path::Path;
@@ -26,11 +26,11 @@ pub(crate) struct Opened {
     /// The parameters that come from options.
     pub(crate) given: Parameters,
     pub(crate) is_workbook: bool,
-    /// A statement of the file that an option overrules.
+    /// A note for the user if an option overrides something that the file states.
     pub(crate) note: Option<String>,
 }
 
-/// The error's text does not name the file.
+/// Opens a file with the given options. The text of an error does not include the file's name.
 pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, OpenError> {
     let format = Table::of_content(&input.name, &Parameters::new(), &content(input)?)
         .ok()
@@ -49,7 +49,8 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
         given.insert("null_values".to_owned(), options.null_value.clone().into());
     }
     let mut source = with_types(input, &mut given, options.time_column.as_slice(), "timestamp").await;
-    // Other ignored columns keep their types, so that their roles stay true.
+    // Declare ignored columns as text only if one was detected as the time column, or if the file failed to
+    // open. Otherwise they keep their types, so that their roles are detected correctly.
     let is_ignored =
         |name: &str| options.ignore_column.iter().any(|ignored| ignored.trim().eq_ignore_ascii_case(name));
     let time =
@@ -76,7 +77,8 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
     Ok(Opened { source: source?, given, is_workbook: format == Some(Format::Workbook), note })
 }
 
-/// Declares the type of each of these columns that the file has. The other names may be meant for other files.
+/// Opens the file with each of `columns` declared as type `kind`. Names that the file lacks are skipped,
+/// because they may be meant for other files.
 async fn with_types(
     input: &Input,
     given: &mut Parameters,

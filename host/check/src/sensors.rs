@@ -5,7 +5,8 @@
 //! - several rows have the same time, and its labels tell them apart; or
 //! - its labels name different quantities.
 //!
-//! A column whose label changes along one record, such as a status or a shipment's location, does neither.
+//! A column whose label changes along one record, such as a status or a shipment's location, meets none of
+//! these conditions.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
@@ -20,7 +21,7 @@ use inquisitor_substrate::ucum_of;
 
 use crate::asked::{Asked, quantity_of};
 
-/// Rows at the start of a file in which repeated times are looked for.
+/// How many rows at the start of a file are searched for repeated times.
 const SAMPLE_ROWS: usize = 8192;
 
 /// The label of a sensor in each column that names sensors.
@@ -35,8 +36,9 @@ struct Row {
     labels: Vec<String>,
 }
 
-/// The sensors in one column of readings, each with its unit. Those that measure another quantity are left out. If `is_chosen` is
-/// false, the column was chosen for another quantity, so a sensor must say that it measures this one.
+/// Returns the sensors in one column of readings, each with its unit. Sensors that measure another quantity
+/// are left out. If `is_chosen` is false, the column was chosen for another quantity, so a sensor is included
+/// only if its label or unit identifies this quantity.
 pub(crate) fn of(
     source: &dyn Source,
     columns: &[ColumnInfo],
@@ -52,18 +54,20 @@ pub(crate) fn of(
             None if !sensor.is_empty() => unit_of(source, &value.name, &sensor)?,
             unit => unit.clone(),
         };
-        // A label such as `Probe No. 2` or `Alarm cabinet` is still a sensor, so only the quantity that it mentions counts.
+        // Only the quantity that a label mentions is used for the fit. Other words are ignored, because a
+        // label such as `Probe No. 2` or `Alarm cabinet` still names a sensor.
         let mentioned = sensor.values().find_map(|label| quantity_in(label));
         let fit = fit(mentioned.unwrap_or_default(), asked.compare(unit.as_deref()), asked.quantity);
         found.extend((fit > if is_chosen { Fit::No } else { Fit::Possible }).then_some((sensor, unit, fit)));
     }
-    // If the rows of this quantity state their unit, rows without one are counts and the like.
+    // If some rows state a unit that fits this quantity, assume that rows without a unit hold counts or
+    // similar values.
     let has_units = found.iter().any(|(_, unit, _)| asked.compare(unit.as_deref()) == Unit::Fits);
     found.retain(|(_, _, fit)| !has_units || *fit == Fit::Stated);
     Ok(found.into_iter().map(|(sensor, unit, _)| (sensor, unit)).collect())
 }
 
-/// The unit of one sensor's rows, where a column of units has different kinds of them.
+/// Returns the unit of one sensor's rows, for a file whose unit column holds several different units.
 fn unit_of(source: &dyn Source, value: &str, sensor: &Sensor) -> Result<Option<String>, SourceError> {
     let where_equal = conditions(sensor.iter().map(|(column, label)| (column.as_str(), label)));
     let mut rows = source.open(&Selection { columns: vec![value.to_owned()], where_equal, from_row: 0 })?;
@@ -90,7 +94,8 @@ impl Table<'_> {
             })?;
             let distinct = |at: usize| distinct_labels(&spans, at);
             let has_blank = |at: &usize| spans.keys().any(|labels| labels[*at].is_empty());
-            // With too many sensors, the column with the most labels is a row number.
+            // If there are too many sensors, assume that the column with the most distinct labels is a row
+            // number, and drop it.
             let counter =
                 || (0..names.len()).max_by_key(|at| distinct(*at)).filter(|_| spans.len() > MAX_INSTRUMENTS);
             if let Some(at) = (0..names.len()).find(has_blank).or_else(counter) {
@@ -117,7 +122,8 @@ impl Table<'_> {
         Ok(vec![Sensor::new()])
     }
 
-    /// Merge labels that differ in case if the source selects the same rows for them. The earliest spelling stays.
+    /// Merges labels that differ only in case, if the source selects the same rows for them. The form that
+    /// appears first is kept.
     fn merge_spellings(&self, names: &[&str], spans: &mut Spans) -> Result<(), SourceError> {
         let lower = |labels: &[String]| labels.join("\n").to_lowercase();
         let mut all: Vec<_> = std::mem::take(spans).into_iter().collect();
@@ -147,7 +153,7 @@ impl Table<'_> {
         Ok(None)
     }
 
-    /// The columns that may name sensors, by their names and by the first rows.
+    /// Returns the columns that may name sensors, judging by the column names and the first rows.
     fn label_columns<'c>(&self, columns: &'c [ColumnInfo]) -> Result<Vec<&'c str>, SourceError> {
         let may_hold_labels = |column: &&ColumnInfo| match column.kind {
             ColumnType::Text => true,

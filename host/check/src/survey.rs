@@ -1,11 +1,12 @@
-//! The values of columns in outline. They tell whether an unexplained column or an error code could change the verdict.
+//! Summaries of the values in columns. They show whether an unexplained column or an error code could change
+//! the verdict.
 
 use inquisitor_findings::INTERVALS_SEEN;
 use inquisitor_substrate::batch::{ColumnValues, MAX_BATCH_ROWS, Selection, Source, SourceError};
 
 use crate::sensors::is_present;
 
-/// Steps of a column that are kept to find its usual one.
+/// How many differences between consecutive values are kept to find a column's usual step.
 const MAX_STEPS: usize = 4096;
 
 /// A summary of one column of numbers.
@@ -13,7 +14,8 @@ const MAX_STEPS: usize = 4096;
 pub(crate) struct Survey {
     /// The least and the greatest value.
     pub(crate) range: Option<(f64, f64)>,
-    /// Whether it is neither a flag of 0 and 1, nor one whole number throughout.
+    /// Whether the values look like measurements: they are neither a flag of 0 and 1, nor one constant whole
+    /// number.
     pub(crate) is_measured: bool,
     last: f64,
     rises: bool,
@@ -58,7 +60,7 @@ impl Survey {
         (self.range, self.last) = (Some((least, greatest)), value);
     }
 
-    /// Whether the values run in one direction as times do, and would show a gap.
+    /// Returns whether the values are monotonic, as times are, and would show a gap if they were times.
     pub(crate) fn is_clock_with_gap(&self) -> bool {
         let shorter =
             self.steps.iter().filter(|step| INTERVALS_SEEN as f64 * **step < self.longest_step).count();

@@ -1,9 +1,11 @@
-//! Hides a host's secrets from other processes, which could read them in its environment or its options.
+//! Hides a host's secrets from other processes, which could read them from its environment or its command
+//! line.
 //!
-//! The system keeps the environment that a process was started with in `/proc/PID/environ`, where whoever may read
-//! the process's files can read it. It shows the options to everybody. Later changes by the process do not help. So a
-//! host that got secrets in either way restarts its program in place, with the same process id but without the
-//! secrets. They are passed through a pipe as standard input, which is empty once it was read.
+//! The system keeps a process's initial environment in `/proc/PID/environ`. Anyone who may read the process's
+//! files can read it, and the command line is visible to everybody. Changes that the process makes later do
+//! not help. So a host that received secrets in either way executes its program again, with the same process
+//! id but without the secrets. The secrets are passed through a pipe on standard input, which is empty once
+//! it has been read.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -20,9 +22,11 @@ use crate::settings::Settings;
 /// Set if the secrets are in standard input.
 const TAKEN: &str = "INQUISITOR_SECRETS_TAKEN";
 
-/// The host does not use it, but it may be set in the shell that starts the host.
+/// The variable with a client's API key. The host does not use this key, but the shell that starts the host
+/// may have it set.
 const CLIENT_KEY: &str = "INQUISITOR_KEY";
-/// Headers for the collector of traces; they usually hold keys. The variable for traces only takes precedence.
+/// The variables with headers for the trace collector, which usually contain keys. The first one is specific
+/// to traces and takes precedence.
 pub(crate) const TRACES_HEADERS: [&str; 2] =
     ["OTEL_EXPORTER_OTLP_TRACES_HEADERS", "OTEL_EXPORTER_OTLP_HEADERS"];
 
@@ -40,7 +44,7 @@ const OPTIONS: [&str; 11] = [
     "--ledger-key",
     "--ledger-key-file",
 ];
-/// The name of standard input in place of a file.
+/// The file name that means standard input.
 const INPUT: &str = "-";
 
 /// Move the host's keys and the secrets that it allows from options and environment into `args`. If there are any,
@@ -98,11 +102,12 @@ fn without_secrets(mut options: impl Iterator<Item = OsString>) -> Vec<OsString>
     kept
 }
 
-/// Returns only if it fails.
+/// Executes this program again, with the secrets on standard input. Returns only if that fails.
 fn start_again(secrets: &BTreeMap<&str, String>) -> anyhow::Error {
     let started = || -> anyhow::Result<std::io::Error> {
         let (input, mut output) = std::io::pipe()?;
-        // Nobody reads the pipe yet, so writing more than it holds would block for ever.
+        // Make the pipe non-blocking. It has no reader yet, so writing more than its capacity would block for
+        // ever.
         rustix::io::ioctl_fionbio(&output, true)?;
         output.write_all(&serde_json::to_vec(secrets)?).map_err(|error| match error.kind() {
             ErrorKind::WouldBlock => anyhow::anyhow!(
@@ -117,7 +122,8 @@ fn start_again(secrets: &BTreeMap<&str, String>) -> anyhow::Error {
             command.arg0(name);
         }
         for name in secrets.keys() {
-            // If the variable for the key file is set too, it named standard input.
+            // Remove the `_FILE` variable too. If it is also set, it named standard input, which has already
+            // been read.
             command.env_remove(name).env_remove(format!("{name}_FILE"));
         }
         Ok(command.args(without_secrets(arguments)).env(TAKEN, "1").stdin(Stdio::from(input)).exec())

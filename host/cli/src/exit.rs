@@ -8,9 +8,9 @@ use inquisitor_findings::finding::Verdict;
 pub(crate) const ERROR: u8 = 1;
 /// The command line is wrong, or the input cannot be read.
 pub(crate) const USAGE: u8 = 2;
-/// Nothing is wrong, but something is open.
+/// Nothing is wrong, but the result is inconclusive or incomplete.
 pub(crate) const UNDECIDED: u8 = 3;
-/// What was asked about does not hold.
+/// The claim that was checked is false.
 pub(crate) const FALSIFIED: u8 = 4;
 /// Interrupted from the keyboard: 128 + SIGINT, as in shells.
 pub(crate) const INTERRUPTED: u8 = 130;

@@ -26,7 +26,8 @@ const LOCAL: &str = "local";
 /// Loading plugins is reported only if it takes longer than this.
 const SILENCE: Duration = Duration::from_secs(2);
 
-/// The sandbox for a command that somebody waits for. Options or configuration name its cache.
+/// Creates the sandbox runtime for an interactive command. The cache folder comes from the options or the
+/// configuration.
 ///
 /// # Errors
 /// If the cache folder cannot be used, or the engine does not start on this machine.
@@ -54,7 +55,8 @@ pub(crate) fn runtime_config(cache_dir: Option<&Path>, settings: &Settings) -> R
     config
 }
 
-/// Every plugin that manifests can use. Built-in and large plugins wait for [`load_used`]. Files that are not plugins are reported on standard error.
+/// Returns the catalogue of all plugins that manifests can use. Built-in and large plugins are loaded later,
+/// by [`load_used`]. Files that are not plugins are reported on standard error.
 ///
 /// # Errors
 /// If a file or folder from the command line cannot be used.
@@ -102,7 +104,7 @@ pub(crate) async fn load(catalogue: &Catalogue, runtime: &Runtime, wanted: impl 
     }
 }
 
-/// Wait for work that may have to compile these plugins. Says so if it takes long.
+/// Waits for work that may have to compile these plugins, and prints a note if it takes long.
 pub(crate) async fn compiling<T>(plugins: &str, work: impl Future<Output = T>) -> T {
     noting_if_slow(
         &format!("note: compiling {plugins}; this happens once, and a large plugin takes a minute"),
@@ -124,8 +126,9 @@ pub(crate) async fn noting_if_slow<T>(text: &str, work: impl Future<Output = T>)
     }
 }
 
-/// Where the plugins are. The folders come from the command line, else from the configuration. The shipped plugins are used
-/// if neither names a folder, or if the list asks for them.
+/// Returns the locations of the plugins. The folders come from the command line, or else from the
+/// configuration. The shipped plugins are included if neither names a folder, or if the list of folders asks
+/// for them.
 pub(crate) fn plugin_files(sources: &PluginSources, settings: &Settings) -> PluginFiles {
     let named = if sources.plugin_dir.is_empty() { &settings.plugin_dir } else { &sources.plugin_dir };
     let mut folders: Vec<PathBuf> =
@@ -139,7 +142,8 @@ pub(crate) fn plugin_files(sources: &PluginSources, settings: &Settings) -> Plug
     PluginFiles { expected_folder, files: sources.plugin.clone(), built_in, folders }
 }
 
-/// The serial ports that a plan grants. For each name, an option wins over the manifest, and that over the configuration file.
+/// Resolves the serial ports that a plan grants. For each port name, an option takes precedence over the
+/// manifest, and the manifest over the configuration file.
 ///
 /// # Errors
 /// If a name has no device, or is ambiguous.

@@ -10,7 +10,7 @@ use inquisitor_ledger::Signer;
 use crate::secret::Secret;
 use crate::settings::{self, Settings};
 
-/// What to tell a user for whom [`local`] finds no key.
+/// The message for the user when [`local`] finds no key.
 pub(crate) const NO_KEY: &str = "no ledger key can be made in the configuration folder; set LEDGER_KEY to one that \
                                  `openssl rand -base64 32` prints";
 
@@ -31,11 +31,12 @@ fn parsed(given: Option<&Secret>, file: Option<&Path>) -> anyhow::Result<Option<
     secret.map(|secret| secret.expose().parse().map(Arc::new).with_context(source)).transpose()
 }
 
-/// The first of these: the environment, the settings, the key that a host has made in the data directory, and the user's own key.
-/// The last is made when it is first needed. The result is `None` if the user has no folder that takes it.
+/// Returns the ledger key for a local command. The sources are tried in this order: the environment, the
+/// settings, a key that a host created in the data directory, and the user's own key. The user's key is
+/// created on first use. The result is `None` if there is no folder in which it can be stored.
 ///
 /// # Errors
-/// If that key cannot be read.
+/// If the chosen key cannot be read.
 pub(crate) fn local(settings: &Settings, data_dir: Option<&Path>) -> anyhow::Result<Option<Arc<Signer>>> {
     let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
     let given = variable("LEDGER_KEY").and_then(|key| key.parse().ok());

@@ -36,12 +36,13 @@ pub(crate) struct Guard {
 /// If the level or the format is unknown, or the collector's address is not a URL.
 pub(crate) fn start(cli: &Cli, settings: &Settings) -> anyhow::Result<Guard> {
     let host = Host::of(&cli.command, settings);
-    // A command reports problems with a host's certificate as its own error.
+    // Silence the certificate verifier, because a command reports problems with a host's certificate as its
+    // own error.
     let usual =
         if matches!(cli.command, Command::Serve(_)) { "info" } else { "warn,rustls_platform_verifier=off" };
     let level = cli.global.log_level.as_deref().or(settings.log_level.as_deref()).unwrap_or(usual);
     let events = filter(level).with_context(|| format!("log level `{level}`"))?;
-    // Spans pass at every level, because a warning must say which inquiry it belongs to.
+    // Enable spans at every log level, because a warning needs its span to show which inquiry it belongs to.
     let shown = events.or(spans());
     let format = match (cli.global.log_format, settings.log_format.as_deref()) {
         (Some(format), _) => format,
@@ -100,7 +101,7 @@ impl<W: io::Write> io::Write for OneLine<W> {
     }
 }
 
-/// Who logs; empty for commands other than `serve`.
+/// The identity of the host that writes the log. It is empty for commands other than `serve`.
 #[derive(Default)]
 struct Host {
     member: Option<String>,
@@ -122,7 +123,8 @@ impl Host {
     }
 }
 
-/// Our own spans: they say which inquiry, step or request an event belongs to.
+/// Returns a filter for Inquisitor's own spans. They identify the inquiry, step or request that an event
+/// belongs to.
 fn spans() -> FilterFn<impl Fn(&tracing::Metadata<'_>) -> bool> {
     filter_fn(|metadata| metadata.is_span() && metadata.target().starts_with("inquisitor"))
         .with_max_level_hint(LevelFilter::INFO)
@@ -141,9 +143,9 @@ fn filter(text: &str) -> anyhow::Result<EnvFilter> {
             "`{word}` is none of off, error, warn, info, debug and trace; for a part of the program write `{word}=debug`"
         );
     }
-    // At `info`, others' code logs only warnings. openraft is off: while a member is away, it warns many times a
-    // second of messages that do not arrive, and the conductor reports that once. Database clients log the server's
-    // answers, which may contain secrets.
+    // At `info`, dependencies log only warnings. openraft is switched off, because it warns about undelivered
+    // messages many times a second while a member is down. The conductor reports that once. Database clients
+    // are limited to warnings, because they log the server's responses, which may contain secrets.
     let own = |part: &str| match part.trim() {
         "info" => "warn,inquisitor=info,openraft=off".to_owned(),
         "warn" => "warn,openraft=off".to_owned(),

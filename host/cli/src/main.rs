@@ -1,7 +1,7 @@
-//! The `inquisitor` command: parses the command line and calls one file of `commands/` for each subcommand.
+//! The `inquisitor` command. It parses the command line and calls the subcommand's file in `commands/`.
 //!
-//! How an inquiry runs is the engine's business, not this crate's. Where to start reading: `args/` for the options,
-//! `host.rs` for how the parts are put together in this process, `client/` for how a host is asked.
+//! This crate does not decide how an inquiry runs; the engine does. Start reading at `args/` for the options,
+//! `host.rs` for how the parts are assembled in this process, and `client/` for requests to a host.
 
 mod args;
 mod client;

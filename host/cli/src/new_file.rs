@@ -19,7 +19,7 @@ pub(crate) struct NewFile {
 
 impl NewFile {
     pub(crate) fn begin(path: &Path) -> anyhow::Result<Self> {
-        // Renaming the draft would replace a device or a pipe, too.
+        // Refuse anything but a regular file, because the final rename would replace a device or a pipe too.
         if path.metadata().is_ok_and(|there| !there.is_file()) || path == Path::new("-") {
             bail!("{} is not a plain file; choose another name", path.display());
         }
@@ -29,13 +29,14 @@ impl NewFile {
         }
         // The umask applies, as for any other new file.
         let draft = tempfile::Builder::new().permissions(Permissions::from_mode(0o666)).tempfile_in(folder);
-        // The error would name the draft.
+        // Keep only the error's kind, because its message would name the temporary file.
         let draft =
             draft.map_err(|error| std::io::Error::from(error.kind())).with_context(|| cannot(path))?;
         Ok(Self { draft, path: path.to_owned() })
     }
 
-    /// Begins a bundle. It replaces only an earlier bundle or report: `--bundle *.csv` names a logger's export.
+    /// Starts a bundle file. Only an earlier bundle or report may be overwritten, because a slip such as
+    /// `--bundle *.csv` would name a logger's export.
     pub(crate) fn bundle(path: &Path) -> anyhow::Result<Self> {
         let new = Self::begin(path)?;
         let is_own = || {

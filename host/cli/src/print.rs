@@ -65,8 +65,8 @@ pub(crate) fn json_line(value: &serde_json::Value) -> anyhow::Result<()> {
     text(&without_controls(value.to_string()))
 }
 
-/// Escapes characters that JSON allows in texts but that terminals obey or hide: control characters above the first
-/// 32, marks that change the direction of writing, and invisible characters.
+/// Escapes characters that JSON allows in strings but that terminals interpret or hide: control characters
+/// beyond the first 32, bidirectional marks, and invisible characters.
 fn without_controls(json: String) -> String {
     if !json.chars().any(is_no_text) {
         return json;
@@ -89,8 +89,8 @@ fn is_no_text(c: char) -> bool {
     c != '\n' && matches!(inquisitor_report::printable(c.encode_utf8(&mut [0; 4])), Cow::Owned(_))
 }
 
-/// Print text from strangers as it is. On a terminal, control characters are made visible, because the terminal would
-/// obey them.
+/// Prints untrusted text. On a terminal, control characters are made visible, because the terminal would
+/// interpret them. Elsewhere the text is unchanged.
 ///
 /// # Errors
 /// If standard output is closed.

@@ -1,4 +1,4 @@
-//! What a person sees while an inquiry runs, on standard error: bars on a terminal, lines elsewhere.
+//! Shows the progress of an inquiry on standard error: as bars on a terminal, and as lines elsewhere.
 
 use std::collections::HashMap;
 use std::io::IsTerminal;
@@ -28,7 +28,8 @@ pub(crate) enum Progress {
     StepLog { step: String, line: String, is_warning: bool },
     /// An attempt failed and another follows.
     StepRetried { step: String, attempt: u32, failure: String, wait_ms: Option<u64> },
-    /// A step is recorded. Only the first round of a continuous inquiry counts as one of its steps.
+    /// A step is recorded. In a continuous inquiry, only the first round advances the count of finished
+    /// steps.
     StepRecorded { step: String, round: u32, readings: usize, failure: Option<String>, took_ms: Option<u64> },
     /// A message about the whole inquiry.
     Note(String),
@@ -110,7 +111,8 @@ fn of_engine(event: Event) -> Option<Progress> {
     })
 }
 
-/// The tenth of its work and the message that each step reported last. A log needs no line for every percent.
+/// The progress that each step reported last, rounded down to tenths, and its message. This avoids a log line
+/// for every percent.
 #[derive(Default)]
 struct Tenths(Mutex<HashMap<String, (f64, String)>>);
 
@@ -142,7 +144,7 @@ impl Bars {
             Progress::Started { steps, recorded } => {
                 self.total.set_length(*steps as u64);
                 self.total.set_position(*recorded as u64);
-                // The clock goes on while the finding is drawn, after the last step.
+                // Keep the elapsed time ticking while the finding is computed after the last step.
                 self.total.enable_steady_tick(Duration::from_millis(500));
             }
             Progress::StepStarted { step } => self.start(step),
@@ -226,12 +228,13 @@ pub(crate) fn of_bytes(file: &Path, length: u64, quiet: bool) -> ProgressBar {
         .with_prefix(file.file_name().unwrap_or_default().to_string_lossy().into_owned())
 }
 
-/// The style of a bar. If a template did not parse, the bar would only look plainer.
+/// Returns the bar style for a template, or the default style if the template does not parse.
 pub(crate) fn style(template: &str) -> ProgressStyle {
     ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
 }
 
-/// The progress as a line; `None` if a line would say nothing new. Names and texts may come from strangers.
+/// Formats progress as a line, or returns `None` for an event that needs no line. Names and texts are
+/// untrusted, so they are escaped.
 fn line(progress: &Progress) -> Option<String> {
     let line = match progress {
         Progress::Started { steps, recorded: 0 } => format!("running {}", counted(*steps, "step")),

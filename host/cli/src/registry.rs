@@ -7,11 +7,12 @@ use inquisitor_registry::{Client, Login, Reference};
 
 use crate::transport::Direct;
 
-/// The reference that stands in place of a file; `None` if it is a file.
+/// Parses a file argument as a registry reference. Returns `None` if the argument is an ordinary path.
 pub(crate) fn reference(file: &Path) -> anyhow::Result<Option<Reference>> {
     Ok(match file.to_str() {
         Some(text) if Reference::is_meant(text) => Some(text.parse()?),
-        // As `plugin publish` prints it, and as cosign takes it.
+        // Accept a digest reference without `oci://`, which is the form that `plugin publish` prints and
+        // cosign accepts.
         Some(text) if text.contains("@sha256:") && !file.exists() => Some(format!("oci://{text}").parse()?),
         _ => None,
     })

@@ -38,7 +38,7 @@ pub(crate) struct Settings {
     pub(crate) own_name: Vec<String>,
     pub(crate) allow_origin: Vec<Origin>,
     pub(crate) external_url: Option<String>,
-    /// It may contain a login.
+    /// The URL of the time-stamping authority. It is a secret because it may contain a login.
     pub(crate) timestamp_url: Option<Secret>,
     pub(crate) manifest_dir: Option<PathBuf>,
     pub(crate) substrate_dir: Option<PathBuf>,
@@ -125,7 +125,8 @@ pub(crate) fn load(asked: Option<&Path>) -> anyhow::Result<Settings> {
     Ok(settings)
 }
 
-/// Parse the settings. An error only says the line's number, because the line may hold a key.
+/// Parses the settings. An error gives the line number but does not quote the line, because the line may hold
+/// a key.
 fn parse(text: &str) -> anyhow::Result<Settings> {
     toml::from_str(text).map_err(|error| {
         let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Tables for people: aligned columns without borders. Cells may come from strangers, so they are made printable.
+//! Text tables with aligned columns and no borders. Cells may be untrusted, so they are made printable.
 
 use std::io::IsTerminal as _;
 
@@ -45,7 +45,7 @@ impl Table {
         self.table.add_row(cells.into_iter().map(shown).collect::<Vec<_>>());
     }
 
-    /// The table as text, or `none` if it has no rows.
+    /// Returns the table as text, or the text `none` if the table has no rows.
     pub(crate) fn text(&self, none: &str) -> String {
         if self.table.is_empty() {
             return none.to_owned();

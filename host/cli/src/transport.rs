@@ -8,7 +8,7 @@ use inquisitor_net::http::{Destination, Exchange, Transport};
 use inquisitor_net::networks::is_reserved;
 
 const CONNECT: Duration = Duration::from_secs(15);
-/// The time of one request, which may carry a whole component.
+/// The timeout of one request, which may carry a whole component.
 const TIMEOUT: Duration = Duration::from_secs(600);
 
 pub(crate) struct Direct;

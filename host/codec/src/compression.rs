@@ -2,10 +2,10 @@
 
 use std::io::{self, Read as _};
 
-/// Decompresses bytes that may be from anybody.
+/// Decompresses untrusted bytes.
 ///
 /// # Errors
-/// If they are damaged, or give more than `most` bytes.
+/// Fails if the bytes are damaged or decompress to more than `most` bytes.
 pub fn decompress(compressed: &[u8], most: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     zstd::Decoder::with_buffer(compressed)?.take(most as u64 + 1).read_to_end(&mut bytes)?;

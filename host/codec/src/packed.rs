@@ -1,7 +1,9 @@
-//! The times and values of a logger in about a byte each, without loss. This is many times quicker than an [archive](crate::archive).
+//! Lossless packing of a logger's times and values into about one byte each. This is many times faster than
+//! an [archive](crate::archive).
 //!
-//! Times are the changes of their distance, as zigzag LEB128. Values begin with their number of decimal places, and follow as integers
-//! in the same form. Values that have no short decimal form begin with 255, and follow as little-endian `f64`.
+//! Times are stored as second differences, in zigzag LEB128. Packed values begin with the number of decimal
+//! places, followed by the values as integers in the same encoding. If the values have no short decimal form,
+//! the first byte is 255 and they follow as little-endian `f64`.
 
 use inquisitor_values::Timestamp;
 
@@ -9,7 +11,8 @@ const BINARY: u8 = u8::MAX;
 /// The most decimal places with which a number is stored as an integer.
 const MAX_PLACES: u8 = 9;
 
-/// The fewest decimal places that give all numbers exactly, and the numbers in units of the last place.
+/// Returns the fewest decimal places that represent all numbers exactly, and the numbers as integers in units
+/// of the last place.
 pub(crate) fn decimals(numbers: &[f64]) -> Option<(u8, Vec<i64>)> {
     let mut integers = Vec::with_capacity(numbers.len());
     let places = (0..=MAX_PLACES).find(|places| {
@@ -81,7 +84,7 @@ pub(crate) fn count_times(packed: &[u8]) -> usize {
     packed.iter().filter(|byte| **byte < 0x80).count()
 }
 
-/// The reverse of [`pack_times`]. Other bytes give other times.
+/// The inverse of [`pack_times`]. Bytes from elsewhere cause no error, but decode to arbitrary times.
 pub fn unpack_times(packed: &[u8]) -> Vec<Timestamp> {
     unpack_integers(packed).into_iter().map(Timestamp::from_nanos).collect()
 }

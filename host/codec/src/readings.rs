@@ -1,7 +1,8 @@
 //! The readings of an attempt as a blob.
 //!
-//! A blob is the JSON of its [`Observation`], which every version reads, or has columns, which are far quicker to write and
-//! to read. [`Encoding::of`] chooses. In columns, all numbers are in little-endian order:
+//! A blob is either the JSON of its [`Observation`], which every version reads, or a set of columns, which
+//! are far quicker to write and to read. [`Encoding::of`] chooses between the two. In columns, all numbers
+//! are in little-endian order:
 //!
 //! | bytes | content |
 //! |---|---|
@@ -19,10 +20,12 @@ use inquisitor_values::{DataFormat, MAX_BLOB_BYTES, Timestamp};
 
 use crate::packed;
 
-/// Largest readings, in bytes of JSON, that lie in the log entry itself. Larger ones go to a blob.
+/// The maximum size of readings that are stored in the log entry itself, in bytes of JSON. Larger sets go to
+/// a blob.
 pub const MAX_INLINE_READINGS_BYTES: usize = 16 << 10;
 
-/// Most readings that are stored as JSON. Versions that read no columns never recorded more.
+/// The maximum number of readings that are stored as JSON. Versions that cannot read columns never recorded
+/// more.
 pub const MAX_JSON_READINGS: usize = 1_000_000;
 
 const MAGIC: &[u8; 8] = b"INQCOLS1";
@@ -40,11 +43,11 @@ pub enum Encoding {
 }
 
 impl Encoding {
-    /// The encoding for this many readings in a cluster that has this format. Speed alone is no reason to switch the
-    /// format, because that ends rollback.
+    /// Chooses the encoding for this many readings in a cluster with the data format `format`. The cluster's
+    /// format is never upgraded for speed alone, because an upgrade rules out a rollback.
     pub fn of(readings: usize, format: DataFormat) -> Self {
         match format {
-            // Fewer readings may fit into their record, where they are JSON.
+            // A smaller number of readings may fit inline in the record, which stores them as JSON.
             _ if format >= DataFormat::V9 && readings > MAX_INLINE_READINGS_BYTES / 16 => Self::Packed,
             _ if format >= DataFormat::V3 && readings > MAX_INLINE_READINGS_BYTES => Self::Columns,
             _ if readings > MAX_JSON_READINGS => Self::Columns,
@@ -61,7 +64,7 @@ pub fn encode_readings(observation: &Observation, encoding: Encoding) -> Option<
     }
 }
 
-/// Why a blob holds no readings.
+/// The reason why a blob cannot be decoded into readings.
 #[derive(Debug, thiserror::Error)]
 pub enum DecodeError {
     /// The JSON is not that of an observation.
@@ -162,7 +165,8 @@ fn take<'a, const N: usize>(rest: &mut &'a [u8]) -> Result<&'a [[u8; N]], Decode
     Ok(list.as_chunks().0)
 }
 
-/// Refuses to grow beyond [`MAX_BLOB_BYTES`]. JSON may be six times as large as its texts.
+/// A buffer that refuses to grow beyond [`MAX_BLOB_BYTES`]. Escaping can make JSON six times as large as the
+/// texts in it.
 struct Bounded(Vec<u8>);
 
 impl Write for Bounded {
@@ -184,7 +188,7 @@ mod tests {
 
     const JSON: &str = r#"{"readings":[{"quantity":"door","value":{"text":"open"},"unit":"1","confidence":1.0}],"series":[{"quantity":"level","unit":"m","times":[-1,2],"values":[0.5,-2.0],"uncertainties":[0.25],"confidence":0.5,"attributes":{"tank":{"integer":3}}}]}"#;
 
-    /// Stored data have these bytes, so they must be read for ever.
+    /// Existing stored data has these bytes, so every future version must be able to read them.
     fn stored_columns() -> Vec<u8> {
         let head = r#"{"readings":[{"quantity":"door","value":{"text":"open"},"unit":"1","confidence":1.0}],"series":[{"quantity":"level","unit":"m","values":[],"confidence":0.5,"attributes":{"tank":{"integer":3}}}]}"#;
         let words = [2, u64::MAX, 2, 2, 0x3fe0 << 48, 0xc000 << 48, 1, 0x3fd0 << 48].map(u64::to_le_bytes);

@@ -71,7 +71,7 @@ const LARGE: usize = 250;
 
 /// A member of the cluster, and the journal of the engine in the same process.
 ///
-/// Dropping it stops the member at once, as a crash would; [`Conductor::shutdown`] stops it in good order.
+/// Dropping it stops the member at once, as a crash would; [`Conductor::shutdown`] stops it cleanly.
 pub struct Conductor {
     node: Arc<Node>,
     log: Arc<Shared>,
@@ -82,7 +82,7 @@ pub struct Conductor {
     signer: Arc<Signer>,
 }
 
-/// What was opened on the disk.
+/// The stores that were opened in the data directory.
 struct Opened {
     log_store: RaftLog,
     state: Arc<StateStore>,
@@ -102,13 +102,14 @@ impl Conductor {
         Self::open(config).await
     }
 
-    /// Opens a data directory, or creates it. With a single member, this returns once the member leads and has applied all
-    /// that was ever acknowledged. With a member of a cluster, it returns at once, and the member finds the others in the
-    /// background; [`Conductor::obstacles`] says how far it is.
+    /// Opens a data directory, or creates it. For a single member, this returns once the member leads and has
+    /// applied every acknowledged command. For a cluster member, it returns at once, and the member finds its
+    /// peers in the background. [`Conductor::obstacles`] reports the progress.
     ///
     /// # Errors
-    /// If another process holds the directory, it is not ours, has a newer format, or its files cannot be used; if the list
-    /// of members is wrong, or the member cannot listen on its address.
+    /// If another process holds the directory, or the directory is not a data directory, has a newer format
+    /// or has unusable files. Also if the list of members is wrong, or the member cannot listen on its
+    /// address.
     pub fn open(config: ConductorConfig) -> BoxFuture<'static, Result<Self>> {
         Box::pin(async move {
             let raft_config = Arc::new(config.raft(&config.node_name)?);
@@ -162,7 +163,7 @@ impl Conductor {
     pub fn shutdown(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             if let Some(running) = self.node.running() {
-                // Without a majority there is no answer until Raft stops.
+                // Use a timeout, because without a majority the commands get no answer until Raft stops.
                 if timeout(STOP_TIMEOUT, running.proposer.stop()).await.is_err() {
                     tracing::warn!("commands that wait for a majority are broken off");
                 }
@@ -183,7 +184,7 @@ impl Conductor {
                 state.and(log)
             });
             if let Err(error) = closed.await {
-                // Nothing acknowledged is lost: the log was durable before.
+                // No acknowledged command is lost, because the log was already durable.
                 tracing::warn!(
                     error = chain(&error),
                     "the data files were not closed cleanly; they are checked at the next start"
@@ -192,12 +193,13 @@ impl Conductor {
         })
     }
 
-    /// Deletes the blobs of this member that the state does not name and that nobody has put or named for `older_than`,
-    /// which is at least [`crate::MIN_SWEEP_AGE`].
+    /// Deletes this member's unused blobs. A blob is unused if the state does not refer to it, and it was
+    /// neither stored nor referred to within `older_than`. That age must be at least
+    /// [`crate::MIN_SWEEP_AGE`].
     ///
     /// # Errors
-    /// If the age is too small, this member hears no leader or has not applied all of its log, a backup is being made, or
-    /// something cannot be read or removed.
+    /// If the age is too small, this member hears from no leader or has not applied all of its log, a backup
+    /// is being made, or something cannot be read or removed.
     pub fn sweep_blobs(&self, older_than: Duration) -> BoxFuture<'_, Result<Swept>> {
         Box::pin(async move {
             let running = self.node.joined()?;
@@ -213,7 +215,8 @@ impl Conductor {
                 ));
             }
             let logged = running.metrics().last_log_index;
-            // A busy member always has an entry that is not applied yet. The sweep refuses if this wait was in vain.
+            // Wait for the entries logged so far, because a busy member always has some that are not applied
+            // yet. If the wait times out, the sweep refuses to run.
             let mut applied = self.node.published.applied.subscribe();
             let _ = timeout(APPLY_TIMEOUT, applied.wait_for(|applied| *applied >= logged).map(drop)).await;
             let blobs = self.node.blobs.clone();
@@ -231,9 +234,9 @@ impl Conductor {
         self.read(move |store| meter.lock().measure(store, &blobs)).await
     }
 
-    /// Begins a backup of all that is committed before this call, with all blobs that it names. First copies the state
-    /// inside the data directory, and fetches missing blobs from other members. Until the returned value is dropped, no blob
-    /// is swept away here. `at` is the time, in nanoseconds since the Unix epoch.
+    /// Begins a backup of everything that was committed before this call, with all blobs that the state
+    /// refers to. It first copies the state inside the data directory, and fetches missing blobs from other
+    /// members. This member sweeps no blobs until the returned value is dropped. `at` is the time.
     ///
     /// # Errors
     /// If no leader and majority answered, nothing was ever committed, or a blob cannot be fetched.
@@ -263,8 +266,9 @@ impl Conductor {
         })
     }
 
-    /// Returns the reason once consensus has ended by itself: a file could not be written, or is damaged, or the member must
-    /// join anew. The member then does nothing more. Opened again, it goes on if the disk allows it.
+    /// Waits until consensus ends by itself, and returns the reason: a file could not be written or is
+    /// damaged, or the member must rejoin the cluster. The member does nothing after that. If it is reopened,
+    /// it continues, provided that the disk allows it.
     pub fn failed(&self) -> BoxFuture<'_, String> {
         Box::pin(async move {
             tokio::select! {
@@ -278,10 +282,10 @@ impl Conductor {
         })
     }
 
-    /// Makes a snapshot now. With the next command, the log is purged up to the snapshot before.
+    /// Makes a snapshot now. With the next command, the log is purged up to the previous snapshot.
     ///
     /// # Errors
-    /// When Raft has stopped or has not started.
+    /// If Raft has stopped or has not started.
     pub async fn snapshot(&self) -> Result<()> {
         let asked = self.node.joined()?.raft.trigger().snapshot().await;
         asked.map_err(|error| ConductorError::Consensus(error.to_string()))
@@ -296,7 +300,7 @@ impl Conductor {
     }
 }
 
-/// Opens what is on the disk. Blocking.
+/// Opens the stores in the data directory. Blocking.
 fn open_disk(data_dir: &Path, node_name: &str) -> Result<Opened> {
     let layout = Layout::prepare(data_dir)?;
     rejoin::clear_if_marked(data_dir, &layout)?;
@@ -304,12 +308,13 @@ fn open_disk(data_dir: &Path, node_name: &str) -> Result<Opened> {
     let log_store = RaftLog::open(&layout.log)?;
     layout.upgrade(data_dir)?;
     let state = Arc::new(StateStore::open(&layout.state)?);
-    // redb syncs what is in its files, and not the names of new ones.
+    // Sync the directory, because redb syncs the content of its files but not the directory entries of new
+    // files.
     sync_dir(data_dir).map_err(ConductorError::io("sync", data_dir))?;
     check_together(&layout, &log_store, &state)?;
     let identity = Identity::load(state.file(), node_name)?;
     snapshot::resume_install(&state, &layout.snapshots, log_store.purged())?;
-    // At a start, because moving a large state takes long, and nobody could read meanwhile.
+    // Compact at startup, because compacting a large state takes long and blocks all reads.
     if let Err(error) = state.compact_if_wasteful() {
         tracing::warn!(error = chain(&error), "free space of the state could not be given back");
     }
@@ -318,8 +323,8 @@ fn open_disk(data_dir: &Path, node_name: &str) -> Result<Opened> {
     Ok(Opened { log_store, state, machine, identity, blobs, files: layout })
 }
 
-/// Refuses to go on if the log or the state was lost. With a new state the member would wait for ever, since its id would
-/// not be among the voters. With a new log it would forget its votes.
+/// Fails if only one of the log and the state was lost. With a new state, the member would get a new id that
+/// is not among the voters, and wait for ever. With a new log, it would forget its votes.
 fn check_together(layout: &Layout, log: &RaftLog, state: &StateStore) -> Result<()> {
     let has_identity = Identity::read(state.file())?.is_some();
     if !log.is_new() && !has_identity {
@@ -364,8 +369,8 @@ async fn lead(node: &Node) -> Result<()> {
         )));
     }
     if initialized {
-        // A member that led when it stopped leads again at once. Any other stands for election: as the only voter it need
-        // not wait for a leader.
+        // A member that was the leader when it stopped leads again at once. Otherwise trigger an election
+        // now, because the only voter need not wait for another leader.
         if state != ServerState::Leader {
             raft.trigger().elect().await.map_err(|error| failed("cannot stand for election", &error))?;
         }
@@ -428,7 +433,8 @@ impl AttemptStore for Conductor {
     }
 
     async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
-        // The lease says which rows are read, and may not be applied here yet.
+        // Catch up first. The lease determines which rows are read, and this member may not have applied it
+        // yet.
         if !self.is_alone() {
             self.linearize().await?;
         }

@@ -10,7 +10,7 @@ use openraft::{AnyError, StorageIOError};
 /// The result of most functions in this crate.
 pub(crate) type Result<T, E = ConductorError> = std::result::Result<T, E>;
 
-/// What went wrong, where, and what to do.
+/// An error of the conductor. Its message says what went wrong, where, and what to do.
 #[derive(Debug, thiserror::Error)]
 pub enum ConductorError {
     /// Another process has the directory.
@@ -33,7 +33,7 @@ pub enum ConductorError {
         "{what} has format {found}, this program reads up to format {supported}; run the newer program that wrote it"
     )]
     NewerFormat {
-        /// What has the format.
+        /// The data that have the newer format.
         what: String,
         /// Its format.
         found: u32,
@@ -43,7 +43,7 @@ pub enum ConductorError {
     /// The operating system refused.
     #[error("cannot {doing} {}", path.display())]
     Io {
-        /// What was tried, as `create`.
+        /// The operation that was tried, such as `create`.
         doing: &'static str,
         /// On which file or directory.
         path: PathBuf,
@@ -67,21 +67,21 @@ pub enum ConductorError {
     Damaged {
         /// What is damaged.
         what: String,
-        /// How it shows.
+        /// The symptom of the damage.
         problem: String,
     },
-    /// A backup is not whole, or not one.
+    /// A file is incomplete or damaged, or is not a backup.
     #[error("the backup cannot be used: {part}: {problem}; take another one")]
     Backup {
-        /// The part of it.
+        /// The affected part of the backup.
         part: String,
-        /// How it shows.
+        /// The problem with that part.
         problem: String,
     },
     /// There is nothing to back up, or not on this member.
     #[error("no backup can be made: {0}")]
     NoBackup(String),
-    /// A command has no stored form.
+    /// A command cannot be encoded or stored.
     #[error("the command cannot be stored: {0}")]
     Command(String),
     /// A sweep was asked to delete what may still be in use.
@@ -108,7 +108,7 @@ pub enum ConductorError {
     /// Raft gave no answer.
     #[error("consensus: {0}")]
     Consensus(String),
-    /// The ledger has no such position, or an entry no canonical form.
+    /// The ledger has no such position, or an entry has no canonical form.
     #[error(transparent)]
     Ledger(#[from] LedgerError),
 }
@@ -125,7 +125,7 @@ impl ConductorError {
         Self::Damaged { what: what.into(), problem: problem.to_string() }
     }
 
-    // As above.
+    // Takes `problem` by value, so that callers can map an error straight into it.
     #[allow(clippy::needless_pass_by_value)]
     pub(crate) fn backup(part: &str, problem: impl ToString) -> Self {
         Self::Backup { part: part.to_owned(), problem: problem.to_string() }

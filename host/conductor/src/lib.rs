@@ -1,9 +1,9 @@
-//! The conductor: Raft, the state that it agrees on, and the engine's journal on top.
+//! The conductor: Raft, the replicated state, and the engine's journal on top of them.
 //!
-//! What it is: the one place where commands become durable, ordered and final. [`Conductor`] implements the engine's
-//! [`Journal`](inquisitor_journal::Journal) as a member of a Raft cluster; one that is alone is a cluster of one, by
-//! the same code. What it is not: it runs no steps, knows no HTTP, and decides nothing by the clock: every time comes with a
-//! command.
+//! The conductor is the one place where commands become durable, ordered and final. [`Conductor`] implements
+//! the engine's [`Journal`](inquisitor_journal::Journal) as a member of a Raft cluster. A single host is a
+//! cluster of one, and runs the same code. The conductor runs no steps and knows no HTTP. It decides nothing
+//! by the clock, because every timestamp comes with a command.
 //!
 //! Only this crate knows openraft and redb; neither shows in its interface.
 //!

@@ -16,9 +16,10 @@ pub(crate) const COMMAND_FORMAT: u16 = LOG_ENTRY.number(DataFormat::V2);
 pub(crate) const CHECKS_REVOCATION: u16 = 3;
 /// From this format on, the later rounds of a continuous inquiry share a ledger entry.
 pub(crate) const GATHERS_ROUNDS: u16 = 6;
-/// From this format on, a submission notes the memory that its plan takes.
+/// From this format on, a submission records how much memory its plan needs.
 pub(crate) const WEIGHS_PLANS: u16 = 7;
-/// From this format on, every pushed row is read or reported: none is taken after a cancellation, and failed rounds are noted.
+/// From this format on, every pushed row is either read or reported. Pushes are refused after a cancellation,
+/// and failed rounds are recorded.
 pub(crate) const TRACKS_UNREAD_ROWS: u16 = 7;
 
 /// Commands that are committed together, as one log entry. openraft 0.9 makes each entry durable before it takes the next,
@@ -31,7 +32,7 @@ pub(crate) struct Batch {
     pub(crate) changes: Vec<Bytes>,
 }
 
-/// What became of a batch's commands, in their order; empty for an entry that holds none.
+/// The results of a batch's commands, in order. Empty for an entry without commands.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Answers(pub(crate) Vec<Applied>);
 

@@ -1,5 +1,6 @@
-//! What a finding of a continuous inquiry was drawn from, beside its readings. It is stored with the finding, so that the finding can
-//! be drawn again. An inquiry that runs once needs none: its records are all there is.
+//! The basis of a continuous inquiry's finding: the inputs that it was computed from, apart from the
+//! readings. The basis is stored with the finding, so that the finding can be recomputed. An inquiry that
+//! runs once needs no basis, because its records are its only input.
 
 use std::collections::BTreeSet;
 
@@ -27,21 +28,21 @@ pub(crate) struct JudgedRound {
     /// Position in the plan.
     pub(crate) step: usize,
     pub(crate) round: u32,
-    /// The time of its readings that have none.
+    /// The time to use for the round's readings that have no time of their own.
     pub(crate) time: Timestamp,
 }
 
 /// The basis of the finding of a period.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PeriodBasis {
-    /// The start of the period, in nanoseconds since the Unix epoch.
+    /// The start of the period.
     pub from: Timestamp,
     /// Its end, exclusive.
     pub until: Timestamp,
-    /// The earlier periods that gave the lead-in, newest first.
+    /// The earlier periods that supplied the lead-in readings, newest first.
     pub earlier: Vec<EarlierPeriod>,
     pub(crate) unread: Summary,
-    /// What the host remarked on the bounds of the period.
+    /// The host's remarks about the bounds of the period.
     pub(crate) remarks: Vec<String>,
     /// The details of `remarks`. A basis of an earlier release has none.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Vec::is_empty")]
@@ -69,14 +70,14 @@ impl PeriodBasis {
 pub struct Edit {
     /// The inquiry whose plan was replaced.
     pub predecessor: InquiryId,
-    /// When, in nanoseconds since the Unix epoch.
+    /// When it happened.
     pub at: Timestamp,
 }
 
 /// A period that ended before the one that is judged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EarlierPeriod {
-    /// Its end, in nanoseconds since the Unix epoch.
+    /// Its end.
     pub until: Timestamp,
     /// SHA-256 of its stored readings.
     pub readings: Digest,

@@ -1,4 +1,4 @@
-//! Reads and commits for callers to whom a missing inquiry or a refusal is an error.
+//! Journal helpers for callers that treat a missing inquiry or a refusal as an error.
 
 use inquisitor_journal::{Applied, Command, Inquiry, Journal};
 use inquisitor_values::InquiryId;
@@ -9,7 +9,8 @@ pub(crate) async fn load(journal: &dyn Journal, id: &InquiryId) -> Result<Inquir
     journal.inquiry(id).await?.ok_or_else(|| EngineError::NoSuchInquiry(id.to_string()))
 }
 
-/// `doing` describes the command in the message of a refusal.
+/// Proposes a command and turns a refusal into an error. `doing` describes the command in that error's
+/// message.
 pub(crate) async fn commit(
     journal: &dyn Journal,
     doing: &'static str,

@@ -29,8 +29,9 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// An engine that records in `journal`. Reports that manifests write to files go beneath `artifact_root`, into a folder for each
-    /// tenant. Without it, manifests write where they say, which is only for a host with one user.
+    /// Creates an engine that records in `journal`. Reports that manifests write to files go beneath
+    /// `artifact_root`, into a folder for each tenant. Without `artifact_root`, a manifest can write to any
+    /// path, which is suitable only for a host with one user.
     pub fn new(
         journal: Arc<dyn Journal>,
         executor: Arc<LocalExecutor>,
@@ -39,7 +40,8 @@ impl Engine {
         Self::around(Concluder::new(journal, executor, artifact_root, Clock::Wall))
     }
 
-    /// An engine for simulations. Its schedule follows Tokio's clock, which a test can pause, and it is `now` at this moment.
+    /// Creates an engine for simulations. Its schedule follows Tokio's clock, which a test can pause. The
+    /// simulated time starts at `now`.
     pub fn simulated(journal: Arc<dyn Journal>, executor: Arc<LocalExecutor>, now: Timestamp) -> Self {
         let clock = Clock::Timer { epoch: now, start: tokio::time::Instant::now() };
         Self::around(Concluder::new(journal, executor, None, clock))
@@ -60,7 +62,7 @@ impl Engine {
         &self.driver.concluder.executor
     }
 
-    /// The notices of verdicts that the journal cannot keep yet.
+    /// Returns the verdict notices that the journal cannot store yet.
     pub fn unsaved_notices(&self) -> Arc<UnsavedNotices> {
         self.driver.unsaved.clone()
     }
@@ -95,8 +97,8 @@ impl Engine {
         self.pool().step_slots(self.executor().offered_slots())
     }
 
-    /// Draws the finding of the period that is running. The result is `None` unless the inquiry runs and has periods. Any member can
-    /// do this, and nothing is stored.
+    /// Computes the finding of the current period. Returns `None` unless the inquiry is running and has
+    /// periods. Any member can do this, and nothing is stored.
     ///
     /// # Errors
     /// If the journal cannot be read, or the finding takes too long.
@@ -108,10 +110,12 @@ impl Engine {
         Box::pin(asked::running_period(&self.driver.concluder, id, purpose))
     }
 
-    /// The same for a range that these inquiries cover.
+    /// Like [`Self::running_period`], but computes the finding for a time range that the inquiries in
+    /// `revisions` cover.
     ///
     /// # Errors
-    /// Also if the range lies outside the record, or has too many readings.
+    /// As for [`Self::running_period`], and also if the range lies outside the record or has too many
+    /// readings.
     pub fn range(
         &self,
         revisions: Revisions,
@@ -121,8 +125,8 @@ impl Engine {
         Box::pin(asked::range(&self.driver.concluder, revisions, range, purpose))
     }
 
-    /// Draws the finding of a running continuous inquiry whose stored finding is from the time `stored`. The result is `None` if that
-    /// one is recent enough. Any member can do this, and nothing is stored.
+    /// Computes a current finding for a running continuous inquiry whose stored finding dates from `stored`.
+    /// Returns `None` if the stored finding is recent enough. Any member can do this, and nothing is stored.
     ///
     /// # Errors
     /// If the journal cannot be read.

@@ -1,5 +1,5 @@
-//! Why the engine could not go on. The failure of a step or of an inquiry is not among these: it is a result, and is
-//! recorded.
+//! Errors that stop the engine's work. The failure of a step or of an inquiry is not an error: it is a
+//! result, and is recorded.
 
 use inquisitor_executor::AttemptError;
 use inquisitor_journal::{JournalError, Refusal};
@@ -7,10 +7,11 @@ use inquisitor_journal::{JournalError, Refusal};
 /// Why the engine could not go on.
 #[derive(Debug, thiserror::Error)]
 pub enum EngineError {
-    /// The journal gave no answer. What was recorded before stands; drive the inquiry again later.
+    /// The journal did not respond. Earlier records remain valid, and the inquiry can be driven again later.
     #[error(transparent)]
     Journal(#[from] JournalError),
-    /// The journal refused a command that should have been possible: somebody else drives the same inquiry.
+    /// The journal refused a command that should have been valid, which means that another driver is working
+    /// on the same inquiry.
     #[error("{doing}: {refusal}")]
     Refused {
         /// What was being done.
@@ -31,7 +32,7 @@ pub enum EngineError {
         /// What is wrong.
         message: String,
     },
-    /// An attempt on this host has no record, for another reason than the journal.
+    /// An attempt on this host produced no record, for a reason other than a journal error.
     #[error(transparent)]
     Attempt(AttemptError),
     /// A component that the inquiry was planned with cannot be kept.
@@ -40,8 +41,8 @@ pub enum EngineError {
         /// Which file and why.
         message: String,
     },
-    /// The reports could not be written to a destination that the manifest names. The finding stands, and the inquiry is
-    /// concluded.
+    /// The reports could not be written to a destination that the manifest names. The finding remains valid,
+    /// and the inquiry is concluded.
     #[error("the destination `{path}`: {message}")]
     Destination {
         /// Its path, as the manifest has it.
@@ -49,10 +50,10 @@ pub enum EngineError {
         /// What is wrong.
         message: String,
     },
-    /// Drawing the finding panicked. Another attempt will most likely end in the same way.
+    /// Computing the finding panicked. A retry will most likely panic too.
     #[error("a defect of the host ended the finding: {message}")]
     Defect {
-        /// What the panic said.
+        /// The panic message.
         message: String,
     },
     /// The readings or the finding of a period cannot be read or made.
@@ -61,7 +62,7 @@ pub enum EngineError {
         /// What is wrong.
         message: String,
     },
-    /// A range of a series cannot be judged as it was asked for.
+    /// A finding cannot be computed for the requested range of a series.
     #[error("{message}")]
     Range {
         /// Why, and what to ask for instead.

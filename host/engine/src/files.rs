@@ -32,7 +32,7 @@ pub(crate) fn check_files(
 ) -> Vec<FileProblem> {
     let mut problems = Vec::new();
     let mut add = |field: String, refused: Option<Refusal>| {
-        // A file that is only unavailable may still come.
+        // A file that is merely unavailable is not reported, because it may appear later.
         if let Some(Refusal::Denied(message, allowed_by)) = refused {
             problems.push(FileProblem { field, message, allowed_by });
         }

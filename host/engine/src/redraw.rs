@@ -1,4 +1,5 @@
-//! Draws a finding again from what was stored, with the code that drew it first. Pure, but it may take minutes.
+//! Recomputes a finding from stored data, with the same code that first computed it. Pure, but it may take
+//! minutes.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -32,7 +33,7 @@ pub struct FinalRecord {
 /// Final records by the position of their step, and by round.
 pub type FinalRecords = BTreeMap<(usize, u32), FinalRecord>;
 
-/// Why a finding cannot be drawn again.
+/// Why a finding cannot be recomputed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RedrawError {
     /// A record that the finding needs is not there.
@@ -55,17 +56,19 @@ pub enum RedrawError {
     },
 }
 
-/// A finding that was drawn again.
+/// A recomputed finding.
 pub struct Redrawn {
     /// The finding.
     pub finding: Finding,
-    /// The plan that judged. That of a period also has the instruments and requirements from before its edits.
+    /// The plan that the readings were evaluated against. For a period, it also has the instruments and
+    /// requirements from before the period's edits.
     pub plan: Plan,
     /// The edits of the manifest within a period.
     pub edits: Edits,
     /// The readings that were judged.
     pub observed: Vec<Observed>,
-    /// Whether it rests on the host's summary: rounds were forgotten, or the kept ones alone give another verdict.
+    /// Whether the finding depends on the host's summary, because rounds were forgotten or because the kept
+    /// rounds alone give a different verdict.
     pub needs_summary: bool,
 }
 
@@ -90,7 +93,7 @@ pub fn once(plan: &Plan, mut records: FinalRecords) -> Result<Option<Redrawn>, R
     }))
 }
 
-/// Draws the last finding of a continuous inquiry.
+/// Recomputes the final finding of a continuous inquiry.
 ///
 /// # Errors
 /// If a round of the basis has no record, or the basis skips a round that has new readings.

@@ -7,13 +7,13 @@ use tokio_util::sync::CancellationToken;
 pub(crate) enum Stop {
     /// Somebody asked for the inquiry to end.
     Asked,
-    /// The time of the whole inquiry is over.
+    /// The timeout of the whole inquiry has expired.
     TimedOut,
-    /// This host hands the inquiry back: somebody drives it on later.
+    /// This host hands the inquiry back, so that a driver can continue it later.
     HandedBack,
     /// A step with `break_on_failure` failed.
     Broken { step: String, message: String },
-    /// No finding can be drawn.
+    /// No finding can be computed.
     NoFinding { message: String },
 }
 
@@ -22,7 +22,7 @@ pub(crate) enum Stop {
 pub(crate) struct Signals {
     pub(crate) end: CancellationToken,
     pub(crate) hand_back: CancellationToken,
-    /// When the time of the whole inquiry is over.
+    /// The time at which the timeout of the whole inquiry expires.
     pub(crate) deadline: Option<tokio::time::Instant>,
 }
 
@@ -42,7 +42,7 @@ impl Signals {
         self.hand_back.cancelled().await;
     }
 
-    /// The signals that count while the inquiry is being ended: only the one to hand it back.
+    /// Returns the signals that still apply while the inquiry is ending. Only the hand-back signal does.
     pub(crate) fn while_ending(&self) -> Self {
         Self { end: CancellationToken::new(), hand_back: self.hand_back.clone(), deadline: None }
     }

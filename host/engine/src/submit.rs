@@ -17,8 +17,8 @@ use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use crate::commit::commit;
 use crate::error::EngineError;
 
-/// Largest manifest, in bytes, whose text travels with the command. A blob of its own must reach the disks of a majority
-/// before the command may name it, which takes longer than the command itself.
+/// The largest manifest, in bytes, whose text is included in the command. A separate blob must reach the
+/// disks of a majority before the command may refer to it, which takes longer than the command itself.
 const SMALL_MANIFEST: usize = 64 << 10;
 
 /// How long a submission waits while another one stores a component.
@@ -34,18 +34,18 @@ pub struct Submission {
     pub base_dir: Option<PathBuf>,
     /// The tenant, and what it allows.
     pub bounds: Bounds,
-    /// Who asks for it.
+    /// The submitter.
     pub origin: Origin,
     /// As in [`Command::Submit`].
     pub idempotency_key: Option<String>,
     /// The running inquiry that this one takes over from.
     pub takeover: Option<Takeover>,
-    /// The decision that allowed it, if one was needed.
+    /// The access decision that allowed the submission, if one was needed.
     pub access: Option<Access>,
 }
 
 impl Submission {
-    /// What somebody at the command line of this host submits.
+    /// Creates a submission from this host's command line.
     pub fn local(plan: Plan, manifest: String, base_dir: Option<PathBuf>) -> Self {
         Self {
             plan,
@@ -65,9 +65,9 @@ impl Submission {
 pub struct Submitted {
     /// Its id.
     pub inquiry: InquiryId,
-    /// Whether an earlier submission with the same idempotency key made it.
+    /// Whether the inquiry was created by an earlier submission with the same idempotency key.
     pub earlier: bool,
-    /// When this submission was made, in nanoseconds since the Unix epoch.
+    /// When this submission was made.
     pub at: Timestamp,
 }
 
@@ -138,8 +138,8 @@ impl Intake {
         if self.stored.has(digest) {
             return Ok(());
         }
-        // One at a time, because submissions that come together mostly want the same component. But not for long: the journal
-        // may be out of reach.
+        // Store one component at a time, because concurrent submissions mostly need the same component. The
+        // wait has a timeout, because the journal may be unreachable.
         let _turn = tokio::time::timeout(KEEPING_TURN, self.keeping.lock()).await;
         if self.stored.has(digest) {
             return Ok(());

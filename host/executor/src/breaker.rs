@@ -9,14 +9,15 @@ use inquisitor_values::Failure;
 use parking_lot::Mutex;
 use serde_json::Value;
 
-/// When a plugin is left alone.
+/// The rules for when a breaker opens, and for how long.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BreakerPolicy {
     /// Failures in a row that open the breaker.
     pub failures: u32,
-    /// How long it stays open before one call is let through to try. Twice as long each time that this fails too.
+    /// How long the breaker stays open before one trial call is let through. The time doubles whenever the
+    /// trial call fails.
     pub cool_down: Duration,
-    /// The longest that it stays open.
+    /// The longest time that the breaker stays open.
     pub longest: Duration,
 }
 
@@ -36,7 +37,8 @@ pub(crate) struct PluginUse {
 }
 
 impl PluginUse {
-    /// A script that fails says nothing of another one that the same plugin runs.
+    /// Each script gets its own breaker, because a failing script implies nothing about other scripts that
+    /// the same plugin runs.
     pub(crate) fn new(tenant: &str, instrument: &PlannedInstrument) -> Self {
         let mut digest = instrument.digest.to_string();
         if instrument.script_line.is_some() {
@@ -47,14 +49,15 @@ impl PluginUse {
     }
 }
 
-/// One breaker for each use of a plugin. A breaker is a matter of this process: it protects the host and is not recorded.
+/// One breaker for each use of a plugin. Breakers are local to this process: they protect the host and are
+/// not recorded.
 #[derive(Debug)]
 pub(crate) struct Breakers {
     policy: BreakerPolicy,
     states: Mutex<HashMap<PluginUse, State>>,
 }
 
-/// Uses that are remembered before those are forgotten whose breaker is not open.
+/// The number of tracked plugin uses at which the entries of closed breakers are dropped.
 const MAX_REMEMBERED: usize = 4096;
 
 #[derive(Debug, Clone, Copy)]
@@ -64,7 +67,7 @@ enum State {
 }
 
 impl State {
-    /// How long it stays open; `None` if it is not.
+    /// Returns how much longer the breaker stays open, or `None` if it is not open.
     fn open_for(&self, now: Instant) -> Option<Duration> {
         match self {
             Self::Open { until, .. } if *until > now => Some(*until - now),
@@ -79,17 +82,18 @@ impl Breakers {
         Self { policy, states: Mutex::default() }
     }
 
-    /// Whether the plugin may be called at `now`.
+    /// Checks whether the plugin may be called at `now`.
     ///
     /// # Errors
-    /// How long to wait, where it may not.
+    /// If the breaker is open. The error is the time to wait.
     pub(crate) fn admit(&self, of: &PluginUse, now: Instant) -> Result<(), Duration> {
         let mut states = self.states.lock();
         match states.get(of).copied() {
             None | Some(State::Closed { .. }) => Ok(()),
             Some(State::Open { until, cool_down }) if until <= now => {
-                // One call goes through to see whether the plugin is well again. The others wait for one more cool-down. If
-                // the call never reports, the next one tries then.
+                // Let one trial call through to see whether the plugin has recovered. Other calls wait for
+                // one more cool-down. If the trial call never reports back, another call is let through after
+                // that cool-down.
                 states.insert(of.clone(), State::Open { until: now + cool_down, cool_down });
                 Ok(())
             }
@@ -97,8 +101,8 @@ impl Breakers {
         }
     }
 
-    /// Take note of how a call ended. `own` are the limits that the manifest set itself: to reach them says nothing of the plugin. Returns
-    /// for how long the plugin is left alone now, if this opened its breaker.
+    /// Records how a call ended. `own` holds the limits that the manifest itself set, and hitting those is
+    /// not counted against the plugin. If this call opened the breaker, returns how long it stays open.
     pub(crate) fn record(
         &self,
         of: &PluginUse,
@@ -132,7 +136,7 @@ impl Breakers {
             None => State::Closed { failures: 1 },
         };
         if states.len() >= MAX_REMEMBERED {
-            // A tenant may fail with a new script each time.
+            // Bound the map, because a tenant may fail with a new script each time.
             states.retain(|_, state| state.open_for(now).is_some());
         }
         states.insert(of.clone(), state);
@@ -155,7 +159,7 @@ impl Breakers {
     }
 }
 
-/// Why an instrument is not called for as long as `wait`.
+/// Returns the message that explains why an instrument is not called for the duration `wait`.
 pub(crate) fn open_message(instrument: &PlannedInstrument, wait: Duration) -> String {
     let PlannedInstrument { plugin, version, .. } = instrument;
     let seconds = wait.as_secs() + 1;
@@ -164,8 +168,8 @@ pub(crate) fn open_message(instrument: &PlannedInstrument, wait: Duration) -> St
     )
 }
 
-/// Failures that an instrument reports in good order say nothing against the plugin: wrong parameters, a refusal, an
-/// unreachable peer. Traps and limits do.
+/// Returns whether a failure counts against the plugin. Traps and exceeded limits count. Failures that an
+/// instrument reports in an orderly way, such as wrong parameters, a refusal or an unreachable peer, do not.
 fn costs_the_host(failure: &Failure) -> bool {
     !matches!(
         failure,

@@ -31,13 +31,14 @@ pub struct ExecutorConfig {
     /// The folder for the files of inquiries that were submitted with a key. `None` means the folder that was recorded with the
     /// inquiry.
     pub substrate_root: Option<PathBuf>,
-    /// The only folders that may be granted to instruments, with their contents. This does not limit the user's own inquiries.
+    /// The only folders that may be granted to instruments, including everything inside them. This does not
+    /// limit inquiries from the local command line.
     pub grantable_folders: Vec<FileGrant>,
     /// The networks that may be reached at all.
     pub networks: Arc<Networks>,
     /// The serial ports of this host. The executor opens no other device, whatever a plan names.
     pub serial_ports: Ports,
-    /// Carries traces between hosts.
+    /// Propagates trace context between hosts.
     pub traces: Arc<dyn Propagation>,
     /// The folder of the [`CrashGuard`](crate::CrashGuard). `None` if nothing restarts this host after a crash.
     pub running_dir: Option<PathBuf>,

@@ -1,4 +1,5 @@
-//! Gives out devices that serve one client at a time: serial ports, and addresses that a manifest marks as exclusive.
+//! Schedules access to devices that serve one client at a time: serial ports, and addresses that a manifest
+//! marks as exclusive.
 //!
 //! A call queues three times for each device: among the calls of its inquiry, among the inquiries of its tenant, and among the tenants.
 //! Each queue is first come, first served, so an inquiry with a thousand steps delays another by one call. All calls take their devices
@@ -27,7 +28,8 @@ enum Device {
 }
 
 impl Device {
-    /// Spellings of one address are one device. A name and the address that it resolves to are two.
+    /// Normalizes the address, so that different ways to write it are the same device. A host name and the IP
+    /// address that it resolves to remain different devices.
     fn tcp(authority: &str) -> Self {
         if let Ok(address) = authority.parse::<SocketAddr>() {
             return Self::Tcp(SocketAddr::new(address.ip().to_canonical(), address.port()).to_string());
@@ -66,7 +68,7 @@ impl Devices {
         self.0.is_empty()
     }
 
-    /// Whether both reach a device that at least one of them calls exclusive.
+    /// Returns whether both sets contain a device that at least one of them marks as exclusive.
     pub(crate) fn conflict_with(&self, others: &Self) -> bool {
         self.0.iter().any(|(device, mine)| others.0.get(device).is_some_and(|theirs| *mine || *theirs))
     }
@@ -80,7 +82,7 @@ impl Devices {
     }
 }
 
-/// Who waits in a queue for a device.
+/// The level of a device's queue: the calls of one inquiry, the inquiries of one tenant, or all tenants.
 #[derive(PartialEq, Eq, Hash)]
 enum Among {
     CallsOf(String),
@@ -154,7 +156,8 @@ mod tests {
         Devices::of(&Capabilities { serial, ..Capabilities::default() })
     }
 
-    /// The inquiries in the order in which they get their turns. A call is a tenant, an inquiry and ports.
+    /// Returns the inquiries in the order in which they get their turns. Each call is given as (tenant,
+    /// inquiry, ports).
     async fn order(calls: &[(&str, &str, &[&str])]) -> String {
         let (turns, order) = (&Turns::default(), &Mutex::new(String::new()));
         join_all(calls.iter().map(|&(tenant, inquiry, names)| async move {

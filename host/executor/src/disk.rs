@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How often the disk is checked while somebody waits for a change.
+/// How often the disk is checked while a caller waits for it to fill up or to have room again.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Decides whether there is room for the results of instruments.
 pub trait Storage: Send + Sync {
-    /// Whether the disk is so full that instruments must wait. The rest is reserved for ending and removing inquiries.
+    /// Returns whether the disk is so full that instruments must wait. The remaining space is reserved for
+    /// ending and removing inquiries.
     fn is_full(&self) -> bool;
 
     /// Lets a tenant store this many more bytes.

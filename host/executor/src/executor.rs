@@ -40,11 +40,14 @@ use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
 use crate::sandbox::{Running, Sandbox};
 
-/// Continuous inquiries get this fraction of the instruments' memory for what they keep between two rounds, and brokers' messages get
-/// as much again. It comes on top: that memory is held for months, and instruments would have to wait for it.
+/// The instruments' memory divided by this number is the budget for data that continuous inquiries keep
+/// between rounds. Brokers' messages get a second budget of the same size. Both are in addition to the
+/// instruments' memory, because they are held for months and instruments would otherwise have to wait for
+/// them.
 const RETAINED_DIVISOR: usize = 8;
 
-/// The calls that each tenant can always have at once. Other tenants may hold all slots for minutes.
+/// The number of concurrent calls that each tenant is guaranteed, because other tenants may hold all slots
+/// for minutes.
 const MIN_CALLS: usize = 1;
 
 /// Runs attempts in this process.
@@ -61,7 +64,7 @@ pub struct LocalExecutor {
     traces: Arc<dyn Propagation>,
 }
 
-/// What an attempt learns beside the instrument's report.
+/// The information that an attempt collects in addition to the instrument's report.
 #[derive(Default)]
 struct Progress {
     running: Running,
@@ -70,12 +73,13 @@ struct Progress {
     files: Vec<FileRead>,
     losses: Vec<Loss>,
     recording: Option<Captured>,
-    /// Whether the instrument's state may lie in the record, and so in a bundle.
+    /// Whether the instrument's state may be stored inline in the record, and can therefore appear in a
+    /// bundle.
     is_state_public: bool,
 }
 
 impl Progress {
-    /// Keeps the losses of a source that failed.
+    /// Keeps the losses of a source that failed, and returns its failure. Secrets are redacted from both.
     fn failed(&mut self, mut error: ReadError, secrets: &Redactor) -> Failure {
         secrets.redact_failure(&mut error.failure);
         inquisitor_sources::redact_losses(&mut error.losses, secrets);
@@ -164,12 +168,12 @@ impl LocalExecutor {
         &self.call_slots
     }
 
-    /// How many attempts this host takes among those that any host can run.
+    /// Returns the number of slots that this host offers for attempts that any host could run.
     pub fn offered_slots(&self) -> usize {
         if self.takes_steps { self.call_slots.whole() } else { 0 }
     }
 
-    /// KiB for what continuous inquiries keep between two rounds.
+    /// Returns the memory budget, in KiB, for data that continuous inquiries keep between rounds.
     pub fn retained_memory(&self) -> &Shares {
         &self.sandbox.retained_memory
     }
@@ -184,7 +188,7 @@ impl LocalExecutor {
         &self.disk
     }
 
-    /// Carries traces between hosts.
+    /// Returns the propagator that carries trace context between hosts.
     pub fn traces(&self) -> &dyn Propagation {
         self.traces.as_ref()
     }
@@ -251,7 +255,8 @@ impl LocalExecutor {
                 convert_timeout: timeout,
             };
             let fetching = self.fetch(request, 0);
-            // A server has a timeout of its own. A local source may wait for room on the disk.
+            // A remote source has its own timeout. A local source needs one here, because it may wait for
+            // room on the disk.
             let opening = match request.is_remote() {
                 true => fetching.await,
                 false => tokio::time::timeout(timeout, fetching).await.map_err(|_| timed_out(timeout))?,
@@ -279,7 +284,8 @@ impl LocalExecutor {
             let (id, parameters) = match &attempt.step.action {
                 Action::SelfTest { instrument } => (instrument, None),
                 Action::Observe { instrument, parameters, .. } => (instrument, Some(parameters)),
-                // These steps only mark in the ledger that their phase was reached. The finding is drawn after the last step.
+                // These steps only mark in the ledger that their phase was reached. The finding is computed
+                // after the last step.
                 Action::Analyze | Action::Report | Action::Close => {
                     return Ok(StepRecord::without_call(
                         StepResult::Inline(Observation::default()),
@@ -322,7 +328,8 @@ impl LocalExecutor {
         })
     }
 
-    /// An error means that the instrument was never called, so the circuit breaker does not count it.
+    /// Makes the attempt's call to the instrument. An error means that the instrument was never called, so
+    /// the circuit breaker does not count it.
     async fn call(
         &self,
         call: &Call<'_>,
@@ -358,7 +365,7 @@ impl LocalExecutor {
             );
         }
         let _turn = self.sandbox.turn(attempt, timeout).await?;
-        // The leader does not count attempts that take turns.
+        // The leader does not count attempts that need a turn at a serial port or an exclusive device.
         let is_counted = attempt.is_counted && {
             let granted = inquiry.plan.capabilities_of_step(attempt.step);
             granted.serial.is_empty() && granted.exclusive.is_empty()
@@ -465,7 +472,8 @@ fn called(call: &Call<'_>, report: &Report, since: Option<Instant>) -> Event {
     }
 }
 
-/// Turn the line number of a script that begins at line `first` into that of the manifest.
+/// Rewrites a script's line number in the failure message as the line number in the manifest. The script
+/// begins at line `first` of the manifest.
 fn in_manifest(failure: &mut Failure, first: usize) {
     let (Failure::Failed { message }
     | Failure::Unavailable { message, .. }

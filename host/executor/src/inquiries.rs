@@ -18,7 +18,7 @@ const MAX_MEMORY: usize = 64 << 20;
 /// An inquiry, with the memory that its plan takes.
 type Entry = OnceCell<(Arc<Inquiry>, usize)>;
 
-/// Inquiries by id, without the states of their steps, because those change.
+/// Inquiries by id. The states of their steps are left out, because they change.
 pub(crate) struct InquiryCache(Mutex<LruCache<InquiryId, Arc<Entry>>>);
 
 impl Default for InquiryCache {

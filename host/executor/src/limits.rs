@@ -18,7 +18,7 @@ pub(crate) struct HostLimits {
 }
 
 impl HostLimits {
-    /// The limits of a call whose data are files of this size.
+    /// Returns the limits of a call that reads files with a total size of `file_bytes`.
     pub(crate) fn of_call(&self, inquiry: &Inquiry, file_bytes: u64) -> Limits {
         let host = self.call.clone().with_time_for(file_bytes);
         let limits = capped(&host, &inquiry.bounds.limits, &inquiry.plan.limits, declared_timeout(inquiry));
@@ -46,7 +46,7 @@ pub(crate) fn timed_out(timeout: Duration) -> Failure {
     Failure::WallLimit { limit_ms: u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX) }
 }
 
-/// The longest that a call may take whatever the manifest says. Some devices measure for minutes.
+/// The longest that a call may take, even if the manifest asks for more. Some devices measure for minutes.
 pub(crate) const LONGEST_CALL: Duration = Duration::from_secs(600);
 
 /// The host's limits, lowered to those of the tenant and the manifest. Only the time may be higher than the host's, if the

@@ -4,7 +4,8 @@ use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observation, Reading, Value};
 use inquisitor_values::Timestamp;
 
-/// The attributes that make a reading of text the report of a loss. `docs/reference/contract.md` describes them.
+/// The attributes that mark a text reading as the report of a loss. `docs/reference/contract.md` describes
+/// them.
 const FROM: &str = "inquisitor:lost-from";
 const UNTIL: &str = "inquisitor:lost-until";
 const ROW: &str = "inquisitor:lost-row";

@@ -1,4 +1,5 @@
-//! The secrets of a whole inquiry. A device or a file may repeat the secret of one instrument to another.
+//! Finds all secrets of an inquiry, for redaction. One instrument's secrets are not enough, because a device
+//! or a file may reveal them to another instrument.
 
 use std::collections::BTreeSet;
 use std::num::NonZero;
@@ -13,7 +14,8 @@ use parking_lot::Mutex;
 
 const MAX_INQUIRIES: NonZero<usize> = NonZero::new(16_384).unwrap();
 
-/// Keeps the names, because finding them takes a pass over the plan. The values may change at any time.
+/// A cache of each inquiry's secret names, because finding them takes a pass over the plan. The values are
+/// not cached, because they may change at any time.
 pub(crate) struct NamedSecrets(Mutex<LruCache<InquiryId, Arc<BTreeSet<String>>>>);
 
 impl NamedSecrets {

@@ -1,4 +1,5 @@
-//! Turns the report of a call into the record of an attempt. Small data lie in the record, and large data in blobs.
+//! Turns the report of a call into the record of an attempt. Small data are stored inline in the record, and
+//! large data in blobs.
 
 use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, encode_readings};
 use inquisitor_findings::reading::Observation;
@@ -13,8 +14,8 @@ use crate::attempt::AttemptError;
 use crate::disk::Disk;
 use crate::recording::Captured;
 
-/// Stores the blobs of a report and returns its record. The attempt has failed if the tenant has no room left, or if a member could
-/// not read the readings.
+/// Stores the blobs of a report and returns its record. The attempt is recorded as failed if the tenant has
+/// no room left, or if the readings need a data format that some member cannot read.
 pub(crate) async fn record(
     store: &dyn AttemptStore,
     disk: &Disk,
@@ -25,7 +26,8 @@ pub(crate) async fn record(
     started: Timestamp,
 ) -> Result<StepRecord, AttemptError> {
     let Report { result, usage, logs, transcript, state, denials, .. } = report;
-    // Nothing is stored then: log lines and transcript are of no use without the readings.
+    // If the readings cannot be stored, nothing else is stored either. The log lines and the transcript are
+    // useless without the readings.
     let not_kept = |failure| {
         let record = StepRecord::without_call(StepResult::Failed(failure), started, Timestamp::now());
         Ok(StepRecord { usage, denials: denials.clone(), ..record })
@@ -68,7 +70,7 @@ pub(crate) async fn record(
             StepResult::Inline(observation)
         }
         Ok(observation) => {
-            // A finding from JSON may be drawn by an earlier version, which needs more memory.
+            // Readings in JSON may be evaluated by an earlier version of the host, which needs more memory.
             let memory = match encoding {
                 Encoding::Columns | Encoding::Packed => observation.memory_under(&inquiry.plan),
                 Encoding::Json => observation.memory(),

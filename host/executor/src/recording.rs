@@ -1,4 +1,4 @@
-//! Turns the tape of a call into its recording, or says why it has none.
+//! Turns the tape of a call into a recording, or into the reason why the call has no recording.
 
 use std::cell::RefCell;
 
@@ -19,7 +19,8 @@ use crate::request::Prepared;
 /// A larger tape is compressed on a thread that may block. This size takes about 0.2 ms.
 const SMALL_TAPE: usize = 64 << 10;
 
-/// A tape of up to this size is hardly compressed. It then resembles the tapes of other rounds, which are stored together with it.
+/// A tape of up to this size gets only minimal compression. It then still resembles the tapes of other
+/// rounds, which are stored together with it.
 const SHORT_TAPE: usize = 1 << 10;
 
 /// The tape of a call, and how the call used its session.
@@ -28,7 +29,8 @@ pub(crate) struct Taped {
     pub(crate) session: SessionUse,
 }
 
-/// A tape for a call. It lies in the host's memory, so it is no larger than a result may be.
+/// Creates the tape for a call. The tape is held in the host's memory, so it is limited to the maximum size
+/// of a result.
 pub(crate) fn new_tape(limits: &Limits) -> Tape {
     Tape::recording(usize::try_from(limits.result_bytes).unwrap_or(usize::MAX).min(MAX_TAPE_BYTES))
 }
@@ -75,7 +77,8 @@ impl Captured {
     }
 
     fn of_tape(tape: &[u8], session: SessionUse, secrets: &Redactor, policy: Recordings) -> Self {
-        // Such a tape gets no digest either, because that would let somebody test guesses of the secret.
+        // A tape with a secret gets no digest either, because an attacker could use the digest to test
+        // guesses of the secret.
         if secrets.is_in(tape) {
             return Self::missing("what the instrument read held a secret, so it was not recorded");
         }
@@ -107,7 +110,8 @@ impl Captured {
             Self::Whole { compressed, session, files } => (compressed, session, files),
             Self::Missing { why, digest } => return Ok(Recording::Missing { why, digest }),
         };
-        // A blob must reach the disks of a majority first, which takes longer than a small observation.
+        // Store a small tape inline. A blob must first reach the disks of a majority, which takes longer than
+        // a small observation.
         let tape = match compressed.len() {
             ..=MAX_INLINE_READINGS_BYTES => StoredTape::inline(&compressed),
             _ => StoredTape::Blob(store.put_blob(compressed).await?),

@@ -32,7 +32,7 @@ pub struct Replay<'a> {
     pub round: u32,
     /// The number of the attempt, from 1.
     pub attempt: u32,
-    /// When the attempt began, in nanoseconds since the Unix epoch.
+    /// When the attempt began.
     pub started: Timestamp,
     /// The tape, decompressed.
     pub tape: Vec<u8>,
@@ -44,7 +44,7 @@ pub struct Replay<'a> {
     pub rows: Option<Arc<dyn Source>>,
 }
 
-/// What a replay came to.
+/// The outcome of a replay.
 pub struct Replayed {
     /// The readings, or why there are none.
     pub result: Result<Observation, Failure>,
@@ -52,7 +52,7 @@ pub struct Replayed {
     pub losses: Vec<Loss>,
     /// As in the transcript.
     pub rows_digest: String,
-    /// Where the instrument first asked for something else than the tape has.
+    /// The first point at which the instrument's requests differed from the tape.
     pub divergence: Option<String>,
     /// The names of the secrets for which the instrument got a placeholder.
     pub secrets: Vec<String>,
@@ -81,7 +81,8 @@ impl Replay<'_> {
         let id = self.step.action.instrument().ok_or(ReplayError::NoCall)?;
         let instrument = self.plan.instruments.get(id).ok_or(ReplayError::NoInstrument)?;
         let mut secrets = Vec::new();
-        // Recorded readings have the same text in place of a secret.
+        // Use the redaction text as the placeholder, because the recorded readings have that text in place of
+        // a secret.
         let mut with_placeholders = |parameters: &Parameters| {
             let resolved = secret::resolve(parameters, &mut |_| Some(REDACTED.to_owned()));
             resolved.map(|resolved| {
@@ -99,7 +100,8 @@ impl Replay<'_> {
                 attempt: self.attempt,
                 started: self.started,
             },
-            // The tape has the other limits. This machine may be slower than the host.
+            // Allow the longest time, because this machine may be slower than the host. The other limits come
+            // from the tape.
             limits: Limits { wall: LONGEST_CALL, ..Limits::default() },
             grants: Grants::default(),
             tapes_rows: self.tapes_rows,

@@ -34,7 +34,7 @@ pub(crate) struct Call<'a> {
     pub(crate) instrument: &'a PlannedInstrument,
     /// The step's parameters, or `None` for a self-test.
     pub(crate) parameters: Option<&'a Parameters>,
-    /// Nanoseconds since the Unix epoch.
+    /// When the attempt began.
     pub(crate) started: Timestamp,
 }
 
@@ -48,7 +48,7 @@ pub(crate) struct Prepared {
     pub(crate) data: Option<Data>,
 }
 
-/// What the host allows a call.
+/// The host's limits and grantable resources, from which the request for each call is built.
 pub(crate) struct RequestBuilder {
     pub(crate) limits: HostLimits,
     pub(crate) grantable_folders: Vec<FileGrant>,
@@ -58,7 +58,7 @@ pub(crate) struct RequestBuilder {
 }
 
 impl RequestBuilder {
-    /// `state` is what the instrument stored in an earlier step.
+    /// Prepares a call. `state` is the state that the instrument stored in an earlier step.
     pub(crate) async fn prepare(
         &self,
         call: &Call<'_>,
@@ -161,7 +161,8 @@ impl RequestBuilder {
         })
     }
 
-    /// Opens a folder that a manifest grants to its instruments. The user's own inquiries may grant any folder.
+    /// Opens a folder that a manifest grants to its instruments. Inquiries from the local command line may
+    /// grant any folder.
     pub(crate) fn open_grant(
         &self,
         grant: &FileGrant,

@@ -1,13 +1,15 @@
 //! Keeps secrets out of the stored state of the `json` plugin.
 //!
-//! Older builds of that plugin begin their state with the URL, and an inquiry keeps its build for life. So the host stores the URL
-//! as the manifest spells it, with the names of its secrets. The plugin gets the real URL back, because without it the plugin would
-//! discard its state and report its last readings again.
+//! Older builds of that plugin begin their state with the URL, and an inquiry uses the same build for as long
+//! as it runs. So the host stores the URL as it is written in the manifest, with secret names instead of
+//! values. The plugin gets the real URL back, because otherwise it would discard its state and report its
+//! last readings again.
 
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Parameters;
 
-/// How the state of an instrument begins if its URL has a secret.
+/// The prefix of an instrument's state when its URL contains a secret, in the form for the plugin and in the
+/// form that is stored.
 pub(crate) struct SecretUrl {
     for_plugin: String,
     for_store: String,

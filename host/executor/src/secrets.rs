@@ -1,4 +1,4 @@
-//! The host's store of secrets, and the redaction of everything that a call brings back.
+//! The host's store of secrets, and the redaction of everything that a call returns.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

@@ -4,7 +4,8 @@ use std::path::Path;
 
 use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, compile_child_if_requested};
 
-/// The compiling child, when the test program is started as one.
+/// The entry point of the child process that compiles components, when the test program is started as that
+/// child.
 #[test]
 fn compile_child() {
     compile_child_if_requested();

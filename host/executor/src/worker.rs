@@ -23,7 +23,7 @@ use crate::inquiries::InquiryCache;
 pub struct LeaseWorker {
     executor: Arc<LocalExecutor>,
     inquiries: InquiryCache,
-    /// Gets the events that are this member's own, because calls are counted where they are made.
+    /// Receives the events that belong to this member, because calls are counted on the host that makes them.
     observer: Arc<dyn Observer>,
     stage: Mutex<WorkerState>,
     running: AtomicUsize,
@@ -42,7 +42,7 @@ enum WorkerState {
 }
 
 impl LeaseWorker {
-    /// Takes nothing until [`LeaseWorker::open`] is called.
+    /// Creates a worker that accepts no attempts until [`LeaseWorker::open`] is called.
     pub fn new(executor: Arc<LocalExecutor>, observer: Arc<dyn Observer>) -> Arc<Self> {
         Arc::new(Self {
             executor,
@@ -68,8 +68,8 @@ impl LeaseWorker {
         self.running.load(Ordering::SeqCst)
     }
 
-    /// Take nothing more, and let running attempts finish until `deadline` has passed. The others are handed back and run
-    /// elsewhere.
+    /// Stops accepting attempts, and gives running attempts until `deadline` to finish. Attempts that do not
+    /// finish are handed back and run elsewhere.
     pub async fn stop(&self, deadline: Duration) {
         *self.stage.lock() = WorkerState::Stopping;
         let all_ended = async {
@@ -129,7 +129,8 @@ impl LeaseWorker {
             cancel,
             observer,
         };
-        // Written out: importing the trait would hide the method `instrument` of the step's action.
+        // The trait method is called by its full path, because importing the trait would hide the method
+        // `instrument` of the step's action.
         let record = tracing::Instrument::instrument(self.executor.run(&attempt), span).await;
         record.map_err(|error| Lost::new(error.to_string()))
     }
@@ -151,7 +152,7 @@ impl Executor for LeaseWorker {
         let observer = Arc::new(Split { own: self.observer.clone(), on_message });
         tokio::select! {
             done = self.run_leased(assignment, observer) => done,
-            // Others may have room.
+            // Hand the attempt back when the disk is full, because other hosts may have room.
             () = self.executor.disk().filled() => Err(Lost::new(Declined::DiskFull.to_string())),
             () = self.broken_off.cancelled() => Err(Lost::new("it stops, and the attempt was not done in time")),
         }
@@ -165,7 +166,8 @@ impl Worker for LeaseWorker {
             return Err(Declined::DiskFull);
         }
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
-        // Leave out what the leader leased: it knows that best, and our number is old when it arrives.
+        // Exclude the attempts that the leader leased to us. The leader counts those itself, and our count
+        // would be stale when it arrives.
         let busy = self.executor.call_slots().taken().saturating_sub(self.running());
         Ok(Offer { slots: count(self.executor.offered_slots()), busy: count(busy) })
     }
@@ -191,7 +193,7 @@ impl Drop for Counted<'_> {
     }
 }
 
-/// Sends what the instrument says to the leader, and all other events to this member's observer.
+/// Sends the instrument's messages to the leader, and all other events to this member's observer.
 struct Split {
     own: Arc<dyn Observer>,
     on_message: OnMessage,

@@ -63,7 +63,7 @@ pub struct Incident {
     pub raised: Timestamp,
 }
 
-/// How the excursion of an alarm has gone on, in the unit of its incident.
+/// The latest and the peak reading of an alarm's excursion, in the unit of its incident.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Progress {
     /// The latest reading while the alarm was open.
@@ -73,7 +73,7 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// These readings together with later ones.
+    /// Combines this progress with the later progress `next`.
     #[must_use]
     pub fn followed_by(self, next: Self, cause: AlarmCause) -> Self {
         Self {
@@ -96,7 +96,7 @@ pub struct Closing {
     pub value: Option<f64>,
 }
 
-/// An alarm opens, goes on or closes.
+/// A change of an alarm: it opens, gets new readings, or closes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Transition {
     /// An alarm opens.
@@ -160,7 +160,8 @@ impl Alarm {
         self.closing.is_none() || self.acknowledgement.is_none()
     }
 
-    /// Whether it lasted, opened or was acknowledged between `from` and `until`, which is exclusive.
+    /// Returns whether the alarm's incident was in progress, or the alarm was opened or acknowledged, between
+    /// `from` and `until`. `until` is exclusive.
     pub fn concerns(&self, from: Timestamp, until: Timestamp) -> bool {
         let lasted = self.incident.since < until && self.closing.is_none_or(|closing| closing.until >= from);
         let acknowledged = self.acknowledgement.as_ref().map(|signature| signature.at);
@@ -209,7 +210,8 @@ pub fn mark_pauses(finding: &mut Finding, pauses: &[Pause]) {
     }
 }
 
-/// The latest transition of a topic. Readings before it open and close nothing, so judging them again does no harm.
+/// The latest transition of a topic. Earlier readings cannot open or close an alarm, so evaluating them again
+/// is harmless.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standing {
     /// Whether the topic has an open alarm.
@@ -218,7 +220,7 @@ pub struct Standing {
     pub at: Timestamp,
 }
 
-/// What a finding must know to tell which alarms open and close.
+/// The alarm state that a finding needs to determine which alarms open and close.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Watch {
     /// The topics that ever had an alarm.

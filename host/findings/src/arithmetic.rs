@@ -1,11 +1,11 @@
-//! Sums, means and order statistics that keep their digits.
+//! Sums, means and order statistics that avoid loss of precision.
 //!
 //! Sums are compensated (Neumaier 1974, "Rundungsfehleranalyse einiger Verfahren zur Summation endlicher Summen",
 //! ZAMM 54, 39–51) and variances are taken in two passes with the correction of Chan, Golub and LeVeque (1983,
 //! "Algorithms for computing the sample variance", The American Statistician 37, 242–247), so that readings with
 //! many equal leading digits do not lose the rest.
 
-/// A sum that carries its own rounding error.
+/// A compensated sum, which tracks its own rounding error.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Sum {
     total: f64,
@@ -56,8 +56,8 @@ pub fn count(n: usize) -> f64 {
     n as f64
 }
 
-/// Arithmetic mean; `None` without values. The mean deviation from a first mean is added, which makes the result exact
-/// to about the last digit.
+/// Returns the arithmetic mean, or `None` without values. A second pass adds the mean deviation from the
+/// first result, which makes the mean exact to about the last digit.
 pub fn mean(values: &[f64]) -> Option<f64> {
     mean_of(values.iter().copied())
 }

@@ -1,4 +1,5 @@
-//! Readings from a clock that is ahead. The verdict keeps their own times, but alarms and states must not wait for those.
+//! Handles readings from a clock that is ahead. The verdict uses the readings' own timestamps, but alarms and
+//! states must not wait until those times arrive.
 
 use std::collections::BTreeMap;
 
@@ -8,11 +9,12 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::reading::Observed;
 
-/// A clock may be ahead by this many nanoseconds and still count as right.
+/// A clock may be ahead by this time and still count as right.
 pub const CLOCK_TOLERANCE: TimeSpan = TimeSpan::from_secs(5);
 
-/// The rounds of a running inquiry, with the readings from the future dated at their arrival. `None` if there are no such readings.
-/// `clocks` gets the instruments whose latest reading is one of them, and loses those whose clock is right again.
+/// Returns the rounds of a running inquiry, with readings from the future redated to their arrival. Returns
+/// `None` if there are no such readings. Adds an instrument to `clocks` if its latest reading is from the
+/// future, and removes it once its clock is right again.
 pub(crate) fn redated(
     plan: &Plan,
     observed: &[Observed],
@@ -43,7 +45,9 @@ pub(crate) fn redated(
     redated
 }
 
-/// The readings keep their order, a nanosecond apart. Of a source that gives its old rows again, only the last one has just arrived.
+/// Moves the readings that are dated after `ended` to the round's arrival time. They keep their order, one
+/// nanosecond apart. If the source returns its old rows again, only the last row is moved, because only that
+/// row has just arrived.
 fn redate(one: &mut Observed, ended: Timestamp, is_read_again: bool) {
     let mut ahead: Vec<Timestamp> = one.times().filter(|time| *time > ended).collect();
     ahead.sort_unstable();

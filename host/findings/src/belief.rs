@@ -39,31 +39,34 @@ pub const MIN_EMISSION: f64 = 1e-12;
 /// Smallest probability of leaving a state within `per`.
 pub const MIN_LEAVING: f64 = 1e-6;
 
-/// Most states of a model. The work for each new length of time grows with their cube.
+/// The maximum number of states in a model. The work for each new time step length grows with the cube of
+/// this number.
 pub const MAX_STATES: usize = 16;
 
 /// Departures that a finding lists.
 pub const MAX_DEPARTURES: usize = 1000;
 
-/// Most moments that the model is run over. A longer course is thinned to the extremes of equal stretches.
+/// The maximum number of moments that the model is run over. A longer course is divided into equal parts, and
+/// only the extremes of each part are kept.
 const MAX_MOMENTS: usize = 2000;
 
-/// Errors for which the model is run: with these, a probability is known to a quarter of a percent.
+/// The number of systematic error values for which the model is run. With this many, a probability is
+/// accurate to a quarter of a percent.
 const ERRORS: usize = 200;
 
-/// What is believed, and how many departures are not listed.
+/// The result of the belief model, and the number of departures that it does not list.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Believed {
-    /// What is believed.
+    /// The belief as the finding shows it.
     pub finding: BeliefFinding,
-    /// Why nothing is decided, whatever the probabilities say.
+    /// The reason why no state is decided, regardless of the probabilities.
     pub withheld: Option<Withheld>,
     /// Departures beyond [`MAX_DEPARTURES`].
     pub unlisted_departures: usize,
 }
 
-/// The belief over a course, whose moments are in time order and in `unit`. `unassessed` is the time without usable
-/// readings, in nanoseconds.
+/// The belief over a course, whose moments are in time order and in `unit`. `unassessed` is the time without
+/// usable readings.
 ///
 /// # Errors
 /// When the manifest's model is invalid: too many states or none, a transition that is not a probability, a range whose
@@ -81,7 +84,8 @@ pub fn believe(
     let Some(last) = course.last() else {
         return Ok(Believed { finding: nothing_known(belief), withheld: None, unlisted_departures: 0 });
     };
-    // A single moment needs no common error: its emission covers the whole uncertainty.
+    // With a single moment, there is no need to sample the systematic error, because the emission covers the
+    // whole uncertainty.
     let errors = if course.len() > 1 { ERRORS } else { 1 };
     let values = || course.iter().map(|moment| moment.value).collect::<Vec<_>>();
     let stated: Vec<f64> = course.iter().map(|moment| moment.uncertainty().standard).collect();
@@ -188,7 +192,8 @@ impl Model {
                 return Err(InvalidBelief::LeavingAboveOne { state: state.clone(), sum: leaving });
             }
             if leaving < MIN_LEAVING {
-                // Every state can be left. Otherwise the majority of the moments would decide about all of them.
+                // Give every state a small probability of being left. Otherwise the state of the majority of
+                // moments would be assigned to all moments.
                 let each = MIN_LEAVING / count((k - 1).max(1));
                 probabilities = (0..k).map(|to| if to == from { 0.0 } else { each }).collect();
             }
@@ -200,8 +205,9 @@ impl Model {
         Ok(Self { ranges, rates })
     }
 
-    /// The emission of the moment in each state, if the estimate is wrong by `error` standard uncertainties, and by
-    /// `noise` beside that. If `noise` is infinite, the moment's own uncertainty is used.
+    /// Returns the emission probability of the moment in each state. The estimate is assumed to have a
+    /// systematic error of `error` standard uncertainties, plus a random error of `noise`. If `noise` is
+    /// infinite, the moment's own uncertainty is used instead.
     fn emissions(&self, moment: &Moment, error: f64, noise: f64) -> Vec<f64> {
         let value = moment.value - error * moment.standard_uncertainty;
         let rest = if noise.is_finite() { noise } else { moment.standard_uncertainty };
@@ -211,14 +217,15 @@ impl Model {
         let others = described.iter().filter(|p| p.is_none()).count();
         let emission = |(state, p): (usize, Option<f64>)| match p {
             None => left / count(others),
-            // A value outside of all ranges speaks for the states that are not asserted.
+            // A value outside all ranges counts as evidence for the states other than the asserted one.
             Some(p) if others == 0 && state > 0 => p + left / count(self.ranges.len() - 1),
             Some(p) => p,
         };
         described.into_iter().enumerate().map(emission).map(|p| p.clamp(MIN_EMISSION, 1.0)).collect()
     }
 
-    /// The transition matrix from each moment to the next. Equal steps in a row share one.
+    /// Returns the transition matrix from each moment to the next. Consecutive steps of equal length share
+    /// one matrix.
     fn transitions(&self, course: &[Moment]) -> Vec<Rc<Vec<Vec<f64>>>> {
         let mut known: Option<(TimeSpan, Rc<Vec<Vec<f64>>>)> = None;
         course
@@ -237,7 +244,8 @@ impl Model {
             .collect()
     }
 
-    /// exp(Q t), by halving the time until it is short and squaring as often.
+    /// Returns the transition matrix exp(Q t). The time is halved until it is short, and the matrix is then
+    /// squared once for each halving.
     fn over(&self, elapsed: TimeSpan) -> Vec<Vec<f64>> {
         let k = self.rates.len();
         #[allow(clippy::cast_precision_loss)]
@@ -295,14 +303,14 @@ pub fn within((min, max): (f64, f64), value: f64, standard_uncertainty: f64) -> 
         return f64::from(u8::from((min..=max).contains(&value)));
     }
     let (low, high) = ((min - value) / standard_uncertainty, (max - value) / standard_uncertainty);
-    // The smaller tail is used, where the difference keeps its digits.
+    // Subtract within the smaller tail, where the difference loses no precision.
     let p =
         if low > 0.0 { normal::tail(low) - normal::tail(high) } else { normal::cdf(high) - normal::cdf(low) };
     p.clamp(0.0, 1.0)
 }
 
-/// The forward–backward algorithm. Adds the probability of each state at each moment to `smoothed`; returns that of the
-/// first state having held at every moment.
+/// Runs the forward–backward algorithm, and adds the probability of each state at each moment to `smoothed`.
+/// Returns the probability that the first state held at every moment.
 fn run(transitions: &[Rc<Vec<Vec<f64>>>], emissions: &[Vec<f64>], smoothed: &mut [Vec<f64>]) -> f64 {
     let k = emissions[0].len();
     let mut filtered: Vec<Vec<f64>> = Vec::with_capacity(emissions.len());
@@ -339,7 +347,7 @@ fn run(transitions: &[Rc<Vec<Vec<f64>>>], emissions: &[Vec<f64>], smoothed: &mut
     libm::exp(path.value() - all.value()).min(1.0)
 }
 
-/// Scale to a sum of 1; returns the sum before.
+/// Scales the probabilities so that they sum to 1, and returns their original sum.
 fn normalize(probabilities: &mut [f64]) -> f64 {
     let total = sum(probabilities.iter().copied()).max(f64::MIN_POSITIVE);
     for p in probabilities {

@@ -1,4 +1,5 @@
-//! From an estimate to the belief of a finding: which course the model gets, and what withholds its decision.
+//! Computes a finding's belief from an estimate. This module chooses the course that the model gets, and
+//! decides when the model's decision is withheld.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +18,8 @@ use crate::table::Table;
 use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP, Trace, traces};
 use crate::witnesses::listed;
 
-/// The belief, or why it could not be formed. Notes in `next` how long the asserted state has held.
+/// Returns the belief, or the reason why it could not be formed. Records in `next` how long the asserted
+/// state has held.
 pub(crate) fn believe(
     evidence: &Evidence<'_, '_>,
     estimated: &[Estimated],
@@ -34,7 +36,8 @@ pub(crate) fn believe(
     };
     let unit = &one.estimate.unit;
     let mut seen = traces(estimator.table, judged, number);
-    // In a running inquiry, rounds say when a reading is due. Only a record has a pace of its own.
+    // In a running inquiry, the probe interval determines when a reading is due. Only an instrument that
+    // reads a record has its own sampling interval.
     for trace in seen.iter_mut().filter(|_| clock.is_some()) {
         let rank = trace.instrument as usize;
         let planned = plan.instruments.get(estimator.table.instruments[rank]);
@@ -90,10 +93,10 @@ pub(crate) fn believe(
             .or_else(|| possibly_true(plan, estimator.table, judged, &seen, number, range, unit))
     };
     let finding = &mut believed.finding;
-    // The systematic error is one for the whole record, so the worst stretch decides.
+    // The systematic error is the same for the whole record, so the part with the lowest probability decides.
     finding.held_throughout = carryover.held.map_or(1.0, |(_, held)| held).min(finding.held_throughout);
     if is_asserted && believed.withheld.is_none() {
-        // Readings of the time since the last moment may still come.
+        // Record only up to the last moment, because readings for the time after it may still arrive.
         let last = moments.iter().rfind(|(_, moment)| moment.is_some()).map(|(time, _)| *time);
         next.held = last.min(next.settled()).map(|until| (until, finding.held_throughout));
         next.outvoted = dissenters;
@@ -105,7 +108,8 @@ pub(crate) fn believe(
     (Some(believed), None)
 }
 
-/// The course of an estimate, or its single value. It is known no better than its displays show it.
+/// Returns the course of an estimate, or its single value. The uncertainty accounts for the rounding of the
+/// instruments' displays.
 fn believed_course(one: &Estimated, rounding: f64) -> Vec<Moment> {
     let estimate = &one.estimate;
     let mut course = match one.uncertainty.filter(|_| one.course.is_empty()) {
@@ -162,7 +166,7 @@ fn possibly_true(
 ) -> Option<Withheld> {
     let values = || seen.iter().flat_map(|trace| trace.points().iter().map(|point| point.value));
     let accepted = (values().fold(f64::INFINITY, f64::min), values().fold(f64::NEG_INFINITY, f64::max));
-    // The belief already rests on other instruments that were read near that time.
+    // Ignore a reading if other instruments were read near its time, because the belief already uses those.
     let is_alone = |row: u32| {
         let time = table.time[row as usize];
         !seen.iter().any(|trace| {
@@ -203,9 +207,10 @@ fn dissent(
     dissent::not_outvoted(dissenters, quorum.max_faulty as usize, unit)
 }
 
-/// Nanoseconds that the course does not cover, from the first to the last reading of any instrument, excluded ones too.
-/// A running inquiry counts from its beginning until now; time whose readings are no longer kept is covered only if the
-/// asserted state was decided of it. Returns those before the last known moment, and those after it.
+/// Returns the time that the course does not cover, as two amounts: before the last known moment, and after
+/// it. The span runs from the first to the last reading of any instrument, including excluded readings. For a
+/// running inquiry it runs from the inquiry's start until now. Time whose readings are forgotten counts as
+/// covered only if the asserted state was decided for it.
 fn unassessed(
     table: &Table<'_>,
     moments: &[(Timestamp, Option<Moment>)],
@@ -220,7 +225,8 @@ fn unassessed(
     };
     let ended = clock.map(|clock| clock.now);
     let last = seen.iter().map(|trace| trace.span.1).chain(ended).max().unwrap_or(first);
-    // The kept readings must reach back into the decided time. Otherwise some were forgotten while they were in doubt.
+    // The kept readings must reach back into the time that is already decided. Otherwise some readings were
+    // forgotten while they were still undecided.
     let held_until = carryover.held.map(|(until, _)| until);
     let overlap = moments.iter().rposition(|(time, moment)| moment.is_some() && Some(*time) <= held_until);
     let (first, moments) = overlap.map_or((first, moments), |at| (moments[at].0, &moments[at..]));

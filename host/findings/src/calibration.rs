@@ -18,7 +18,8 @@ use crate::finding::{BudgetLine, BudgetSource, NotApplied, OverdueCalibration, S
 use crate::table::Table;
 use crate::units::{Converter, UnitError};
 
-/// Beyond its points a certificate says nothing. There the correction is taken to change by this part of the distance at most.
+/// A certificate gives no correction beyond its points. There, the correction is assumed to change by at most
+/// this fraction of the distance from the nearest point.
 const CHANGE: f64 = 0.1;
 
 /// A Julian year in nanoseconds: the UCUM unit `a`.
@@ -36,7 +37,7 @@ pub(crate) struct Calibrations<'p> {
 #[derive(Debug)]
 struct Prepared<'p> {
     calibration: &'p Calibration,
-    /// From the quantity's unit to the calibration's, and back.
+    /// The converters from the quantity's unit to the calibration's unit (`there`), and the reverse (`back`).
     there: Converter,
     back: Converter,
     reference: Option<u32>,
@@ -159,7 +160,8 @@ pub fn of_quantity<'p>(all: &'p [Calibration], quantity: &str) -> Option<&'p Cal
         .find_map(|wanted| all.iter().find(|one| one.quantity.as_deref() == wanted))
 }
 
-/// Such a calibration is not applied to an instrument with several quantities.
+/// Returns whether a calibration names neither a quantity nor a unit. Such a calibration is not applied to an
+/// instrument with several quantities.
 fn is_unspecific(calibration: &Calibration) -> bool {
     calibration.quantity.is_none() && calibration.unit.is_none()
 }
@@ -169,7 +171,8 @@ fn is_unspecific(calibration: &Calibration) -> bool {
 pub struct Correction<'p>(Option<Prepared<'p>>);
 
 impl<'p> Correction<'p> {
-    /// `gives_several` says whether the instrument gives numbers of other quantities too.
+    /// Prepares the correction for one quantity. `gives_several` is true if the instrument also reports
+    /// numbers for other quantities.
     pub fn new(calibrations: &'p [Calibration], quantity: &str, unit: &str, gives_several: bool) -> Self {
         let calibration =
             of_quantity(calibrations, quantity).filter(|one| !(gives_several && is_unspecific(one)));
@@ -236,7 +239,7 @@ impl<'p> Prepared<'p> {
         Corrected { value, own, shared: known(shared) }
     }
 
-    /// Correction and its standard uncertainty if the instrument shows `shown`.
+    /// Returns the correction and its standard uncertainty for the indicated value `shown`.
     fn at(&self, shown: f64) -> (f64, f64) {
         let points = &self.calibration.points;
         let standard = |i: usize| points[i].expanded_uncertainty / points[i].coverage_factor;

@@ -1,20 +1,21 @@
-//! A list of numbers that takes memory only where its cells differ from each other and from the input.
+//! A list of numbers that allocates memory only where its cells differ from each other and from the input.
 //!
-//! Most facts about a reading are the same for its whole series, and its time and value already lie in the
-//! observation. A column therefore consists of blocks of equal length. A block borrows its cells where it can, and its
-//! last stored cell stands for all cells after it. Looking up a cell takes constant time.
+//! Most properties of a reading are the same for its whole series, and its time and value are already stored
+//! in the observation. A column therefore consists of blocks of equal length. A block borrows its cells where
+//! it can. A block may also store fewer cells than its length, in which case its last stored cell is repeated
+//! for the rest. Looking up a cell takes constant time.
 
 use std::borrow::Cow;
 use std::ops::{Index, Range};
 
 use inquisitor_values::Timestamp;
 
-/// Cells of a block. Changing one cell copies at most this many.
+/// The number of cells in a block. Changing one cell copies at most this many.
 const BLOCK: usize = 4096;
 
 /// A value that a column can hold.
 pub(crate) trait Cell: Copy + Default + PartialEq + 'static {
-    /// Whether one of the two can stand for the other.
+    /// Returns whether the two values are interchangeable.
     fn is(self, other: Self) -> bool {
         self == other
     }
@@ -26,7 +27,7 @@ impl Cell for Timestamp {}
 impl Cell for usize {}
 
 impl Cell for f64 {
-    /// Compares bits: a NaN can stand for itself, and 0.0 cannot stand for -0.0.
+    /// Compares the bits, so that a NaN equals itself and 0.0 differs from -0.0.
     fn is(self, other: Self) -> bool {
         self.to_bits() == other.to_bits()
     }
@@ -58,7 +59,8 @@ impl<'a, T: Cell> Column<'a, T> {
         (at < self.len).then(|| &self[at])
     }
 
-    /// The cell at a position, which must exist. Unlike indexing this cannot panic, so the compiler drops a lookup that nobody uses.
+    /// Returns the cell at a position, which must exist. Unlike indexing, this cannot panic, so the compiler
+    /// can remove a lookup whose result is unused.
     #[inline(always)]
     pub(crate) fn cell(&self, at: usize) -> T {
         self.blocks
@@ -72,7 +74,8 @@ impl<'a, T: Cell> Column<'a, T> {
         (0..self.len).map(|at| self.cell(at))
     }
 
-    /// Some of the cells. They are borrowed if they begin with a block.
+    /// Returns a range of the cells. They are borrowed if the range starts at a block boundary, and copied
+    /// otherwise.
     pub(crate) fn slice(&self, cells: Range<usize>) -> Column<'_, T> {
         if !cells.start.is_multiple_of(BLOCK) {
             return cells.map(|at| self.cell(at)).collect();
@@ -84,7 +87,8 @@ impl<'a, T: Cell> Column<'a, T> {
         Column { blocks: blocks.collect(), len: cells.len() }
     }
 
-    /// The value of all cells, if the column stores only that one. `None` does not mean that they differ.
+    /// Returns the value of all cells, if the column stores just that one value. `None` does not prove that
+    /// the cells differ.
     pub(crate) fn constant(&self) -> Option<T> {
         let first = self.blocks.first()?[0];
         self.blocks.iter().all(|block| matches!(**block, [only] if only.is(first))).then_some(first)

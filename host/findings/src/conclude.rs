@@ -1,4 +1,4 @@
-//! The whole way from observations to a finding.
+//! The pipeline that turns observations into a finding.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -33,18 +33,19 @@ use crate::table::{MAX_READINGS, Table};
 use crate::trace::traces;
 use crate::witnesses::listed;
 
-/// Draw the finding from what was observed.
+/// Computes the finding from the observations.
 ///
-/// The result depends on the plan, the observations and the failures alone, not on the order in which they are given:
-/// observations are taken in the plan's order of steps. Observations of steps whose readings do not count are left out.
+/// The result depends only on the plan, the observations and the failures, and not on the order in which they
+/// are given. Observations are processed in the plan's order of steps. Observations of steps whose readings
+/// do not count are left out.
 ///
-/// Never fails: what cannot be determined is listed as undetermined, with the reason.
+/// Never fails. A quantity that cannot be determined is listed as undetermined, with the reason.
 pub fn conclude(plan: &Plan, observed: &[Observed], failures: &[StepFailure]) -> Draft {
     draw(plan, observed, failures, None, &Carryover::default(), None, &NEVER).0
 }
 
-/// Draw the finding of a running inquiry. `observed` holds its latest readings, `carryover` a summary of the earlier ones.
-/// Pass the returned carryover to the next call.
+/// Computes the finding of a running inquiry. `observed` holds its latest readings, and `carryover` holds a
+/// summary of the earlier ones. Pass the returned carryover to the next call.
 pub fn conclude_running(
     plan: &Plan,
     observed: &[Observed],
@@ -55,8 +56,8 @@ pub fn conclude_running(
     running(plan, observed, failures, clock, carryover, &NEVER)
 }
 
-/// Like [`conclude_running`], or like [`conclude`] without a `clock`. `carryover` then has only the losses. `None` if `stop` was
-/// set before the finding was complete.
+/// Like [`conclude_running`], but can be stopped. Without a `clock` it acts like [`conclude`], and
+/// `carryover` holds only the losses. Returns `None` if `stop` was set before the finding was complete.
 pub fn conclude_unless(
     stop: &AtomicBool,
     plan: &Plan,
@@ -73,10 +74,12 @@ pub fn conclude_unless(
     (!stop.load(Ordering::Relaxed)).then_some(drawn)
 }
 
-/// Draws the finding of one period. The requirements of `question` have its start and its end, and `own` has its readings.
+/// Computes the finding of one period. The requirements of `question` carry the period's start and end, and
+/// `own` holds the period's readings.
 ///
-/// Requirements are judged on `with_lead_in`, which also has the readings of the [`lead_in`](crate::lead_in) before the period.
-/// `carryover` has only the data that were not read. The result is `None` if `stop` was set.
+/// Requirements are judged on `with_lead_in`, which also has the readings of the [`lead_in`](crate::lead_in)
+/// before the period. `carryover` describes only the data that were not read. Returns `None` if `stop` was
+/// set.
 pub fn conclude_period(
     stop: &AtomicBool,
     question: &Combined,
@@ -97,7 +100,7 @@ pub fn conclude_period(
     (!stop.load(Ordering::Relaxed)).then_some(finding)
 }
 
-/// The part of a finding that says how things stand.
+/// The part of a finding that describes the current state of the requirements and instruments.
 pub struct Advanced {
     /// As in [`Finding::requirements`].
     pub requirements: Vec<RequirementFinding>,
@@ -123,7 +126,8 @@ pub fn advance(
     })
 }
 
-/// The finding of a running inquiry. While a clock is ahead, its alarms and states come from a second pass.
+/// Computes the finding of a running inquiry. While an instrument's clock is ahead, alarms and states come
+/// from a second pass that dates its readings at their arrival.
 fn running(
     plan: &Plan,
     observed: &[Observed],
@@ -160,7 +164,8 @@ fn running(
 /// Never set: for callers that do not stop a finding.
 static NEVER: AtomicBool = AtomicBool::new(false);
 
-/// `answered` replaces the answers to the requirements.
+/// Computes a finding and the next carryover. If `answered` is given, it replaces the answers to the
+/// requirements.
 fn draw(
     plan: &Plan,
     observed: &[Observed],
@@ -302,7 +307,7 @@ fn whole(
 /// From this many readings on, a second thread saves more time than it costs.
 const MANY_READINGS: usize = 500_000;
 
-/// Runs two computations, on two threads if asked to and if the system starts one.
+/// Runs two computations. They run on two threads if `in_parallel` is set and a thread can be started.
 fn both<A: Send, B>(in_parallel: bool, first: impl Fn() -> A + Sync, second: impl FnOnce() -> B) -> (A, B) {
     std::thread::scope(|scope| {
         let thread =
@@ -317,8 +322,8 @@ fn both<A: Send, B>(in_parallel: bool, first: impl Fn() -> A + Sync, second: imp
     })
 }
 
-/// `Falsified` if one answer is against, else `Inconclusive` if one is missing. If nothing was asked, any result is
-/// `Measured`.
+/// Returns `Falsified` if any answer is negative, and otherwise `Inconclusive` if any answer is undecided. If
+/// the manifest has nothing to verify, any result gives `Measured`.
 fn verdict(finding: &Finding, is_determined: bool, belief_is_refused: bool) -> Verdict {
     let requirements = finding.requirements.iter().map(|requirement| requirement.decision);
     let belief = finding.belief.as_ref().map(|belief| match &belief.decision {
@@ -339,8 +344,9 @@ fn verdict(finding: &Finding, is_determined: bool, belief_is_refused: bool) -> V
 /// Most moments that the courses of all quantities list together.
 const MAX_MOMENTS: usize = 10 * MAX_COURSE;
 
-/// The name, the unit and a value of each quantity that was ever measured. Formulas need the value only to tell temperatures from
-/// their differences, so any will do if the quantity has none now.
+/// Returns the name, the unit and a typical value of each quantity that was ever measured. Formulas need the
+/// value only to distinguish temperatures from temperature differences. So a quantity without a current
+/// reading gets an arbitrary value.
 fn typical_values<'a>(
     table: &Table<'a>,
     units: &[Option<&'a str>],
@@ -355,7 +361,8 @@ fn typical_values<'a>(
     measured.chain(carryover.units().map(|(name, unit)| (name, unit, 1.0))).collect()
 }
 
-/// `required` is the meaning of the quantities that a requirement speaks of.
+/// Estimates all quantities. `required` is the meaning to use for the quantities that a requirement refers
+/// to.
 fn estimate_all(
     plan: &Plan,
     estimator: &Estimator<'_, '_>,
@@ -414,8 +421,8 @@ fn estimate_all(
     (estimated, undetermined)
 }
 
-/// Quantities without a reading that the manifest names in a requirement or the belief. If steps failed, which may have
-/// measured them, also those of axioms.
+/// Returns the quantities that a requirement or the belief names, but that have no reading. If any step
+/// failed, the quantities of axioms are included too, because that step might have measured them.
 fn missing(plan: &Plan, table: &Table<'_>, failures: &[StepFailure]) -> Vec<Undetermined> {
     let mut expected: Vec<&str> = plan.requirements.iter().map(|asked| asked.quantity.as_str()).collect();
     expected.retain(|quantity| plan.derived.iter().all(|derived| derived.quantity != *quantity));

@@ -12,7 +12,7 @@ pub(crate) struct Course<'t> {
     times: Column<'t, Timestamp>,
     /// How many moments could not be arbitrated.
     without: usize,
-    /// How many of those lie before each moment.
+    /// For each arbitrated moment, the number of earlier moments that could not be arbitrated.
     skipped: Column<'static, usize>,
     value: Column<'t, f64>,
     standard_uncertainty: Column<'static, f64>,
@@ -26,7 +26,7 @@ impl<'t> Course<'t> {
         Self { times: times.slice(0..times.len()), ..Self::default() }
     }
 
-    /// The course with these values, whose moments are otherwise all like `first`.
+    /// Creates a course with these times and values. All other fields of its moments are copied from `first`.
     pub(crate) fn like(first: Moment, times: &'t Column<'_, Timestamp>, values: &'t Column<'_, f64>) -> Self {
         let mut course = Self::at(times);
         course.value = values.slice(0..values.len());
@@ -84,7 +84,8 @@ impl<'t> Course<'t> {
     }
 }
 
-/// At most `most` moments: the lowest and the highest of each of equal stretches, so that no extreme is lost.
+/// Reduces a course to at most `most` moments. The course is divided into equal parts, and the lowest and the
+/// highest moment of each part are kept, so that no extreme is lost.
 pub(crate) fn thin(course: &[Moment], most: usize) -> Vec<Moment> {
     extremes(course.len(), |i| course[i].value, most).into_iter().map(|i| course[i]).collect()
 }
@@ -109,10 +110,11 @@ fn extremes(len: usize, value: impl Fn(usize) -> f64, most: usize) -> Vec<usize>
     kept
 }
 
-/// Thins a course while it is followed: keeps the lowest and the highest value of each of equal stretches of time.
+/// Thins a course incrementally, by keeping the lowest and the highest value in each of several equal time
+/// intervals.
 pub(crate) struct Thinning {
     from: Timestamp,
-    /// Nanoseconds of a stretch.
+    /// The length of one interval.
     length: TimeSpan,
     kept: Vec<[Spot; 2]>,
 }

@@ -12,7 +12,8 @@ use crate::distributions::{normal, student};
 /// Level of confidence of every expanded uncertainty.
 pub const LEVEL: f64 = 0.95;
 
-/// Degrees of freedom from which Student's t is the normal distribution to six digits of its quantiles.
+/// The degrees of freedom from which the quantiles of Student's t match those of the normal distribution to
+/// six digits.
 const NORMAL_FROM: f64 = 1e7;
 
 /// Coverage factors for 0 to 128 degrees of freedom, calculated once: a course needs the same few again and again.
@@ -32,7 +33,8 @@ pub fn factor(degrees_of_freedom: f64) -> f64 {
 
 /// The value that Student's t stays below with this probability.
 pub fn quantile(probability: f64, degrees_of_freedom: f64) -> f64 {
-    // With invalid or nearly no degrees of freedom, nothing is known. Probabilities of 0 and 1 belong to infinity.
+    // With invalid or almost no degrees of freedom, nothing is known, so the quantile is infinite. The
+    // quantiles for probabilities 0 and 1 are infinite too.
     if degrees_of_freedom.is_nan()
         || degrees_of_freedom < 0.5
         || !(f64::MIN_POSITIVE..1.0).contains(&probability)
@@ -72,7 +74,7 @@ impl Uncertainty {
     /// No uncertainty at all.
     pub const NONE: Self = Self { standard: 0.0, degrees_of_freedom: f64::INFINITY };
 
-    /// One that is known from a data sheet or a certificate (Type B, GUM 4.3).
+    /// Creates an uncertainty that is known from a data sheet or a certificate (Type B, GUM 4.3).
     pub fn known(standard: f64) -> Self {
         Self { standard, degrees_of_freedom: f64::INFINITY }
     }

@@ -87,7 +87,8 @@ pub(crate) fn is_curved(analysis: &ucum::Analysis) -> bool {
     analysis.is_special && analysis.offset == 0.0
 }
 
-/// A curved unit converts only if it stands alone, so its code is one symbol, at most in parentheses or annotated.
+/// Returns the curve and the prefix factor of a unit code. A curved unit converts only if it is not combined
+/// with other units, so its code is a single symbol, possibly in parentheses or with an annotation.
 fn curve_of(code: &str) -> Option<(Curve, f64)> {
     let symbol = code.split('{').next()?.trim_start_matches('(').trim_end_matches(')');
     let symbol = symbol.trim_end_matches('1').trim_end_matches(['0', '+']);

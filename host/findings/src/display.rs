@@ -1,30 +1,34 @@
-//! The step of an instrument's display, as far as its readings show one.
+//! Detects the step (resolution) of an instrument's display from its readings.
 //!
-//! All values of a display are multiples of its step, and a slow course moves by one step at a time. There are two kinds
-//! of evidence:
-//! - *Round steps*, such as 1, 0.5 or 0.2: a finer display would also show values in between. A few readings are enough.
-//! - *Any step*, as after a conversion of units: only a long record in which each value comes again shows it.
+//! All values of a display are multiples of its step, and a slowly changing value moves by one step at a
+//! time. There are two kinds of evidence:
+//! - *Round steps*, such as 1, 0.5 or 0.2: a finer display would also show values in between. A few readings
+//!   are enough to detect these.
+//! - *Any step*, such as one that results from a unit conversion: this can be detected only in a long record
+//!   in which each value recurs.
 //!
-//! A constant value shows no step, nor do values with many digits.
+//! No step can be detected from a constant value, or from values with many digits.
 
 use crate::arithmetic;
 
-/// Fewer readings show no step.
+/// The minimum number of readings for detecting any step.
 const MIN_READINGS: usize = 5;
-/// Fewer readings do not show a step that is not round.
+/// The minimum number of readings for detecting a step that is not round.
 const MIN_LONG: usize = 20;
-/// Nor do fewer distinct values.
+/// The minimum number of distinct values for detecting a step that is not round.
 const MIN_VALUES: usize = 4;
-/// Nor do values that occur less often than this, on average.
+/// For detecting a step that is not round, each value must occur at least this often on average.
 const COMES_AGAIN: usize = 4;
-/// At most one of so many readings may lie between the steps.
+/// At most one in this many readings may lie between the steps.
 const READINGS_PER_STRAY: usize = 100;
 /// First digits of round steps below one: decimal ones, and halves of them as digital sensors have.
 const ROUND: [f64; 6] = [1.25, 2.0, 2.5, 5.0, 6.25, 10.0];
-/// A display shows at least one value of more than one step. A switch has only 0 and 1.
+/// At least one value must be this many steps from zero. This rules out a switch, which has only the values 0
+/// and 1.
 const MIN_MULTIPLE: f64 = 1.5;
 
-/// The step of the display that showed these readings, which are in time order; zero if they show none.
+/// Returns the step of the display that produced these readings, which are in time order. Returns zero if no
+/// step can be detected.
 pub(crate) fn step(readings: &[f64]) -> f64 {
     if readings.len() < MIN_READINGS {
         return 0.0;
@@ -49,7 +53,8 @@ fn step_of(values: &[f64], readings: &[f64]) -> f64 {
     if !steps().all(is_multiple) {
         return 0.0;
     }
-    // A load that is switched on and off jumps.
+    // A display usually changes by one step at a time, whereas a load that is switched on and off jumps by
+    // more.
     let mut changes: Vec<f64> = readings.windows(2).map(|pair| (pair[1] - pair[0]).abs()).collect();
     changes.retain(|change| *change > 0.0);
     let is_slow = arithmetic::into_median(changes).is_some_and(|change| change < 1.5 * step);
@@ -63,8 +68,8 @@ fn step_of(values: &[f64], readings: &[f64]) -> f64 {
     if u8::from(is_slow) + u8::from(is_long) + u8::from(looks_shown) >= 2 { step } else { 0.0 }
 }
 
-/// Whether displays have such steps. From one on, only powers of ten count: values that are 2 or 5 apart are most often
-/// two states.
+/// Returns whether `step` is typical for a display. For steps of one or more, only powers of ten count,
+/// because values that are 2 or 5 apart are usually two states.
 fn is_round(step: f64) -> bool {
     let first_digits = step / crate::arithmetic::power_of_ten((libm::log10(step) + 1e-6).floor());
     let is = |round: f64| (first_digits / round - 1.0).abs() < 1e-3;

@@ -26,7 +26,7 @@ pub(crate) struct Dissent {
     pub(crate) instrument: u32,
     pub(crate) time: Timestamp,
     pub(crate) value: f64,
-    /// Whether enough others read something else at the same time.
+    /// Whether enough other instruments contradict this reading at the same time.
     pub(crate) is_outvoted: bool,
 }
 
@@ -57,11 +57,12 @@ pub(crate) fn find(
     for (trace, points) in traces.iter().zip(&beyond) {
         let reach = trace.sampling_interval.or(shortest).map_or(TimeSpan::MAX, |interval| interval / 2);
         let same_moment = reach / (SAME_MOMENT / 2);
-        // A spell is an unbroken row of readings outside of the range.
+        // A spell is a run of consecutive readings outside the range.
         for spell in points.chunk_by(|a, b| a.0 + 1 == b.0) {
             let ends = spell.first().zip(spell.last()).map(|(first, last)| (first.1.time, last.1.time));
             let (from, until) = ends.unwrap_or_default();
-            // An instrument that was read only before and after a spell, however short, cannot contradict it.
+            // An instrument that was read only before and after a spell cannot contradict it, however short
+            // the spell is.
             let (from, until) = (from - same_moment, until + same_moment);
             for (_, point) in spell {
                 let witnesses = traces.iter().zip(&beyond).filter(|(other, beyond)| {
@@ -85,13 +86,16 @@ pub(crate) fn find(
     found
 }
 
-/// Largest difference between temperatures of one place, in kelvin. A larger one is an error of the sensor.
+/// The largest plausible difference between temperatures in one room, in kelvin. A larger difference is taken
+/// for a sensor error.
 const ONE_ROOM: f64 = 30.0;
-/// The same for other quantities, as a multiple of the largest distance between an accepted reading and a limit.
+/// The largest plausible difference for quantities other than temperatures, as a multiple of the largest
+/// distance between an accepted reading and a limit.
 const ONE_SCALE: f64 = 10.0;
 
-/// Whether an excluded value beyond the limits is near enough to the accepted readings to be true, as from an open
-/// door. `accepted` holds the least and the greatest of these. An overload says that the value was large, which may be true.
+/// Returns whether an excluded value beyond the limits is close enough to the accepted readings to be real,
+/// for example because a door was open. `accepted` holds the least and the greatest accepted reading. An
+/// overload always counts as possibly real, because it only indicates that the value was large.
 pub(crate) fn may_be_true(
     value: f64,
     accepted: (f64, f64),

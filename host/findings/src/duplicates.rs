@@ -1,9 +1,10 @@
-//! Instruments that read the same data as another one.
+//! Finds instruments that read the same data as another instrument.
 //!
-//! Two instruments that read the same rows, or the same device, do not confirm each other. [`Plan::duplicates`] finds
-//! those that the manifest shows. This module adds those that only the readings show: nearly all times and values of a
-//! quantity are the same, and change too often for chance. That is an inference, so it is not applied to a quantity
-//! that a requirement speaks of.
+//! Two instruments that read the same rows, or the same device, do not confirm each other.
+//! [`Plan::duplicates`] finds the duplicates that are evident from the manifest. This module adds duplicates
+//! that are evident only from the readings: nearly all times and values of a quantity are the same, and the
+//! values vary too much for that to be chance. Because this is an inference, it is not applied to a quantity
+//! that a requirement refers to.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -17,13 +18,14 @@ use crate::reading::Observed;
 const MIN_VALUES: usize = 8;
 /// Distinct values that are kept of each record, to find its resolution.
 const MAX_VALUES: usize = 64;
-/// Readings of each record that are compared: those with the smallest hashes, which two copies share (bottom-k sketch,
-/// Cohen and Kaplan 2007).
+/// The number of readings of each record that are compared. They are the readings with the smallest hashes,
+/// which two copies have in common (bottom-k sketch, Cohen and Kaplan 2007).
 const COMPARED: usize = 256;
-/// Smallest share of these readings that copies have in common. Each may have lost a few that the other has.
+/// The smallest share of the compared readings that two copies must have in common. It is below 1 because
+/// each copy may have lost a few readings that the other has.
 const ALIKE: f64 = 0.9;
 
-/// Quantity and instrument whose readings are left out → the instrument that stands for them.
+/// Maps each (quantity, instrument) whose readings are left out to the instrument that is used instead.
 pub(crate) type StandIns<'a> = BTreeMap<(&'a str, &'a str), &'a str>;
 
 /// A summary of one instrument's readings of one quantity.
@@ -58,7 +60,8 @@ impl Given {
         }
     }
 
-    /// Whether a second instrument beside it would show other values: the values have finer steps than the uncertainty.
+    /// Returns whether the readings show noise, so that an independent instrument would report different
+    /// values. That is the case if the steps between values are smaller than the uncertainty.
     fn shows_noise(&self, uncertainty: Option<f64>) -> bool {
         let mut values: Vec<f64> = self.values.iter().map(|bits| f64::from_bits(*bits)).collect();
         values.sort_by(f64::total_cmp);
@@ -134,7 +137,8 @@ pub(crate) fn find<'a>(plan: &'a Plan, observed: &'a [Observed]) -> StandIns<'a>
         groups.iter().flat_map(|(quantity, groups)| groups.iter().map(move |ids| (*quantity, ids)))
     {
         let claimed = |id: &str| claimed(plan, quantity, id, &given[&(quantity, id)]);
-        // An instrument with a certificate stands for the others; of several, the one with the largest uncertainty.
+        // Choose the instrument that represents the group. Prefer one with a certificate, and then the one
+        // with the largest uncertainty.
         let Some(first) = ids.iter().copied().reduce(|a, b| if claimed(b) > claimed(a) { b } else { a })
         else {
             continue;
@@ -166,8 +170,8 @@ fn given(observed: &[Observed]) -> BTreeMap<(&str, &str), Given> {
     given
 }
 
-/// Whether the instrument has a certificate, and the largest standard uncertainty that this or the instrument states;
-/// `None` if neither states one.
+/// Returns whether the instrument has a certificate, and the largest standard uncertainty that the
+/// certificate or the instrument states. The uncertainty is `None` if neither states one.
 fn claimed(plan: &Plan, quantity: &str, id: &str, given: &Given) -> (bool, Option<f64>) {
     let calibrations = plan.instruments.get(id).into_iter().flat_map(|planned| &planned.calibrations);
     let points = calibrations

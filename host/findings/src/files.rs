@@ -1,4 +1,5 @@
-//! How the files of an inquiry were read. People check this against their files; no finding depends on it.
+//! Describes how the files of an inquiry were read, so that users can check this against their files. No
+//! finding depends on it.
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -40,7 +41,7 @@ pub struct FileRead {
     pub logger: Logger,
 }
 
-/// What a file says about the logger that wrote it. Each text is as the file has it.
+/// The information in a file about the logger that wrote it. Each text is copied from the file unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Logger {
     /// Its model.
@@ -72,7 +73,8 @@ pub struct ColumnRole {
     pub role: Role,
 }
 
-/// What a column was taken for. If two steps differ, the earlier role says more.
+/// The role that a column was given. If two steps give a column different roles, the earlier variant takes
+/// precedence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
@@ -90,7 +92,7 @@ pub enum Role {
     Limit,
     /// Values of another quantity.
     OtherQuantity,
-    /// Numbers of which nothing tells what they are.
+    /// Numbers whose meaning could not be determined.
     Unknown,
 }
 
@@ -126,7 +128,7 @@ pub struct ColumnRead {
 pub enum Zone {
     /// The file has no times.
     NoTimes,
-    /// Nothing states a zone. The times are taken as written, and shown as UTC.
+    /// Neither the file nor the manifest states a zone. The times are taken as written, and shown as UTC.
     AsWritten,
     /// Each time has its own offset, or counts from a known moment.
     OwnOffset,

@@ -1,6 +1,7 @@
-//! Numbers for people: a value and its uncertainty with the digits that mean something.
+//! Formats numbers for people, showing only the meaningful digits of a value and its uncertainty.
 //!
-//! GUM 7.2.6: an uncertainty is given with at most two significant digits, and the value is rounded to agree with it.
+//! GUM 7.2.6: an uncertainty is given with at most two significant digits, and the value is rounded to agree
+//! with it.
 
 use std::fmt::Display;
 
@@ -73,7 +74,8 @@ pub fn duration(span: TimeSpan) -> String {
         .map_or_else(|| format!("{nanoseconds} ns"), |(size, name)| format!("{} {name}", nanoseconds / size))
 }
 
-/// A measured length of time, to the minute where it has hours and to the second where it has minutes: `6 h 5 min`.
+/// Formats a measured duration, such as `6 h 5 min`. Durations of hours are shown to the minute, and
+/// durations of minutes to the second.
 pub fn elapsed(span: TimeSpan) -> String {
     let nanoseconds = span.as_nanos();
     let seconds = span.as_secs();
@@ -105,7 +107,7 @@ pub fn elapsed_in_full(span: TimeSpan) -> String {
         return elapsed(span);
     }
     let nanoseconds = span.as_nanos();
-    // As in [`elapsed`], up to two days are hours.
+    // As in [`elapsed`], durations of up to two days are shown in hours.
     let units = if nanoseconds < 2 * UNITS[0].0 { &UNITS[1..] } else { &UNITS };
     let mut rest = nanoseconds;
     let parts = units.iter().filter_map(|(size, name)| {
@@ -116,7 +118,7 @@ pub fn elapsed_in_full(span: TimeSpan) -> String {
     parts.collect::<Vec<_>>().join(" ")
 }
 
-/// [`elapsed`], or more digits if they are needed to tell it from a limit.
+/// Like [`elapsed`], but more precise if that is needed to distinguish the duration from `limit`.
 pub fn elapsed_beside(span: TimeSpan, limit: TimeSpan) -> String {
     let short = elapsed(span);
     if span == limit || short != elapsed(limit) {
@@ -169,8 +171,8 @@ pub fn plus_minus(value: f64, expanded_uncertainty: Option<f64>, code: &str) -> 
     }
 }
 
-/// A value between two others, with the digits that tell these apart and one more; at least four. A value that is short
-/// enough to be a reading keeps all its digits.
+/// Formats a value that lies between `least` and `greatest`. It gets enough digits to distinguish those two,
+/// plus one, and at least four. A value that is short enough to be a reading keeps all its digits.
 pub fn between(value: f64, least: f64, greatest: f64) -> String {
     if significant(value, 7) == significant(value, 12) {
         return significant(value, 7);
@@ -228,7 +230,7 @@ pub fn probability_in_words(p: f64) -> String {
 
 /// `p = 0.0123` or `p < 0.000001`.
 pub fn p_value(p: f64) -> String {
-    // Never exactly zero, only too small for the arithmetic.
+    // A p-value is never exactly zero. Zero only means that it was too small to represent.
     let p = if p == 0.0 { f64::MIN_POSITIVE } else { p };
     let text = probability(p);
     if text.starts_with(['<', '>']) { format!("p {text}") } else { format!("p = {text}") }

@@ -1,13 +1,15 @@
-//! The readings of one instrument about one quantity, in time order; and readings of several instruments at the same
-//! moment.
+//! Groups readings in two ways: those of one instrument and one quantity in time order, and those of several
+//! instruments at the same moment.
 //!
 //! # What is a moment
-//! Going forward in time, a moment begins at the first reading that belongs to no moment yet. It takes in all readings
-//! within half of the usual sampling interval after it, so equal times always belong together.
+//! Going forward in time, a moment begins at the first reading that belongs to no moment yet. It includes all
+//! readings within half of the usual sampling interval after that reading, so readings with equal times
+//! always belong together.
 //!
-//! The interval of an instrument is the median distance of its distinct times. The usual interval is the lower median
-//! of the instruments' intervals: one instrument cannot change it if three sample regularly. If no instrument has more
-//! than one time, all readings are one moment. If there is only one instrument, each of its times is a moment.
+//! The sampling interval of an instrument is the median distance between its distinct times. The usual
+//! interval is the lower median of the instruments' intervals, so a single instrument cannot change it if
+//! three sample regularly. If no instrument has more than one time, all readings are one moment. If there is
+//! only one instrument, each of its times is a moment.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -25,7 +27,7 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    /// Median distance of distinct times, in nanoseconds; `None` if there is only one time.
+    /// Median distance of distinct times; `None` if there is only one time.
     pub(crate) fn interval(&self, table: &Table<'_>) -> Option<TimeSpan> {
         let mut gaps: Vec<TimeSpan> = self
             .rows
@@ -40,7 +42,7 @@ impl Group {
         Some(*gaps.select_nth_unstable(middle).1)
     }
 
-    /// The row nearest to `time`, if it is at most `tolerance` nanoseconds away. Of two equally near rows, the earlier
+    /// The row nearest to `time`, if it is at most `tolerance` away. Of two equally near rows, the earlier
     /// one.
     pub(crate) fn nearest(&self, table: &Table<'_>, time: Timestamp, tolerance: TimeSpan) -> Option<Row> {
         let at = self.rows.partition_point(|row| table.time[*row as usize] < time);
@@ -83,14 +85,14 @@ pub(crate) fn of_quantity(groups: &[Group], quantity: u32) -> &[Group] {
 /// Readings of several instruments, moment by moment.
 #[derive(Debug)]
 pub(crate) struct Moments {
-    /// Rows by moment, within it by instrument, within that by time.
+    /// The rows, sorted by moment, then by instrument, then by time.
     rows: Vec<Row>,
-    /// Where each moment begins in `rows`, and at the end the length of `rows`.
+    /// The index in `rows` at which each moment begins, followed by the length of `rows`.
     starts: Vec<usize>,
 }
 
 impl Moments {
-    /// The moments of these groups. Each group must be of another instrument.
+    /// Builds the moments of these groups. Each group must belong to a different instrument.
     pub(crate) fn of(table: &Table<'_>, groups: &[Group]) -> Self {
         let tolerance = tolerance(table, groups);
         let mut rows: Vec<Row> = groups.iter().flat_map(|group| group.rows.iter().copied()).collect();
@@ -122,7 +124,7 @@ pub(crate) fn by_instrument<'r>(table: &'r Table<'_>, moment: &'r [Row]) -> impl
     moment.chunk_by(|a, b| table.instrument(*a) == table.instrument(*b))
 }
 
-/// Mean time of the rows of a moment, in nanoseconds since the Unix epoch.
+/// Mean time of the rows of a moment.
 pub(crate) fn mean_time(table: &Table<'_>, moment: &[Row]) -> Timestamp {
     let total: i128 = moment.iter().map(|row| i128::from(table.time[*row as usize].as_nanos())).sum();
     let mean = total.div_euclid(i128::try_from(moment.len().max(1)).unwrap_or(1));
@@ -139,7 +141,7 @@ pub(crate) fn mean_value(table: &Table<'_>, rows: &[Row]) -> f64 {
     }
 }
 
-/// How long after its first reading a moment ends, in nanoseconds; `None` if all readings are one moment.
+/// How long after its first reading a moment ends; `None` if all readings are one moment.
 fn tolerance(table: &Table<'_>, groups: &[Group]) -> Option<TimeSpan> {
     let mut intervals: Vec<TimeSpan> = groups.iter().filter_map(|group| group.interval(table)).collect();
     if intervals.is_empty() {

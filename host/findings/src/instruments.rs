@@ -17,7 +17,7 @@ pub(crate) fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, carryover: &C
     for (id, planned) in &plan.instruments {
         let Some(interval) = planned.probe_interval else { continue };
         let heard = table.instruments.iter().position(|known| known == id).and_then(|rank| latest[rank]);
-        // The readings of a copy are left out of the table.
+        // An instrument that duplicates another has no readings in the table, but it is not silent.
         if heard.is_none() && table.duplicates.keys().any(|(_, copy)| copy == id) {
             continue;
         }

@@ -17,18 +17,19 @@ use crate::table::{MAX_MAGNITUDE, Table};
 pub struct Number<'a> {
     /// Id of the instrument.
     pub instrument: &'a str,
-    /// Nanoseconds since the Unix epoch.
+    /// The time of the reading.
     pub time: Timestamp,
     /// Corrected by the calibration, in the unit of its quantity. NaN if the reading was excluded before that, for
     /// example because its own unit does not convert.
     pub value: f64,
-    /// Standard uncertainty of `value` from all that is stated; NaN if no accuracy is stated.
+    /// The standard uncertainty of `value`, combined from all stated components. NaN if no accuracy is
+    /// stated.
     pub uncertainty: f64,
     /// Whether an axiom excluded it.
     pub is_excluded: bool,
 }
 
-/// All numeric readings of an inquiry. They are judged at the first request for them.
+/// All numeric readings of an inquiry. The axioms are applied lazily, when the readings are first requested.
 #[derive(Debug)]
 pub struct Numbers<'a> {
     plan: &'a Plan,

@@ -10,8 +10,9 @@ pub(crate) fn timed(times: &[Timestamp], values: &[f64]) -> impl Iterator<Item =
     times.iter().copied().zip(values.iter().copied())
 }
 
-/// The mean of a course, each value weighed by the time around it. On each side this is at most half of `max_gap`, or
-/// half an hour if that is longer: a logger may read less often while little happens. See [`weights_over_time`].
+/// Returns the mean of a course, with each value weighted by the time around it. On each side of a value,
+/// that time is at most half of `max_gap`, or half an hour if that is longer. The half hour allows for a
+/// logger that reads less often while little happens. See [`weights_over_time`].
 pub(crate) fn mean_over_time(
     course: impl Iterator<Item = (Timestamp, f64)> + Clone,
     max_gap: TimeSpan,
@@ -39,8 +40,9 @@ pub(crate) fn widening(course: impl Iterator<Item = (Timestamp, f64)> + Clone, m
     if widening.is_finite() { widening.max(1.0) } else { 1.0 }
 }
 
-/// The time that each value stands for. Time that nobody saw belongs to no value: beside a longer gap, a value stands for the
-/// usual interval, so that a single reading with a wrong date weighs no more than another.
+/// Returns the weight of each value, which is the time that it represents. Unobserved time is assigned to no
+/// value: next to a longer gap, a value gets only the usual interval. So a single reading with a wrong date
+/// weighs no more than any other.
 pub(crate) fn weights_over_time(
     course: impl Iterator<Item = (Timestamp, f64)> + Clone,
     max_gap: TimeSpan,

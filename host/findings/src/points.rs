@@ -1,6 +1,6 @@
 //! The usable readings of one instrument in time order, as a view of the table's columns.
 //!
-//! The rows of most records follow each other in the table. Their points then take no memory.
+//! The rows of most records are contiguous in the table. In that case the view needs no extra memory.
 
 use std::ops::{Range, RangeInclusive};
 
@@ -25,14 +25,14 @@ pub(crate) struct PointList<'t> {
     /// Empty if the `positions` are the rows themselves.
     rows: Vec<Row>,
     positions: Range<usize>,
-    /// The time that replaces those of all rows.
+    /// If set, this time is used in place of every row's own time.
     pub(crate) date: Option<Timestamp>,
     /// Whether no two rows have the same time.
     is_strict: bool,
 }
 
 impl<'t> PointList<'t> {
-    /// Rows with equal times keep their order.
+    /// Creates a list of the rows in `runs`, sorted by time. Rows with equal times keep their order.
     pub(crate) fn new(
         times: &'t Column<'t, Timestamp>,
         values: &'t Column<'t, f64>,

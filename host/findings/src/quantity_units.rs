@@ -1,12 +1,13 @@
-//! The unit in which a quantity is estimated.
+//! Chooses the unit in which a quantity is estimated.
 //!
-//! It is the unit of the quantity's first reading, with two exceptions. They keep one instrument with a wrong unit from
-//! excluding all others just because it comes first:
+//! This is normally the unit of the quantity's first reading. Two exceptions keep one instrument with a wrong
+//! unit from excluding all others just because it comes first:
 //! - If the manifest names a unit for the quantity, only units that convert to it are considered.
-//! - If units do not convert to each other, those that most instruments use are taken. In a tie, the first reading
-//!   decides.
+//! - If units do not convert to each other, the units that most instruments use are chosen. In a tie, the
+//!   first reading decides.
 //!
-//! If instruments have sources of their own, their units are a matter of chance. Then the unit that the manifest names is used.
+//! If instruments have sources of their own, the units of their readings are arbitrary, so the unit that the
+//! manifest names is used.
 //!
 //! A running inquiry keeps the unit that it remembers.
 
@@ -18,8 +19,8 @@ use inquisitor_manifest::spec::Axiom;
 use crate::table::Table;
 use crate::units::{check_unit, is_comparable};
 
-/// Distinct units of one quantity that are considered. Each is compared with every other one, and a plugin may send any
-/// number.
+/// The maximum number of distinct units of one quantity that are considered. There is a limit because each is
+/// compared with every other, and a plugin may send any number of units.
 const MAX_CANDIDATES: usize = 32;
 
 /// The unit of each quantity, in the table's order; `None` if no reading has a unit that fits.

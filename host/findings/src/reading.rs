@@ -13,9 +13,10 @@ pub fn is_overload(value: f64) -> bool {
     (value.abs() / 9.9e37 - 1.0).abs() < 1e-6
 }
 
-/// Bytes that a reading takes while a finding is drawn, whatever the plan asks.
+/// The bytes that one reading takes while a finding is computed, enough for any plan.
 const READING: usize = 256;
-/// The same for a row of a series, if the plan asks only whether one instrument's readings lie within limits.
+/// The bytes that a row of a series takes while a finding is computed, if the plan only checks one
+/// instrument's readings against limits.
 const PLAIN_ROW: usize = 72;
 
 /// One typed value.
@@ -107,7 +108,7 @@ impl Observation {
         self.readings.len() + self.series.iter().map(|series| series.values.len()).sum::<usize>()
     }
 
-    /// Memory in bytes that the readings take while a finding is drawn from them, as an estimate.
+    /// Returns an estimate of the bytes that the readings take while a finding is computed from them.
     pub fn memory(&self) -> usize {
         let text = |value: &Value| match value {
             Value::Text(text) => text.len(),
@@ -122,13 +123,14 @@ impl Observation {
         READING * self.len() + readings.chain(series).sum::<usize>()
     }
 
-    /// Bytes that the readings take while they only wait for a finding. A row of a series is then at most three numbers.
+    /// Returns the bytes that the readings take between findings. A row of a series then takes at most three
+    /// numbers.
     pub fn memory_at_rest(&self) -> usize {
         self.memory()
             - self.series.iter().map(|one| one.values.len().saturating_sub(1) * (READING - 24)).sum::<usize>()
     }
 
-    /// As [`Self::memory`], but closer, because the plan is known.
+    /// Like [`Self::memory`], but more accurate, because it takes the plan into account.
     pub fn memory_under(&self, plan: &Plan) -> usize {
         let is_plain = plan.instruments.len() == 1
             && plan.instruments.values().all(|planned| planned.calibrations.is_empty())
@@ -147,7 +149,7 @@ impl Observation {
     }
 }
 
-/// An observation and its origin. Findings are drawn from these.
+/// An observation and its origin. Findings are computed from these.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Observed {
     /// Id of the instrument in the manifest.
@@ -161,7 +163,7 @@ pub struct Observed {
 }
 
 impl Observed {
-    /// The times of its readings. A series without times has that of the step, once.
+    /// Returns the times of the readings. A series without times contributes the time of the step, once.
     pub fn times(&self) -> impl Iterator<Item = Timestamp> {
         let Observation { readings, series } = &self.observation;
         let untimed = series.iter().filter(|one| one.times.len() < one.values.len()).map(|_| self.time);

@@ -24,9 +24,9 @@ pub(crate) struct ReasonInput<'t, 'a> {
     pub(crate) estimated: &'t [Estimated],
     pub(crate) believed: Option<&'t Believed>,
     pub(crate) invalid_belief: Option<&'t InvalidBelief>,
-    /// The finding as far as it is drawn: without reasons and estimates.
+    /// The finding so far, without its reasons and estimates.
     pub(crate) finding: &'t Finding,
-    /// The current time of a running inquiry, nanoseconds since the Unix epoch; otherwise `None`.
+    /// The current time of a running inquiry; otherwise `None`.
     pub(crate) now: Option<Timestamp>,
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn all(input: &ReasonInput<'_, '_>) -> Vec<Reason> {
     silence(input, &mut reasons);
     let had_readings =
         finding.requirements.iter().flat_map(|one| &one.subjects).any(|one| one.latest.is_some());
-    // If failed steps are why there is no reading, they come first.
+    // If there are no readings because steps failed, list the failures first.
     let has_only_failed = input.table.len() == 0 && !had_readings && !input.failures.is_empty();
     if has_only_failed {
         failures(input, &mut reasons);
@@ -75,7 +75,8 @@ pub(crate) fn all(input: &ReasonInput<'_, '_>) -> Vec<Reason> {
     reasons
 }
 
-/// A reader must see at once what a running inquiry no longer knows.
+/// Adds a sentence for each silent instrument of a running inquiry. These come first, so that a reader sees
+/// at once which data are missing.
 fn silence(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
     let Some(now) = input.now else { return };
     for one in input.finding.silent.iter().take(MAX_OF_ONE_KIND) {

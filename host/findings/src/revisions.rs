@@ -1,8 +1,9 @@
-//! One question for a record during which the manifest was edited. An edit changes only what it names, and only from its moment on.
+//! Combines the revisions of a manifest into one plan, for a record during which the manifest was edited. An
+//! edit affects only the parts that it changes, and only from the time of the edit.
 //!
-//! A requirement whose terms changed becomes two, each with its own part of the time. An instrument whose calibration or interval
-//! changed becomes two as well. The second part begins with the allowances that the first one has used. Everything else goes on across
-//! the edit.
+//! A requirement whose terms changed is split into two parts, each covering its own time. An instrument whose
+//! calibration or interval changed is split in the same way. The second part starts with the allowance time
+//! that the first part has already used. Everything else continues across the edit.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,10 +12,10 @@ use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requirement, Subject};
 use inquisitor_values::{TimeSpan, Timestamp};
 
-/// Requirement → instrument → the time in which the one held for the other.
+/// For each requirement and instrument, the time during which the requirement applied to the instrument.
 pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
 
-/// What follows the id in the name of an earlier part.
+/// The text that follows the id in the name of a part from before an edit.
 const EARLIER: &str = " (before edit ";
 
 /// The id that all parts of a requirement or an instrument have in the manifest.
@@ -27,11 +28,12 @@ pub fn id_of(part: &str) -> &str {
 pub struct Replaced {
     /// The plan.
     pub plan: Plan,
-    /// The time of the edit, in nanoseconds since the Unix epoch.
+    /// The time of the edit.
     pub until: Timestamp,
 }
 
-/// What a combined plan does not show of its revisions. Empty if there was no edit.
+/// The information about a manifest's revisions that the combined plan does not hold. Empty if there was no
+/// edit.
 #[derive(Debug, Clone)]
 pub struct Edits {
     /// The earlier plans, oldest first.
@@ -41,7 +43,7 @@ pub struct Edits {
 }
 
 impl Edits {
-    /// For a plan that held all the time.
+    /// The value for a plan that was never edited.
     pub const NONE: Self = Self { replaced: Vec::new(), stints: Stints::new() };
 }
 
@@ -50,7 +52,8 @@ impl Edits {
 pub struct Combined {
     /// The newest plan, with the instruments and requirements of the earlier ones.
     pub plan: Plan,
-    /// The id of an instrument, the time until which its readings belong to another id, and that id. Oldest first.
+    /// The instruments whose earlier readings belong to another id, as (instrument id, time until which this
+    /// applies, other id). Oldest first.
     pub renamed: Vec<(String, Timestamp, String)>,
     /// The edits between the revisions.
     pub edits: Edits,
@@ -63,12 +66,12 @@ pub struct Combined {
 pub(crate) struct Terms<'p> {
     asked: Requirement,
     axioms: Vec<&'p Axiom>,
-    /// For a value that is made of several.
+    /// The arbitration and the formulas, if the judged value is a consensus or a derived quantity.
     combination: Option<(&'p Arbitration, &'p [Derived])>,
     members: Vec<(&'p String, Setup<'p>)>,
 }
 
-/// What the rule needs to know of an instrument.
+/// The settings of an instrument that the decision rule depends on: its calibrations and its probe interval.
 type Setup<'p> = (&'p [Calibration], Option<TimeSpan>);
 
 fn setup(instrument: &PlannedInstrument) -> Setup<'_> {
@@ -166,7 +169,8 @@ impl Combined {
     fn add_instrument(&mut self, plan: &Plan, id: &str, name: &str, until: Timestamp) {
         let mut instrument =
             PlannedInstrument { source: plan.source_of_id(id).cloned(), ..plan.instruments[id].clone() };
-        // With equal parameters, it would count as a copy of the instrument that replaced it.
+        // Add a parameter. With identical parameters, this instrument would count as a duplicate of the one
+        // that replaced it.
         instrument.parameters.insert("until".to_owned(), crate::format::time(until).into());
         self.plan.instruments.insert(name.to_owned(), instrument);
         for mut step in plan.steps.iter().filter(|step| step.action.instrument() == Some(id)).cloned() {
@@ -209,8 +213,9 @@ impl Combined {
         whole.from = asked.from.max(Some(time.start));
     }
 
-    /// Plans that answer each requirement once, under the rules of its time. After edits there is one for each, from the last
-    /// requirement to the first, so that earlier parts come before later ones.
+    /// Returns plans that together answer each requirement once, under the rules that applied in its time.
+    /// After edits there is one plan for each requirement. They go from the last requirement to the first, so
+    /// that earlier parts come before later ones.
     pub(crate) fn parts(&self) -> impl Iterator<Item = Plan> {
         self.plan.requirements.rchunks(if self.edits.stints.is_empty() { usize::MAX } else { 1 }).map(
             |asked| {

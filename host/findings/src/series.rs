@@ -1,4 +1,5 @@
-//! The uncertainty of the mean of a series. Correlated readings say less than their number suggests.
+//! The uncertainty of the mean of a series. Correlated readings carry less information than their number
+//! suggests.
 //!
 //! For independent readings the standard uncertainty of their mean is s/√n with n − 1 degrees of freedom (GUM 4.2.3). For
 //! readings over time, errors that last from one reading to the next do not average out (GUM 4.2.7). Then the variance
@@ -17,22 +18,22 @@ use crate::arithmetic::{self, Spread, Squared, count};
 use crate::coverage::Uncertainty;
 use crate::distributions::fisher_tail;
 
-/// Most scatter of readings of one thing, in standard uncertainties of the instrument. If they vary more, the thing
-/// itself changes.
+/// The largest scatter of readings of a constant value, in standard uncertainties of the instrument. If the
+/// readings vary more, the measured value itself is changing.
 pub(crate) const MOST_SCATTER: f64 = 2.0;
 
-/// Fewest effectively independent readings of a correlated record.
+/// The minimum number of effectively independent readings in a correlated record.
 pub const MIN_INDEPENDENT: f64 = 8.0;
-/// Fewest readings that tell the lowest frequencies from the rest.
+/// The minimum number of readings for distinguishing the lowest frequencies from the rest.
 pub const MIN_SPECTRUM: usize = 20;
-/// Fewest readings that can show a correlation of neighbours.
+/// The minimum number of readings for detecting a correlation between neighbouring readings.
 const MIN_CORRELATION: usize = 5;
 /// Correlation of neighbours that counts as chance in a record shorter than [`MIN_SPECTRUM`].
 const SHORT_CORRELATION: f64 = 0.1;
 /// Numbers of cosine transforms to choose from.
 const TRANSFORMS: [usize; 6] = [2, 4, 8, 16, 32, 64];
-/// Probability, for each comparison, of taking independent readings for correlated ones. Too small a value misses
-/// correlations and states too little; too large a value only costs width.
+/// The probability, for each comparison, of mistaking independent readings for correlated ones. Too small a
+/// value misses correlations and understates the uncertainty. Too large a value only widens the interval.
 const CAUTION: f64 = 0.2;
 /// Longer series are averaged in blocks first, which leaves the lowest frequencies as they are.
 const MAX_BLOCKS: usize = 1024;
@@ -63,8 +64,8 @@ pub fn of_mean(values: &[f64], in_time: bool) -> Result<Option<Uncertainty>, Too
     }))
 }
 
-/// Standard deviation of the errors that change from one value to the next. It rests on the median step, which a few
-/// real changes do not move.
+/// Returns the standard deviation of the errors that change from one value to the next. It is based on the
+/// median step, which a few real changes do not affect.
 pub fn noise(values: &[f64]) -> f64 {
     let steps: Vec<f64> = values.windows(2).map(|pair| (pair[1] - pair[0]).abs()).collect();
     arithmetic::into_median(steps).unwrap_or(0.0) * arithmetic::MAD_TO_SD / 2.0_f64.sqrt()
@@ -106,9 +107,9 @@ pub fn long_run(values: &[f64], in_time: bool) -> Result<Option<LongRun>, TooSho
     Ok(Some(if is_wider { by_correlation } else { by_frequencies }))
 }
 
-/// Effectively independent readings of a first-order autoregression: n (1 − ρ)/(1 + ρ). A short record shows ρ too
-/// small by (1 + 3ρ)/n, which is corrected first (F. H. C. Marriott and J. A. Pope 1954, "Bias in the estimation of
-/// autocorrelations", Biometrika 41, 390–402).
+/// Returns the number of effectively independent readings of a first-order autoregression: n (1 − ρ)/(1 + ρ).
+/// A short record underestimates ρ by (1 + 3ρ)/n, which is corrected first (F. H. C. Marriott and J. A. Pope
+/// 1954, "Bias in the estimation of autocorrelations", Biometrika 41, 390–402).
 fn independent_readings(correlation: f64, n: usize) -> f64 {
     let n = count(n);
     let corrected = (correlation + (1.0 + 3.0 * correlation) / n).min(1.0);
@@ -137,7 +138,8 @@ fn lowest_frequencies(values: &[f64], spread: &Spread) -> Option<LongRun> {
             fisher_tail(ratio, count(*lower), count(q - lower)) > CAUTION
         })
     };
-    // There is always one: nothing lies below the smallest candidate.
+    // The search always succeeds: the smallest candidate is flat, because there is no lower one to compare it
+    // with.
     let (q, total) = candidates.iter().rev().copied().find(is_flat)?;
     (q < n - 1).then(|| LongRun { variance: total / count(q), degrees_of_freedom: count(q) })
 }
@@ -149,8 +151,9 @@ fn powers(values: &[f64], mean: f64, most: usize) -> Vec<f64> {
         values.chunks(size).map(|block| block.iter().map(|value| value - mean).sum()).collect();
     let n = count(values.len());
     let power = |j| {
-        // The cosine at the middle of each block, by rotating a unit vector: a call for each block would take most of a
-        // finding's time. The last block counts as full even if it is not.
+        // Compute the cosine at the middle of each block by rotating a unit vector. Calling the cosine
+        // function for each block would take most of a finding's time. The last block is treated as full even
+        // if it is not.
         let step = PI * count(j) * count(size) / n;
         let (sin_step, cos_step) = libm::sincos(step);
         let (mut sin, mut cos) = libm::sincos(step / 2.0);

@@ -1,8 +1,9 @@
 //! All readings of an inquiry in columns. Their order does not depend on which step finished first.
 //!
-//! A reading is a row number. Text that repeats (quantities, units) is interned, and what is rare (attributes, values
-//! that are not numbers) stays where it is in the input and is looked up by the row's source and position. The columns
-//! borrow times and values from the input, so the rows of a series take memory only if they are converted or corrected.
+//! A reading is identified by its row number. Text that repeats (quantities, units) is interned. Rarely used
+//! data (attributes, values that are not numbers) stay in the input, and are looked up by the row's source
+//! and position. The columns borrow times and values from the input, so the rows of a series take memory only
+//! if they are converted or corrected.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -45,7 +46,8 @@ pub(crate) struct Table<'a> {
     series_starts: Vec<Vec<u32>>,
     /// Row → observation.
     pub(crate) source: Column<'a, u32>,
-    /// Row → its position minus the row, wrapping. Unlike the position, this is the same for a whole series.
+    /// Row → its position in the observation minus its row number, with wrapping arithmetic. Unlike the
+    /// position, this is the same for a whole series.
     offset: Column<'a, u32>,
     /// Row → quantity.
     pub(crate) quantity: Column<'a, u32>,
@@ -57,7 +59,7 @@ pub(crate) struct Table<'a> {
     pub(crate) raw_uncertainty: Column<'a, f64>,
     /// Row → confidence.
     pub(crate) confidence: Column<'a, f64>,
-    /// Row → nanoseconds since the Unix epoch.
+    /// Row →.
     pub(crate) time: Column<'a, Timestamp>,
     /// Row → whether the value is a number.
     pub(crate) numeric: Column<'a, bool>,
@@ -139,7 +141,8 @@ impl<'a> Table<'a> {
         table
     }
 
-    /// The instrument whose readings of a quantity stand for those of `id`: itself, or the one that read the same data.
+    /// Returns the instrument whose readings of a quantity are used for `id`. That is `id` itself, unless
+    /// `id` duplicates another instrument.
     pub(crate) fn witness<'b>(&self, quantity: &'b str, id: &'b str) -> &'b str
     where
         'a: 'b,
@@ -198,7 +201,7 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// Add what the next `rows` rows have in common.
+    /// Appends the fields that the next `rows` rows have in common.
     fn describe(&mut self, run: &Run, rows: usize) {
         self.offset.repeat(run.position.wrapping_sub(self.rows().end), rows);
         self.source.repeat(run.source, rows);
@@ -208,7 +211,7 @@ impl<'a> Table<'a> {
         self.confidence.repeat(run.confidence, rows);
     }
 
-    /// Add the values, times and uncertainties of a series. Values without a time get `called`.
+    /// Appends the values, times and uncertainties of a series. Values without a time get the time `called`.
     fn push_numbers(&mut self, series: &'a Series, called: Timestamp) {
         let n = series.values.len();
         self.raw.borrow(&series.values);
@@ -218,7 +221,7 @@ impl<'a> Table<'a> {
         let is_well_formed = (series.times.is_empty() || series.times.len() == n)
             && (series.uncertainties.len() <= 1 || series.uncertainties.len() == n);
         match series.uncertainties.as_slice() {
-            // With lists of unequal length, nothing tells which uncertainty belongs to which value. An infinite
+            // If the lists have unequal lengths, uncertainties cannot be matched to values. An infinite
             // uncertainty makes the intake exclude the whole series.
             _ if !is_well_formed => self.raw_uncertainty.repeat(f64::INFINITY, n),
             [] => self.raw_uncertainty.repeat(f64::NAN, n),
@@ -250,7 +253,7 @@ impl<'a> Table<'a> {
         std::iter::successors(run(0), move |last| run(last.end))
     }
 
-    /// The first row of each run, which stands for the others in all that they share.
+    /// Returns the first row of each run. It represents the run in every field that the run's rows share.
     pub(crate) fn firsts(&self) -> impl Iterator<Item = Row> {
         self.runs().map(|run| run.start)
     }
@@ -276,7 +279,7 @@ impl<'a> Table<'a> {
         row.wrapping_add(self.offset[row as usize]) as usize
     }
 
-    /// The reading or the series that a row stands for.
+    /// Returns the reading or the series that a row comes from.
     pub(crate) fn place(&self, row: Row) -> Place<'a> {
         let observation = &self.observed(row).observation;
         let position = self.position(row);
@@ -297,8 +300,8 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// When a reading was heard of at the latest: its own time, but no later than the call that brought it. So a clock that is
-    /// ahead hides no silence.
+    /// Returns the time of a reading for detecting silence: its own time, but no later than the call that
+    /// returned it. So a clock that is ahead cannot hide a silence.
     pub(crate) fn heard(&self, row: Row) -> Timestamp {
         self.time[row as usize].min(self.observed(row).time)
     }
@@ -320,8 +323,8 @@ impl<'a> Table<'a> {
     }
 }
 
-/// Begin and end of a record, if its instrument states them. The record may be longer than its values, as
-/// the first and the last may be missing.
+/// Returns the start and end of a record, if its instrument states them. The record may extend beyond its
+/// readings, because the first and the last readings may be missing.
 fn record(attributes: &BTreeMap<String, Value>) -> Option<(Timestamp, Timestamp)> {
     let time = |name: &str| match attributes.get(name)? {
         Value::Integer(time) => Some(*time),
@@ -330,7 +333,8 @@ fn record(attributes: &BTreeMap<String, Value>) -> Option<(Timestamp, Timestamp)
     Some((Timestamp::from_nanos(time("record_from")?), Timestamp::from_nanos(time("record_until")?)))
 }
 
-/// NaN means that no uncertainty is stated. A stated NaN must not pass for that; infinity is excluded later.
+/// Maps a stated NaN to infinity, because in the table NaN means that no uncertainty is stated. A reading
+/// with an infinite uncertainty is excluded later.
 fn stated(uncertainty: f64) -> f64 {
     if uncertainty.is_nan() { f64::INFINITY } else { uncertainty }
 }
@@ -338,7 +342,7 @@ fn stated(uncertainty: f64) -> f64 {
 /// What the rows of a series have in common. A single reading is a run of one row.
 struct Run {
     source: u32,
-    /// Of the first row.
+    /// The position of the run's first row in its observation.
     position: u32,
     quantity: u32,
     unit: u32,
@@ -346,7 +350,7 @@ struct Run {
     confidence: f64,
 }
 
-/// Names with numbers in the order of their first appearance.
+/// Interns names, and numbers them in the order of their first appearance.
 #[derive(Default)]
 struct Names<'a> {
     list: Vec<&'a str>,

@@ -1,14 +1,17 @@
 //! Traces: the readings of one instrument and quantity over time, and the gaps that must not be bridged.
 //!
-//! Between two readings the course is taken as a straight line, unless they are more than `max_gap` apart. A single
-//! excluded reading is bridged, as a spike. Two or more in a row are a gap. So is a single one if the one before it is
-//! within `max_gap`, if another instrument began to lose readings within that time, or if the record has many: the
-//! cause is then probably real.
+//! Between two readings the course is taken as a straight line, unless they are more than `max_gap` apart. A
+//! single excluded reading is treated as a spike, and bridged. Two or more in a row are a gap. A single
+//! excluded reading is also a gap in these cases, where its cause is probably real:
+//! - The previous excluded reading is within `max_gap`.
+//! - Another instrument began to lose readings within `max_gap`.
+//! - The record has many single excluded readings.
 //!
-//! These rules serve estimates and the belief. Requirements take the points alone, and have a plainer rule for gaps.
+//! These rules apply to estimates and the belief. Requirements use only the points, and have a simpler rule
+//! for gaps.
 //!
-//! [`Aligned`] puts several traces on common moments, to compare and combine instruments that sample at different
-//! times.
+//! [`Aligned`] puts several traces on common moments, to compare and combine instruments that sample at
+//! different times.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -22,20 +25,22 @@ use crate::display;
 use crate::points::{Point, PointList, Points};
 use crate::table::{Row, Table};
 
-/// The longest gap that counts as seen by default, in nanoseconds: one hour.
+/// The longest time between readings that is bridged by default: one hour.
 pub(crate) const LONGEST_GAP: TimeSpan = TimeSpan::HOUR;
-/// By default, a gap of up to this many sampling intervals counts as seen.
+/// By default, a time of up to this many sampling intervals between readings does not count as a gap.
 pub const INTERVALS_SEEN: u64 = 3;
 /// Readings belong to one moment if they are at most one twentieth of a sampling interval apart.
 pub(crate) const SAME_MOMENT: u64 = 20;
-/// A call that takes at most 10 s counts as one sample. In nanoseconds.
+/// A call that takes at most 10 s counts as one sample.
 const LONGEST_SAMPLE: TimeSpan = TimeSpan::from_secs(10);
-/// If more than one reading in this many was lost and bridged, the losses are gaps and no spikes.
+/// If more than one reading in this many was lost and bridged, the losses are treated as gaps and not as
+/// spikes.
 const SPIKES: usize = 100;
-/// Most moments times instruments that are kept apart. With more, readings within half an interval become one moment.
+/// The limit on the number of moments times the number of instruments. Above it, readings within half an
+/// interval are merged into one moment.
 const MAX_CELLS: usize = 20_000_000;
 
-/// What one instrument saw of one quantity.
+/// One instrument's readings of one quantity.
 #[derive(Debug, Clone)]
 pub(crate) struct Trace<'t> {
     /// Rank of the instrument.
@@ -45,13 +50,14 @@ pub(crate) struct Trace<'t> {
     cut_off: BTreeSet<Row>,
     /// Times of excluded readings, in order.
     pub(crate) lost: Vec<Timestamp>,
-    /// Longest time between two points that counts as seen.
+    /// The longest time between two points that is bridged.
     pub(crate) max_gap: TimeSpan,
     /// First and last time of any reading, excluded ones too.
     pub(crate) span: (Timestamp, Timestamp),
     /// Median distance of distinct times, including excluded readings; `None` if there is only one time.
     pub(crate) between_readings: Option<TimeSpan>,
-    /// The same between samples, where a short call counts as one sample; `None` if there is only one.
+    /// The median distance between samples, where a short call counts as one sample. `None` if there is only
+    /// one sample.
     pub(crate) sampling_interval: Option<TimeSpan>,
 }
 
@@ -73,7 +79,7 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
     // Clocks are not exact: an hourly logger may be a little late.
     let longest = LONGEST_GAP + LONGEST_GAP / SAME_MOMENT;
     let by_default = densest.map_or(LONGEST_GAP, |interval| (INTERVALS_SEEN * interval).min(longest));
-    // Time and instrument of each first reading that was lost.
+    // The time and the instrument of the first reading in each run of excluded readings.
     let mut lost: Vec<(Timestamp, u32)> = by_instrument()
         .filter(|_| has_excluded)
         .flat_map(|rows| rows.chunk_by(|a, b| judged.survives(a.row) == judged.survives(b.row)))
@@ -149,7 +155,7 @@ fn sampling_interval(table: &Table<'_>, rows: Points<'_>) -> Option<TimeSpan> {
     interval(sampled.map(|point| point.time))
 }
 
-/// Whether another instrument began to lose readings within `together` nanoseconds.
+/// Whether another instrument began to lose readings within `together`.
 fn another_lost(lost: &[(Timestamp, u32)], at: Timestamp, instrument: u32, together: TimeSpan) -> bool {
     let from = lost.partition_point(|(time, _)| *time < at - together);
     lost[from..].iter().take_while(|(time, _)| *time <= at + together).any(|(_, other)| *other != instrument)
@@ -161,7 +167,8 @@ pub(crate) fn interval(times: impl Iterator<Item = Timestamp> + Clone) -> Option
     let gaps = times
         .filter_map(move |time| last.replace(time).map(|last: Timestamp| time.abs_diff(last)))
         .filter(|gap| *gap > TimeSpan::ZERO);
-    // Most records have one distance more than half of the time. That is their median, and no list is needed to find it.
+    // In most records, more than half of the distances are equal. That distance is then the median, and can
+    // be found without building a list.
     let first = gaps.clone().next()?;
     let (equal, all) =
         gaps.clone().fold((0, 0), |(equal, all), gap| (equal + usize::from(gap == first), all + 1));
@@ -178,7 +185,7 @@ pub(crate) fn interval(times: impl Iterator<Item = Timestamp> + Clone) -> Option
 pub(crate) struct Aligned<'t> {
     /// In order.
     pub(crate) times: Column<'t, Timestamp>,
-    /// Trace → its value at each moment; NaN if it saw nothing.
+    /// For each trace, its value at each moment. NaN where the trace has a gap.
     pub(crate) values: Vec<Column<'t, f64>>,
 }
 
@@ -194,7 +201,8 @@ impl<'t> Aligned<'t> {
         Self::at(traces, moments(traces, false))
     }
 
-    /// Also has the moments of excluded readings: if all instruments lost a moment, its value is unknown.
+    /// Like [`Self::of`], but also includes the moments of excluded readings. If all instruments lost a
+    /// moment, its value is unknown.
     pub(crate) fn with_lost(traces: &[Trace<'_>]) -> Self {
         Self::at(traces, moments(traces, true))
     }
@@ -203,7 +211,7 @@ impl<'t> Aligned<'t> {
     pub(crate) fn is_connected(&self) -> bool {
         let mut reached = vec![false; self.values.len()];
         reached.iter_mut().take(1).for_each(|first| *first = true);
-        // Each round reaches at least one more, or none is left to reach.
+        // Each iteration reaches at least one more instrument, unless no more can be reached.
         for _ in 1..self.values.len() {
             let before = reached.clone();
             for i in 0..self.times.len() {
@@ -273,8 +281,9 @@ impl Trace<'_> {
         self.list.all()
     }
 
-    /// The `figure` of the course at each of `times`, which must be in order; NaN if nothing was seen. Up to `max_gap`
-    /// before the first point and after the last one, it is that of the nearest point.
+    /// Returns the interpolated `figure` at each of `times`, which must be in order. The result is NaN in a
+    /// gap. Up to `max_gap` before the first point and after the last one, the figure of the nearest point is
+    /// used.
     pub(crate) fn at(
         &self,
         times: &Column<'_, Timestamp>,
@@ -338,38 +347,42 @@ impl Trace<'_> {
         scale * step / 12.0_f64.sqrt()
     }
 
-    /// The part of [`Self::rounding`] that the mean of all readings keeps. Readings that scatter or change over several steps are rounded
-    /// up as often as down. For normal scatter σ and a step d, the mean is off by at most d/π exp(-2 π² (σ/d)²) (B. Widrow and others 1996,
-    /// "Statistical theory of quantization", IEEE Trans. Instrum. Meas. 45, 353–361).
+    /// Returns the part of [`Self::rounding`] that remains in the mean of all readings. Readings that scatter
+    /// or change over several steps are rounded up as often as down. For normal scatter σ and a step d, the
+    /// mean is off by at most d/π exp(-2 π² (σ/d)²) (B. Widrow and others 1996, "Statistical theory of
+    /// quantization", IEEE Trans. Instrum. Meas. 45, 353–361).
     fn rounding_of_mean(&self, rounding: f64) -> f64 {
         if rounding == 0.0 {
             return 0.0;
         }
-        // The outer tenths are winsorized: a few spikes do not make the other readings scatter.
+        // Winsorize the outer tenths, so that a few spikes do not count as scatter.
         let mut values: Vec<f64> = self.points().iter().map(|point| point.value).collect();
         values.sort_unstable_by(f64::total_cmp);
         let (low, high) = (values[values.len() / 10], values[values.len() - 1 - values.len() / 10]);
         values.iter_mut().for_each(|value| *value = value.clamp(low, high));
         let variance = Spread::of(&values).and_then(|spread| spread.variance()).unwrap_or(0.0);
         let step = rounding.squared() * 12.0;
-        // A value between two steps of the display shows both without any scatter.
+        // A value between two steps of the display alternates between them even without real scatter, so
+        // subtract that variance.
         let scatter = (variance / step - 0.25).max(0.0);
         rounding * libm::exp(-2.0 * std::f64::consts::PI.squared() * scatter)
     }
 
-    /// Whether the time from one point to the next counts as seen.
+    /// Returns whether the time from one point to the next is bridged, and so is not a gap.
     pub(crate) fn bridges(&self, from: Point, to: Point) -> bool {
         !self.cut_off.contains(&to.row) && from.time.abs_diff(to.time) <= self.max_gap
     }
 }
 
-/// The rounding of the mean of several displays. If all of them round, so does the mean: by at least the finest step.
+/// Returns the rounding uncertainty of the mean of several displays. If all displays round, the mean has at
+/// least the rounding uncertainty of the finest display.
 pub(crate) fn rounding_of_all(table: &Table<'_>, traces: &[Trace<'_>]) -> f64 {
     traces.iter().map(|trace| trace.rounding(table)).reduce(f64::min).unwrap_or(0.0)
 }
 
-/// The part of [`rounding_of_all`] that a mean over the record keeps. An instrument whose value never changes shows no step of its own;
-/// its display may be as coarse as that of another if its value fits there.
+/// Returns the part of [`rounding_of_all`] that remains in a mean over the record. No step can be detected
+/// for an instrument whose value never changes. Its display is assumed to be as coarse as another
+/// instrument's if its value is a multiple of that instrument's step.
 pub(crate) fn rounding_of_means(table: &Table<'_>, traces: &[Trace<'_>]) -> f64 {
     let (steady, changing): (Vec<&Trace<'_>>, Vec<&Trace<'_>>) = traces.iter().partition(|trace| {
         let first = trace.points().first().map(|point| point.value);
@@ -397,7 +410,7 @@ pub(crate) fn rounded(standard: f64, rounding: f64) -> f64 {
     if standard > 0.0 { standard.max(rounding) } else { standard }
 }
 
-/// The mean of one value is that value, to the last bit.
+/// Returns the mean. A single value is returned unchanged, to the last bit.
 fn average(mut values: impl Iterator<Item = f64> + Clone) -> f64 {
     let all = values.clone();
     match (values.next(), values.next()) {

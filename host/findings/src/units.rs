@@ -84,7 +84,7 @@ pub fn check_unit(code: &str) -> Result<(), UnitError> {
     }
 }
 
-/// Signs that UCUM codes do not use, each with its replacement.
+/// Symbols that UCUM codes do not use, each with its replacement.
 const SIGNS: [(&str, &str); 10] = [
     ("°C", "Cel"),
     ("\u{2103}", "Cel"),
@@ -99,7 +99,7 @@ const SIGNS: [(&str, &str); 10] = [
     ("^", ""),
 ];
 
-/// The UCUM code for a unit that is written as people do; `None` if it is not recognised.
+/// Returns the UCUM code for a unit in everyday notation, or `None` if it is not recognised.
 fn as_ucum(written: &str) -> Option<String> {
     let lower = written.trim().to_lowercase();
     let named = code_of(&lower, Place::Advice).map(str::to_owned);

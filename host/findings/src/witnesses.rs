@@ -1,4 +1,4 @@
-//! Which instruments must answer for a quantity, even if they gave no reading.
+//! Determines which instruments are expected to measure a quantity, even if they gave no reading.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Room on a disk that tenants share with each other, and often with the host.
+//! Checks of the free space on a disk that tenants share with each other, and often with the host.
 
 use std::io;
 use std::os::fd::AsFd;
@@ -7,35 +7,35 @@ use std::os::fd::AsFd;
 const KEPT_PART: u64 = 10;
 const MOST_KEPT: u64 = 1 << 30;
 
-/// Whether the disk of a file has as much free as is kept for others: `kept` bytes, or by default a tenth of it, 1 GiB
-/// at most.
+/// Returns whether the disk that holds `file` still has its reserve free. The reserve is `kept` bytes. By
+/// default it is a tenth of the disk, up to 1 GiB.
 ///
 /// # Errors
-/// When the system does not say.
+/// Fails if the operating system does not report the free space.
 pub fn has_room(file: impl AsFd, kept: Option<u64>) -> io::Result<bool> {
     let (free, default_reserve) = free(file)?;
     Ok(free >= kept.unwrap_or(default_reserve))
 }
 
-/// Whether the disk has room for large data: more than twice the default reserve must be free. The rest is left for
-/// small data that matters more, such as the log.
+/// Returns whether the disk has room for large data, which requires more than twice the default reserve to be
+/// free. That space is left for small data that matters more, such as the log.
 ///
 /// # Errors
-/// When the system does not say.
+/// Fails if the operating system does not report the free space.
 pub fn has_room_for_large_data(file: impl AsFd) -> io::Result<bool> {
     room_for_large_data(file).map(|room| room > 0)
 }
 
-/// Bytes that large data may take together; see [`has_room_for_large_data`].
+/// Returns the total number of bytes that large data may still use. See [`has_room_for_large_data`].
 ///
 /// # Errors
-/// When the system does not say.
+/// Fails if the operating system does not report the free space.
 pub(crate) fn room_for_large_data(file: impl AsFd) -> io::Result<u64> {
     let (free, default_reserve) = free(file)?;
     Ok(free.saturating_sub(2 * default_reserve))
 }
 
-/// Bytes that are free, and the default reserve.
+/// Returns the free space and the default reserve, both in bytes.
 fn free(file: impl AsFd) -> io::Result<(u64, u64)> {
     let disk = rustix::fs::fstatvfs(file)?;
     let bytes = |blocks: u64| blocks.saturating_mul(disk.f_frsize);

@@ -10,22 +10,23 @@ use cap_std::ambient_authority;
 use cap_std::fs::{Dir, OpenOptions, OpenOptionsExt as _};
 use rustix::fs::{Mode, OFlags};
 
-/// Why something was not opened. The messages do not name the path but continue it, as in "`data.csv` leads out of …".
+/// The reason why a path was not opened. Each message is written to follow the path, as in "`data.csv` leads
+/// out of …".
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// There is nothing at the path.
     #[error("is not there")]
     NotFound,
-    /// The path leads out: by `..`, as an absolute path or by a symbolic link.
+    /// The path escapes the folder, because it is absolute or goes through `..` or a symbolic link.
     #[error("leads out of the folder that it is confined to")]
     Outside,
-    /// A symbolic link where none is followed.
+    /// The path goes through a symbolic link, but the operation follows no links.
     #[error("goes through the symbolic link `{0}`, and no link is followed there; name the folder itself")]
     Link(String),
-    /// There is something else than a file.
+    /// The path names something other than a regular file.
     #[error("is {0}, not a file")]
     NotAFile(&'static str),
-    /// The system refuses.
+    /// The operating system returned an error.
     #[error("cannot be used: {0}")]
     Io(io::Error),
 }
@@ -34,23 +35,24 @@ impl From<io::Error> for Error {
     fn from(error: io::Error) -> Self {
         match error.kind() {
             ErrorKind::NotFound => Self::NotFound,
-            // A refusal by cap-std itself has no error number of the system.
+            // When cap-std itself refuses a path, the error has no OS error code.
             ErrorKind::PermissionDenied if error.raw_os_error().is_none() => Self::Outside,
             _ => Self::Io(error),
         }
     }
 }
 
-/// A folder that is held open. It stays the same folder whatever becomes of its name.
+/// A folder that is held open. It refers to the same folder even if that folder is renamed or its path is
+/// reused.
 #[derive(Debug, Clone)]
 pub struct Folder(Arc<Dir>);
 
 impl Folder {
-    /// The folder of this name, symbolic links followed. Only for names that the operator or the user of this machine
-    /// chose.
+    /// Opens the folder at `path`, following symbolic links. Use this only for paths that the operator or the
+    /// user of this machine chose.
     ///
     /// # Errors
-    /// When it is not there or cannot be read.
+    /// Fails if the folder does not exist or cannot be read.
     pub fn open(path: &Path) -> Result<Self, Error> {
         Ok(Self::of(Dir::open_ambient_dir(path, ambient_authority())?))
     }
@@ -59,26 +61,28 @@ impl Folder {
         Self(Arc::new(dir))
     }
 
-    /// Whether its disk has as much free as is kept for others: `kept` bytes, or by default a tenth of it, 1 GiB at
-    /// most. True if the system does not tell.
+    /// Returns whether the folder's disk still has its reserve free. The reserve is `kept` bytes. By default
+    /// it is a tenth of the disk, up to 1 GiB. Returns true if the free space is unknown.
     pub fn has_room(&self, kept: Option<u64>) -> bool {
         crate::disk::has_room(&*self.0, kept).unwrap_or(true)
     }
 
-    /// Whether its disk has room for large data, so that others still find some. True if the system does not tell.
+    /// Returns whether the folder's disk can take large data and still leave room for other data. Returns
+    /// true if the free space is unknown.
     pub fn has_room_for_large_data(&self) -> bool {
         crate::disk::has_room_for_large_data(&*self.0).unwrap_or(true)
     }
 
-    /// Bytes that large data may take together. Without limit if the system does not tell.
+    /// Returns the total number of bytes that large data may still use. There is no limit if the free space
+    /// is unknown.
     pub fn room_for_large_data(&self) -> u64 {
         crate::disk::room_for_large_data(&*self.0).unwrap_or(u64::MAX)
     }
 
-    /// The folder at a relative path. No symbolic link is followed.
+    /// Opens the folder at a relative path without following symbolic links.
     ///
     /// # Errors
-    /// When there is none, or a link is on the way.
+    /// Fails if the folder does not exist, or if the path goes through a link.
     pub fn enter(&self, path: &Path) -> Result<Self, Error> {
         let mut folder = self.clone();
         for name in names(path)? {
@@ -92,19 +96,20 @@ impl Folder {
         Ok(folder)
     }
 
-    /// The folder at a relative path. Symbolic links are followed as long as they stay beneath this one.
+    /// Opens the folder at a relative path. Symbolic links are followed as long as they stay beneath this
+    /// folder.
     ///
     /// # Errors
-    /// When there is none, or the way leads out.
+    /// Fails if the folder does not exist, or if the path escapes this folder.
     pub fn within(&self, path: &Path) -> Result<Self, Error> {
         let path = plain(path)?;
         if path.as_os_str().is_empty() { Ok(self.clone()) } else { Ok(Self::of(self.0.open_dir(path)?)) }
     }
 
-    /// The same; the folder is made if it is missing.
+    /// Opens a folder like [`Folder::within`], and creates it if it is missing.
     ///
     /// # Errors
-    /// As for [`Folder::within`], and when it cannot be made.
+    /// As for [`Folder::within`], and if the folder cannot be created.
     pub fn make(&self, path: &Path) -> Result<Self, Error> {
         match self.within(path) {
             Err(Error::NotFound) => {
@@ -115,35 +120,37 @@ impl Folder {
         }
     }
 
-    /// The file at a relative path, opened for reading. Symbolic links are followed as long as they stay beneath this folder.
+    /// Opens the file at a relative path for reading. Symbolic links are followed as long as they stay
+    /// beneath this folder.
     ///
     /// # Errors
-    /// When there is none, the way leads out, or it is no file: a pipe would block and a device never end.
+    /// Fails if the file does not exist, if the path escapes this folder, or if it is not a regular file.
+    /// Reading a pipe would block, and reading a device would never end.
     pub fn file(&self, path: &Path) -> Result<File, Error> {
         let mut options = OpenOptions::new();
         options.read(true).custom_flags(nonblocking());
         regular(self.0.open_with(plain(path)?, &options)?.into_std())
     }
 
-    /// The names of its entries that are not folders. A name that is not UTF-8 has replacement characters, so
-    /// opening it fails, and no file is overlooked.
+    /// Returns the names of all entries that are not folders. A name that is not UTF-8 is returned with
+    /// replacement characters. Opening that name fails, so the file is not silently skipped.
     ///
     /// # Errors
-    /// When it cannot be listed.
+    /// Fails if the folder cannot be listed.
     pub fn names(&self) -> Result<Vec<String>, Error> {
         let entries = self.0.entries()?.filter_map(Result::ok);
         let files = entries.filter(|entry| entry.file_type().is_ok_and(|kind| !kind.is_dir()));
         Ok(files.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect())
     }
 
-    /// Write a file, in place of the one with this name if there is one. Readers see the old file or the new one, never
-    /// a part. A symbolic link with this name is replaced and not followed. `partial` is the name that the file has
-    /// until it is whole.
+    /// Writes a file atomically, replacing any file of the same name. Readers see the old file or the new
+    /// one, never a partial one. A symbolic link of this name is replaced and not followed. `partial` is the
+    /// file's temporary name while it is being written.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// Fails if the file cannot be written.
     pub fn replace(&self, name: &str, partial: &str, bytes: &[u8]) -> Result<(), Error> {
-        // Left by a host that was killed while it wrote.
+        // A host that was killed while writing may have left the temporary file behind.
         match self.0.remove_file(partial) {
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error.into()),
             _ => {}
@@ -168,11 +175,11 @@ impl Folder {
     }
 }
 
-/// The file of this name, opened for reading, symbolic links followed. Only for names that the operator or the user of
-/// this machine chose.
+/// Opens the file at `path` for reading, following symbolic links. Use this only for paths that the operator
+/// or the user of this machine chose.
 ///
 /// # Errors
-/// When there is none, or it is no file.
+/// Fails if the file does not exist or is not a regular file.
 pub fn file(path: &Path) -> Result<File, Error> {
     use std::os::unix::fs::OpenOptionsExt as _;
     regular(File::options().read(true).custom_flags(nonblocking()).open(path)?)
@@ -207,10 +214,11 @@ fn names(path: &Path) -> Result<Vec<&OsStr>, Error> {
     Ok(names)
 }
 
-/// A relative path without `..`: `a/../b` is `b`, even if `a` is a symbolic link.
+/// Removes `..` from a relative path without looking at the file system: `a/../b` becomes `b`, even if `a` is
+/// a symbolic link.
 ///
 /// # Errors
-/// When it leads out of where it begins.
+/// Fails if the path escapes its starting folder.
 pub fn plain(path: &Path) -> Result<PathBuf, Error> {
     Ok(names(path)?.into_iter().collect())
 }

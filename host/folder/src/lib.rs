@@ -1,13 +1,15 @@
-//! The only way to open a path that a tenant gave: once, by descriptor, beneath a folder that is held open.
+//! The only way to open a path that a tenant gave. The path is opened once, relative to the descriptor of a
+//! folder that is held open.
 //!
-//! A path that is checked first and opened later may lead elsewhere by then, because plugins write into folders and
-//! make symbolic links there. So nothing is checked by name here. The operator chooses the name of a [`Folder`]. All
-//! else is opened by a path relative to it, which the system (or `cap-std`, where the system cannot) keeps beneath it
-//! during the opening.
+//! A path that is checked first and opened later may lead elsewhere by then, because plugins write into
+//! folders and create symbolic links there. This crate therefore checks nothing by name. The operator chooses
+//! the name of a [`Folder`]. Everything else is opened by a path relative to that folder. The operating
+//! system keeps the path beneath the folder while opening it, or `cap-std` does so where the system cannot.
 //!
-//! There are two ways down. [`Folder::enter`] follows no symbolic link at all. It is for folders that are granted by
-//! their name, so that the name cannot lead to another folder. [`Folder::within`] and [`Folder::file`] follow links
-//! that stay beneath the folder: mounted ConfigMaps are made of them.
+//! There are two ways to descend into a folder. [`Folder::enter`] follows no symbolic links. It is for
+//! folders that are granted by name, so that the name cannot lead to another folder. [`Folder::within`] and
+//! [`Folder::file`] follow links that stay beneath the folder, because mounted ConfigMaps consist of such
+//! links.
 //!
 //! [`confine`] has the rules for which paths an inquiry may use.
 

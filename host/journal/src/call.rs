@@ -5,8 +5,9 @@ use serde::{Deserialize, Serialize};
 
 /// The seed of a session, and the digest of its rows.
 ///
-/// Clocks and network are on the tape of the [`Recording`](crate::recording::Recording). Their fields here are filled only in
-/// records of older members, and those members need them in every record.
+/// Clock readings and network responses are stored on the tape of the
+/// [`Recording`](crate::recording::Recording). Only members of older versions fill the corresponding fields
+/// here, but those members need the fields to be present in every record.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Transcript {
     /// Seed of the random generator.
@@ -15,10 +16,11 @@ pub struct Transcript {
     pub wall_clock: Vec<i64>,
     /// Monotonic readings in the order in which the guest made them, nanoseconds since the session was opened.
     pub monotonic_clock: Vec<u64>,
-    /// BLAKE3 over all substrate batches in the order in which the guest pulled them, lower-case hex; empty if none.
-    /// SHA-256 would take a third of the time that it takes to bring numbers into a component.
+    /// The BLAKE3 hash of all substrate batches, in the order in which the guest pulled them, in lower-case
+    /// hex. Empty if there were no batches. SHA-256 is not used because it would take a third of the time
+    /// needed to pass numbers into a component.
     pub substrate_digest: String,
-    /// Answers of the network, digests in the order in which they came. Empty where nothing was granted.
+    /// Digests of the network responses, in order of arrival. Empty if no network access was granted.
     pub network: Vec<String>,
     /// Whether the fields above hold all that the component saw.
     pub complete: bool,
@@ -27,7 +29,7 @@ pub struct Transcript {
 /// Resources that a session used so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Usage {
-    /// Nanoseconds of wall time in calls.
+    /// The wall time in calls.
     pub wall: TimeSpan,
     /// Fuel consumed; `None` without a limit on fuel.
     pub fuel: Option<u64>,
@@ -41,7 +43,7 @@ pub struct Usage {
     pub dropped_log_lines: u64,
 }
 
-/// How much a log line matters.
+/// The severity of a log line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::Display)]
 #[serde(rename_all = "lowercase")]
 #[strum(serialize_all = "lowercase")]

@@ -26,14 +26,14 @@ pub enum Event {
         step: String,
         /// Id of its instrument, if it has one.
         instrument: Option<String>,
-        /// Who runs it.
+        /// The executor that runs the attempt.
         executor: String,
-        /// Which observation of the step: 0 except in continuous inquiries.
+        /// The round number. It is always 0 except in continuous inquiries.
         round: u32,
         /// Attempt, from 1, counted over all rounds.
         attempt: u32,
     },
-    /// The instrument says how far it is.
+    /// The instrument reports its progress.
     StepProgress {
         /// Name of the step.
         step: String,
@@ -42,15 +42,15 @@ pub enum Event {
         /// What is being done.
         message: String,
     },
-    /// The instrument says something.
+    /// The instrument logs a line.
     StepLog {
         /// Name of the step.
         step: String,
-        /// What it says.
+        /// The log line.
         line: LogLine,
     },
-    /// An attempt at a step with an instrument has ended, even if the circuit breaker or a refusal kept it from calling the
-    /// plugin. Preflight checks send no such event.
+    /// An attempt at a step with an instrument has ended. This event is sent even if the circuit breaker or a
+    /// refusal prevented the call to the plugin. Preflight checks do not send it.
     Called {
         /// Name of the step.
         step: String,
@@ -62,11 +62,11 @@ pub enum Event {
         version: String,
         /// `completed`, or the name of the failure, such as `memory-limit`.
         outcome: &'static str,
-        /// Nanoseconds that it took, without the wait for a free slot.
+        /// The time that it took, without the wait for a free slot.
         took_ns: TimeSpan,
         /// What it used: fuel, memory, calls to the host.
         usage: Usage,
-        /// Which observation of the step.
+        /// The round number.
         round: u32,
         /// Attempt, from 1.
         attempt: u32,
@@ -82,14 +82,14 @@ pub enum Event {
         /// Milliseconds until the next attempt.
         wait_ms: u64,
     },
-    /// An attempt brought no record because its executor was lost. Says nothing of the instrument. Another attempt follows,
-    /// unless the time of the round is over.
+    /// An attempt produced no record because its executor was lost. This does not indicate a fault of the
+    /// instrument. Another attempt follows, unless the round's time is over.
     StepLost {
         /// Name of the step.
         step: String,
-        /// Who ran it.
+        /// The executor that ran the attempt.
         executor: String,
-        /// Which observation of the step.
+        /// The round number.
         round: u32,
         /// The attempt that was lost.
         attempt: u32,
@@ -100,9 +100,9 @@ pub enum Event {
     StepRecorded {
         /// Name of the step.
         step: String,
-        /// Which observation of the step.
+        /// The round number.
         round: u32,
-        /// Readings it brought; `None` if it failed or was skipped.
+        /// The number of readings, or `None` if the step failed or was skipped.
         readings: Option<usize>,
         /// Why it failed or was skipped.
         failure: Option<String>,
@@ -121,7 +121,7 @@ pub enum Event {
         /// Its verdict.
         verdict: Verdict,
     },
-    /// A subject of a continuous inquiry has another present state than in the finding before.
+    /// The present state of a subject in a continuous inquiry has changed since the previous finding.
     StateChanged(SubjectState),
     /// The inquiry has ended, with a finding or without.
     Ended {
@@ -141,7 +141,7 @@ pub enum Ending {
         /// Its verdict.
         verdict: Verdict,
     },
-    /// Without one.
+    /// Without a finding.
     Aborted {
         /// Why.
         reason: Abort,
@@ -164,7 +164,8 @@ impl Ending {
     }
 }
 
-/// Hears of events. Must not block: it is called from within the work.
+/// Receives events. An implementation must not block, because the code that runs the inquiry calls it
+/// directly.
 pub trait Observer: Send + Sync {
     /// Something happened in the inquiry with this id.
     fn event(&self, inquiry: &InquiryId, event: Event);

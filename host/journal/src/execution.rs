@@ -1,7 +1,8 @@
 //! How an attempt reaches the executor that runs it.
 //!
-//! The host that drives an inquiry leases each step in the name of an executor, has it run the attempt, and records the result.
-//! Only the driver records, with the token of the lease. So an executor that was given up but still works changes nothing.
+//! The host that drives an inquiry leases each step on behalf of an executor, lets that executor run the
+//! attempt, and records the result. Only the driver writes records, using the token of the lease. An executor
+//! that the driver has given up on therefore changes nothing, even if it is still running.
 
 use std::sync::Arc;
 
@@ -14,14 +15,15 @@ use crate::events::Event;
 use crate::inquiry::Token;
 use crate::record::{KeptState, StepRecord};
 
-/// An attempt that is leased to an executor. The executor knows the plan, and what the tenant allows, from the journal.
+/// An attempt that is leased to an executor. The executor reads the plan and the tenant's limits from the
+/// journal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assignment {
     /// The inquiry.
     pub inquiry: InquiryId,
     /// Position of the step in its plan.
     pub step: usize,
-    /// Which observation of the step.
+    /// The round number.
     pub round: u32,
     /// The lease.
     pub token: Token,
@@ -30,11 +32,11 @@ pub struct Assignment {
     pub crashes: u32,
     /// State that the instrument kept in an earlier step.
     pub state: Option<KeptState>,
-    /// The replaced inquiry whose open session the attempt may continue. It is sent after the assignment, where older members
-    /// do not look.
+    /// The replaced inquiry whose open session the attempt may continue. This field is sent after the encoded
+    /// assignment, where older members ignore it.
     #[serde(skip)]
     pub predecessor: Option<InquiryId>,
-    /// The span that the attempt belongs to, as [`Propagation`] writes it down.
+    /// The tracing span that the attempt belongs to, as serialized by [`Propagation`].
     pub trace: Option<String>,
     /// What the attempt may use. Only the driver's host needs this, so it is not sent.
     #[serde(skip)]
@@ -50,7 +52,7 @@ pub struct Scope {
     pub blobs: Vec<Digest>,
 }
 
-/// The executor of a worker has this before its name. No member's name has a slash.
+/// The prefix of the executor names of workers. A member's name never contains a slash.
 pub const WORKER_PREFIX: &str = "worker/";
 
 /// Whether the executor of this name is a worker and not a member.
@@ -58,14 +60,14 @@ pub fn is_worker(executor: &str) -> bool {
     executor.starts_with(WORKER_PREFIX)
 }
 
-/// The attempt brought no record: its executor cannot be reached, has stopped, or cannot store the result. Says nothing of
-/// the instrument.
+/// The attempt produced no record, because its executor is unreachable, has stopped, or cannot store the
+/// result. This does not indicate a fault of the instrument.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 pub struct Lost {
     /// Why, in words for the log.
     pub reason: String,
-    /// Whether the executor fell silent, so that the attempt may have crashed it.
+    /// Whether the executor stopped responding, in which case the attempt may have crashed it.
     pub is_silent: bool,
     /// Whether the instrument may have been called.
     pub may_have_run: bool,
@@ -82,27 +84,28 @@ impl Lost {
         Self { may_have_run: false, ..Self::new(reason) }
     }
 
-    /// Lost because the executor fell silent.
+    /// Lost because the executor stopped responding.
     pub fn silently(reason: impl Into<String>) -> Self {
         Self { reason: reason.into(), is_silent: true, may_have_run: true }
     }
 }
 
-/// Hears what an instrument says. Must not block.
+/// A callback that receives an instrument's progress and log messages. It must not block.
 pub type OnMessage = Arc<dyn Fn(InstrumentMessage) + Send + Sync>;
 
 /// Runs attempts that a driver leased to it.
 #[async_trait]
 pub trait Executor: Send + Sync {
-    /// Run an attempt to its end. The failure of the instrument is a record too. All blobs that the record names are in the
-    /// journal when it is returned. `on_message` hears what the instrument says meanwhile. Dropping the future ends the attempt.
+    /// Runs an attempt to completion. A failure of the instrument is also returned as a record. All blobs
+    /// that the record refers to are in the journal by the time it is returned. `on_message` receives the
+    /// instrument's messages while it runs. Dropping the future ends the attempt.
     ///
     /// # Errors
-    /// When there will be no record. Then another executor may get the step.
+    /// Fails if the attempt will produce no record. Another executor may then get the step.
     async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost>;
 }
 
-/// An executor that says how many attempts it takes.
+/// An executor that reports how many attempts it accepts.
 pub trait Worker: Executor {
     /// How many attempts it takes now.
     ///
@@ -130,8 +133,8 @@ pub enum Declined {
     Stopping,
 }
 
-/// The executors that a driver can choose from. The leader keeps this set up to date. A change does not affect running
-/// attempts: their own connections tell when they are lost.
+/// The executors that a driver can choose from. The leader keeps this set up to date. A change does not
+/// affect running attempts, whose loss is detected through their own connections.
 pub trait Executors: Send + Sync {
     /// Adds an executor, or replaces its previous offer.
     fn offer(&self, name: &str, executor: Arc<dyn Executor>, offer: Offer);
@@ -152,19 +155,20 @@ pub struct Offer {
     /// Attempts that it runs at once. With 0, it takes only the attempts that need its serial ports.
     #[serde(rename = "places")]
     pub slots: u32,
-    /// Slots that other calls have taken. The driver counts its leased attempts itself.
+    /// The number of slots that other calls occupy. Leased attempts are not included, because the driver
+    /// counts them itself.
     pub busy: u32,
 }
 
 /// Carries traces from one host to another. The default carries none.
 pub trait Propagation: Send + Sync {
-    /// The current span, as a `traceparent` of the W3C.
+    /// Returns the current span as a W3C `traceparent`.
     fn current(&self) -> Option<String> {
         None
     }
 
-    /// Make a span that has not begun the child of `parent`, which [`Propagation::current`] wrote down. An invalid `parent` is
-    /// ignored.
+    /// Makes a span that has not started yet a child of `parent`, a value returned by
+    /// [`Propagation::current`]. An invalid `parent` is ignored.
     fn adopt(&self, span: &tracing::Span, parent: &str) {
         let _ = (span, parent);
     }
@@ -175,12 +179,12 @@ pub struct Untraced;
 
 impl Propagation for Untraced {}
 
-/// What an instrument says while it runs, on its way from the executor to the driver. Other events stay at the executor: calls
-/// are counted where they are made.
+/// A message from a running instrument, which the executor forwards to the driver. Other events stay at the
+/// executor, because calls are counted on the host that makes them.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum InstrumentMessage {
-    /// How far it is.
+    /// A progress report.
     Progress {
         /// 0 to 1.
         fraction: f64,
@@ -203,7 +207,7 @@ impl InstrumentMessage {
         }
     }
 
-    /// The event of the step of this name.
+    /// Converts the message into an event of the step named `step`.
     pub fn into_event(self, step: String) -> Event {
         match self {
             Self::Progress { fraction, message } => Event::StepProgress { step, fraction, message },

@@ -19,7 +19,7 @@ pub struct Token {
     pub attempt: u32,
 }
 
-/// An inquiry as it stands.
+/// The current state of an inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Inquiry {
     /// Identifier.
@@ -30,7 +30,7 @@ pub struct Inquiry {
     pub manifest: Digest,
     /// Folder that relative paths of the manifest are relative to.
     pub base_dir: Option<String>,
-    /// The tenant, and what it allowed when the inquiry was submitted.
+    /// The tenant, and the tenant's limits at the time of submission.
     pub bounds: Bounds,
     /// Who asked for it.
     pub origin: Origin,
@@ -38,7 +38,7 @@ pub struct Inquiry {
     pub submitted: Timestamp,
     /// When somebody asked for it to end, if anybody did.
     pub cancel_requested: Option<Timestamp>,
-    /// How far it is.
+    /// Whether the inquiry is running, and otherwise how it ended.
     pub status: Status,
     /// The last finding of a continuous inquiry that has not ended.
     pub interim: Option<Interim>,
@@ -52,7 +52,8 @@ impl Inquiry {
         self.inherited_subscription(step).unwrap_or_else(|| format!("{} {step}", self.id))
     }
 
-    /// The same name, if the records show that an earlier inquiry began the session.
+    /// Returns the name of a step's broker session if the records show that an earlier inquiry started that
+    /// session.
     pub fn inherited_subscription(&self, step: usize) -> Option<String> {
         let state = self.steps.get(&step)?;
         state.record.iter().chain(state.history.iter().map(|(_, record)| record)).next()?.subscription.clone()
@@ -64,7 +65,7 @@ impl Inquiry {
 pub struct Outline {
     /// The tenant that it belongs to.
     pub tenant: String,
-    /// Whether some of its steps are observed again and again.
+    /// Whether some of its steps are repeated in rounds.
     pub continuous: bool,
     /// Whether it has not ended.
     pub running: bool,
@@ -86,7 +87,7 @@ impl From<Inquiry> for Outline {
     }
 }
 
-/// The finding of a continuous inquiry as it stands.
+/// The current finding of a continuous inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Interim {
     /// The finding.
@@ -95,7 +96,7 @@ pub struct Interim {
     pub at: Timestamp,
 }
 
-/// How far an inquiry is.
+/// Whether an inquiry is running, and otherwise how it ended.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "status", rename_all = "snake_case")]
 pub enum Status {
@@ -133,13 +134,13 @@ impl Status {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "abort", rename_all = "snake_case")]
 pub enum Abort {
-    /// Somebody asked for it.
+    /// The inquiry was cancelled on request.
     Cancelled,
     /// The time limit of the whole inquiry was reached.
     TimedOut,
     /// A preflight check did not pass.
     Preflight {
-        /// Which and why.
+        /// The check that failed, and the reason.
         message: String,
     },
     /// A step with `break_on_failure` failed.
@@ -149,7 +150,7 @@ pub enum Abort {
         /// Why it failed.
         message: String,
     },
-    /// Every step has its record, but no finding can be drawn.
+    /// Every step has its record, but no finding can be computed.
     NoFinding {
         /// Why.
         message: String,
@@ -186,14 +187,14 @@ impl std::fmt::Display for Abort {
     }
 }
 
-/// A step as it stands.
+/// The current state of a step.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StepState {
-    /// The last lease given; its holder alone may record.
+    /// The most recent lease. Only its holder may write a record.
     pub token: Token,
-    /// Who holds or held it.
+    /// The executor that holds or held the lease.
     pub executor: String,
-    /// When it was leased last, in nanoseconds since the Unix epoch. `None` if an older version of the host leased it.
+    /// When it was leased last. `None` if an older version of the host leased it.
     #[serde(default)]
     pub leased: Option<Timestamp>,
     /// The round of the last lease; 0 except for the observing steps of a continuous inquiry.

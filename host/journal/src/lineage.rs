@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::reports::InlineReports;
 
-/// The most pauses of a lineage that have not ended.
+/// The maximum number of pauses in a lineage that have not ended.
 pub const MAX_PAUSES: usize = 100;
 
 /// Makes a new inquiry take over from one that runs.
@@ -27,7 +27,7 @@ pub struct Takeover {
     pub changes: Vec<String>,
 }
 
-/// The place of an inquiry in its lineage.
+/// The position of an inquiry in its lineage.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Link {
     /// The id of the lineage, which is that of its first inquiry.
@@ -37,7 +37,7 @@ pub struct Link {
     pub takeover: Option<Takeover>,
     /// The inquiry that took over from this one.
     pub successor: Option<InquiryId>,
-    /// How often rounds of this inquiry were archived.
+    /// The number of batches in which rounds of this inquiry were archived.
     pub batches: u64,
     /// The last archived round of each step, by position.
     pub archived: BTreeMap<usize, u32>,
@@ -52,7 +52,7 @@ pub struct Lineage {
     pub inquiries: u32,
     /// The number of the next chunk.
     pub next_chunk: u64,
-    /// How many readings are in chunks, and so in no closed period.
+    /// The number of readings in chunks that do not belong to a closed period yet.
     pub open_readings: u64,
     /// The name and the end of the last closed period.
     pub closed: Option<(String, Timestamp)>,
@@ -80,15 +80,15 @@ pub enum ChunkData {
     Blob(Digest),
     /// Like `Inline`, with the times of the first and the last entry. This needs data format 9.
     DatedInline(Vec<u8>, (Timestamp, Timestamp)),
-    /// The same for `Blob`.
+    /// Like `Blob`, with the times of the first and the last entry. This needs data format 9.
     DatedBlob(Digest, (Timestamp, Timestamp)),
 }
 
 impl Chunk {
-    /// Its bytes if they are in the state, or else their blob.
+    /// Returns the chunk's bytes if they are stored in the state.
     ///
     /// # Errors
-    /// The digest of that blob.
+    /// If the bytes are in a blob, returns the digest of that blob.
     pub fn inline(&self) -> Result<&[u8], &Digest> {
         match &self.data {
             ChunkData::Inline(bytes) | ChunkData::DatedInline(bytes, _) => Ok(bytes),
@@ -138,7 +138,7 @@ pub struct SeriesChunk {
 /// Which chunks of a lineage are wanted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Chunks {
-    /// Those that wait for their period to close.
+    /// The chunks that wait for their period to close.
     Open,
     /// All that may have an entry in this range.
     Touching(Range<Timestamp>),
@@ -149,7 +149,8 @@ pub enum Chunks {
 pub struct StoredReadings {
     /// The lineage.
     pub lineage: Lineage,
-    /// The links of the inquiry that was asked about, and of its predecessors. They tell which rounds the chunks lack.
+    /// The links of the requested inquiry and of its predecessors. They show which rounds are not in the
+    /// chunks yet.
     pub links: BTreeMap<InquiryId, Link>,
     /// The chunks.
     pub chunks: Vec<Chunk>,
@@ -185,7 +186,7 @@ pub struct Period {
 pub struct PeriodFinding {
     /// The finding as JSON.
     pub json: String,
-    /// The reports that are no blobs.
+    /// The reports that are stored inline and not as blobs.
     pub inline: InlineReports,
     /// The digests of the other reports.
     pub blobs: Vec<Digest>,
@@ -223,9 +224,9 @@ pub struct StoredAlarm {
 /// The notices of an alarm that one receiver has accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delivery {
-    /// When it accepted the opening, or the latest reminder.
+    /// The time at which the receiver accepted the opening notice or the latest reminder.
     pub last: Timestamp,
-    /// Whether it has accepted the closing.
+    /// Whether the receiver has accepted the closing notice.
     pub is_closed: bool,
 }
 
@@ -258,9 +259,9 @@ impl Notice {
 /// A notice that a receiver has accepted. It is kept as long as its alarm.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Receipt {
-    /// The receiver in words, without secrets.
+    /// A description of the receiver, without secrets.
     pub receiver: String,
-    /// What it was told.
+    /// The notice that the receiver accepted.
     pub notice: Notice,
     /// When.
     pub at: Timestamp,
@@ -284,7 +285,7 @@ pub enum LineageChange {
         alarm: u64,
         /// A digest of the receiver's address.
         receiver: String,
-        /// What it has accepted so far.
+        /// The notices that the receiver has accepted so far.
         delivery: Delivery,
     },
     /// Note that an alarm will send no more notices.
@@ -301,7 +302,8 @@ pub enum LineageChange {
     },
     /// Keep the readings of rounds.
     Archive {
-        /// [`Link::batches`] before this change. Otherwise nothing changes.
+        /// The expected value of [`Link::batches`] before this change. If the actual value differs, nothing
+        /// changes.
         batch: u64,
         /// The new [`Link::archived`].
         archived: BTreeMap<usize, u32>,
@@ -312,7 +314,7 @@ pub enum LineageChange {
     ClosePeriod(Box<ClosedPeriod>),
     /// Note that the destinations have the reports of all periods up to a time.
     Delivered {
-        /// The end of the last of them.
+        /// The end of the last delivered period.
         until: Timestamp,
     },
     /// Remove the periods, alarms and pauses that ended before a time. The newest period stays.
@@ -321,7 +323,7 @@ pub enum LineageChange {
         before: Timestamp,
         /// Whether only the readings of those periods are removed.
         only_readings: bool,
-        /// By which rule, for the ledger.
+        /// The rule that caused the removal. This is written to the ledger.
         rule: String,
     },
     /// Like `Archive`, for an inquiry without periods.
@@ -333,7 +335,8 @@ pub enum LineageChange {
         /// The readings.
         chunk: Chunk,
     },
-    /// Replace appended chunks by one, and record its digest. Nothing changes if one of them is gone or sealed.
+    /// Replace appended chunks with one merged chunk, and record its digest. Nothing changes if one of the
+    /// chunks is missing or already sealed.
     Seal {
         /// Their numbers, ascending.
         numbers: Vec<u64>,
@@ -344,17 +347,18 @@ pub enum LineageChange {
     ExpireSeries {
         /// That time.
         before: Timestamp,
-        /// By which rule, for the ledger.
+        /// The rule that caused the removal. This is written to the ledger.
         rule: String,
     },
-    /// Keep a receipt. It replaces that of the same notice to the same receiver.
+    /// Store a receipt. It replaces any earlier receipt for the same notice and receiver.
     Receipt {
         /// Id of the alarm.
         alarm: u64,
         /// The receipt.
         receipt: Receipt,
     },
-    /// Like `Archive`. It also closes the gathered rounds, and their ledger entry commits to the readings.
+    /// Like `Archive`, but also writes the ledger entry for the rounds that have none yet. That entry commits
+    /// to the readings.
     Commit {
         /// As in `Archive`.
         batch: u64,

@@ -22,35 +22,37 @@ pub struct StepRecord {
     pub usage: Usage,
     /// `None` for steps without an instrument.
     pub transcript: Option<Attached<Transcript>>,
-    /// What the component saw; `None` if none was called. Older members neither write nor need this field.
+    /// The recording of the component's input, or `None` if no component was called. Older members neither
+    /// write nor need this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recording: Option<Recording>,
     /// Log lines; `None` if there are none.
     pub logs: Option<Attached<Vec<LogLine>>>,
     /// State that the instrument wants kept for its next step.
     pub state: Option<KeptState>,
-    /// The name of the broker's session, if the step has inherited it at an edit.
+    /// The name of the broker session, if the step inherited that session when the manifest was edited.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subscription: Option<String>,
-    /// What the instrument asked for and was refused.
+    /// The instrument's requests that were denied.
     pub denials: Vec<String>,
-    /// A summary of the rounds that a continuous inquiry will forget. The driver puts it into some records, so that those
-    /// that are kept always include the latest summary.
+    /// A summary of the rounds that a continuous inquiry will drop from its history. The driver adds it to
+    /// some records, so that the retained records always include the latest summary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory: Option<Box<Carryover>>,
-    /// When the file was written that the readings are from, in nanoseconds since the Unix epoch. Nothing in it was observed
-    /// later. `None` if they are from elsewhere.
+    /// The time at which the readings' source file was written. No reading in the file can be later. `None`
+    /// if the readings are not from a file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data_written: Option<Timestamp>,
-    /// How each file was read that the readings are from. No finding depends on this, so older members may ignore it.
+    /// How each source file of the readings was read. No finding depends on this field, so older members may
+    /// ignore it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<FileRead>,
     /// The data that existed and were not read. Older members ignore this field, and judge the record by its gaps alone.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub losses: Vec<Loss>,
-    /// Nanoseconds since the Unix epoch.
+    /// When the attempt began.
     pub started: Timestamp,
-    /// Nanoseconds since the Unix epoch.
+    /// When the attempt ended.
     pub ended: Timestamp,
 }
 
@@ -108,7 +110,7 @@ pub enum KeptState {
     Inline(Vec<u8>),
 }
 
-/// What stands before the Base64 of an inline state.
+/// The prefix before the Base64 of an inline state.
 const INLINE: &str = "base64:";
 
 impl From<KeptState> for String {
@@ -138,7 +140,8 @@ impl KeptState {
     }
 }
 
-/// What a record keeps beside its readings: inline if it is small, else in a blob. In JSON, a string is the blob's digest.
+/// A value that a record stores beside its readings. A small value is inline, and a large one is in a blob.
+/// In JSON, a string is the blob's digest.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Attached<T> {
@@ -148,7 +151,7 @@ pub enum Attached<T> {
     Inline(T),
 }
 
-/// Largest JSON, in bytes, that is attached inline. What is larger goes to a blob.
+/// The maximum size in bytes of JSON that is attached inline. Larger values go to a blob.
 pub const MAX_ATTACHED_BYTES: usize = 4 << 10;
 
 impl<T: Serialize> Attached<T> {
@@ -178,7 +181,7 @@ impl<T> Attached<T> {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StepResult {
-    /// Readings that lie in the record itself: small sets.
+    /// A small set of readings, stored in the record itself.
     Inline(Observation),
     /// Readings in a blob ([`encode_readings`](inquisitor_codec::encode_readings)): sets whose JSON is larger than [`inquisitor_codec::MAX_INLINE_READINGS_BYTES`].
     Blob {
@@ -192,7 +195,7 @@ pub enum StepResult {
     },
     /// The attempt failed.
     Failed(Failure),
-    /// The step was never run, because one that it depends on failed or the inquiry ended before.
+    /// The step never ran, because a step that it depends on failed or because the inquiry ended first.
     Skipped {
         /// Which and why.
         reason: SkipReason,
@@ -214,7 +217,7 @@ impl StepResult {
         }
     }
 
-    /// Memory in bytes that the readings take while a finding is drawn from them, as an estimate.
+    /// Estimates the memory in bytes that the readings need while a finding is computed from them.
     pub fn memory(&self) -> usize {
         match self {
             Self::Inline(observation) => observation.memory(),

@@ -1,18 +1,19 @@
-//! What an attempt keeps so that it can be replayed.
+//! The data that an attempt records so that it can be replayed.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use inquisitor_values::Digest;
 use serde::{Deserialize, Serialize};
 
-/// The most bytes of the answers that one attempt gets, before compression.
+/// The maximum total size of the host's responses to one attempt, before compression.
 pub const MAX_TAPE_BYTES: usize = 32 << 20;
-/// The largest file of the host that is kept. Of a larger one, the tape has the rows that were read.
+/// The maximum size of a host file that is kept whole. For a larger file, the tape holds the rows that were
+/// read.
 pub const MAX_KEPT_FILE_BYTES: usize = 128 << 20;
 /// The fastest level that still halves tables of readings.
 pub const COMPRESSION_LEVEL: i32 = 1;
 
-/// What the component of an attempt saw.
+/// The recorded input of an attempt's component.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Recording {
@@ -23,8 +24,8 @@ pub enum Recording {
         /// How the attempt used its session.
         #[serde(default, skip_serializing_if = "SessionUse::is_once")]
         session: SessionUse,
-        /// If the rows are not on the tape, the files of the host that they are from. The plan names the files that came
-        /// with the submission.
+        /// The host files that the rows came from, if the rows are not on the tape. Files that came with the
+        /// submission are listed in the plan instead.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         files: Option<Vec<KeptFile>>,
     },
@@ -57,7 +58,7 @@ pub enum StoredTape {
 }
 
 impl StoredTape {
-    /// A compressed tape that lies in its record.
+    /// Wraps a compressed tape for storage inside its record.
     pub fn inline(compressed: &[u8]) -> Self {
         Self::Inline(BASE64.encode(compressed))
     }

@@ -8,6 +8,6 @@ use inquisitor_values::Digest;
 /// member.
 pub type InlineReports = BTreeMap<Digest, String>;
 
-/// The name of the artifact that says what a continuous finding was drawn from. It is stored and entered in the ledger like a
-/// report, but no list of reports has it.
+/// The name of the artifact that lists the inputs from which a continuous finding was computed. It is stored
+/// and entered in the ledger like a report, but it does not appear in lists of reports.
 pub const BASIS: &str = "basis.json";

@@ -17,12 +17,13 @@ pub struct Rounds {
 pub enum Due {
     /// This round, now. All between the last one and this one are missed.
     Now(u32),
-    /// The next round, at this time, in nanoseconds since the Unix epoch.
+    /// The next round, at this time.
     At(Timestamp),
 }
 
 impl Rounds {
-    /// What comes after round `last`, which ended at the time `ended`, at the time `now`.
+    /// Returns when the round after `last` is due. `ended` is the time at which round `last` ended, and `now`
+    /// is the current time.
     pub fn due(&self, last: u32, ended: Timestamp, now: Timestamp) -> Due {
         let current = self.current(now);
         if current > last {
@@ -45,7 +46,8 @@ impl Rounds {
         self.anchor + self.interval.max(TimeSpan::NANOSECOND) * u64::from(round)
     }
 
-    /// The latest round whose time has come. The host's clock may stand before the anchor: then it is the first.
+    /// Returns the latest round whose start time has passed. Returns the first round if the host's clock is
+    /// earlier than the anchor.
     fn current(&self, now: Timestamp) -> u32 {
         let elapsed = now.since(self.anchor).as_nanos();
         u32::try_from(elapsed / self.interval.as_nanos().max(1)).unwrap_or(u32::MAX)

@@ -7,12 +7,12 @@ use inquisitor_values::{InquiryId, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-/// The most values of one kind that a tenant has.
+/// The maximum number of values of one kind per tenant.
 pub const MAX_SAVED: usize = 1000;
-/// The most bytes of a value.
+/// The maximum size of a value, in bytes.
 pub const MAX_SAVED_BYTES: usize = 32 << 10;
 
-/// What a value is. The log stores the position of the variant, and the state its name.
+/// The kind of a saved value. The log stores the index of the variant, and the state stores its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SavedKind {
     /// See [`SavedSecret`].
@@ -23,13 +23,13 @@ pub enum SavedKind {
     Invitation,
     /// See [`VerdictNotice`].
     Verdict,
-    /// A receiver that takes no notices now.
+    /// A receiver that is currently failing to accept notices.
     Failure,
-    /// A time in which no host watched.
+    /// An interval during which no host was monitoring.
     Outage,
     /// A sensor that somebody is adding.
     Draft,
-    /// A message of such a sensor.
+    /// A sample message from a sensor that is being added.
     Sample,
 }
 
@@ -55,29 +55,29 @@ pub trait Savable: Serialize + DeserializeOwned {
     const KIND: SavedKind;
 }
 
-/// A value with its place.
+/// A saved value with its tenant, name and time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Saved<T> {
     /// Its owner.
     pub tenant: String,
     /// Unique among the tenant's values of this kind.
     pub name: String,
-    /// When it was saved, in nanoseconds since the Unix epoch.
+    /// When it was saved.
     pub at: Timestamp,
     /// The value.
     pub value: T,
 }
 
-/// A secret that was typed into a form. It never changes: another password gets another name.
+/// A secret that was typed into a form. It never changes, because a new password is saved under a new name.
 #[derive(Serialize, Deserialize)]
 pub struct SavedSecret {
     /// The secret itself.
     pub text: String,
-    /// Its only permitted use.
+    /// The only party that may receive the secret.
     pub holder: SecretHolder,
 }
 
-/// Who may get a saved secret.
+/// The party that may receive a saved secret.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SecretHolder {

@@ -32,14 +32,15 @@ pub enum JournalError {
     /// The store failed.
     #[error("the store failed: {0}")]
     Storage(String),
-    /// The command is too large or has no stored form. Another attempt would end in the same way.
+    /// The command is too large or cannot be serialized. A retry would fail in the same way.
     #[error("{0}")]
     Invalid(String),
-    /// A data format is needed that some member of the cluster is not known to read. Nothing was changed. The text names the
-    /// member and says what to do; until that is done, another attempt ends in the same way.
+    /// The operation needs a data format that some member of the cluster is not known to read. Nothing was
+    /// changed. The text names the member and explains what to do. Until that is done, a retry fails in the
+    /// same way.
     #[error("{0}")]
     TooEarly(String),
-    /// A blob that is named is not there or does not match its digest.
+    /// A referenced blob is missing or does not match its digest.
     #[error("blob {digest}: {message}")]
     Blob {
         /// The digest asked for.
@@ -53,9 +54,10 @@ pub enum JournalError {
 /// proposes no command, so it can be implemented where there is no Raft. Only [`AttemptStore::use_format`] changes the cluster.
 #[async_trait]
 pub trait AttemptStore: Send + Sync {
-    /// Make sure that commands of this format can be committed from now on. If the cluster has an earlier format, it switches
-    /// for good, which ends rollback: ask only when the format is needed. [`Journal::propose`] does this by itself, so this
-    /// method is for callers that can fall back to an earlier encoding.
+    /// Ensures that commands of this format can be committed from now on. A cluster with an earlier format is
+    /// upgraded permanently, which rules out a rollback, so call this only when the format is needed.
+    /// [`Journal::propose`] upgrades the format automatically. This method is for callers that can fall back
+    /// to an earlier encoding.
     ///
     /// # Errors
     /// [`JournalError::TooEarly`] if a member is not known to read the format.
@@ -64,7 +66,7 @@ pub trait AttemptStore: Send + Sync {
     /// The format that the cluster has, as far as this member knows. It never goes back.
     fn format(&self) -> DataFormat;
 
-    /// The inquiry as it stands.
+    /// Returns the current state of the inquiry.
     async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
 
     /// The inquiry in outline. A journal that stores outlines separately need not read the whole inquiry.
@@ -86,11 +88,12 @@ pub trait AttemptStore: Send + Sync {
     }
 }
 
-/// The conductor as the engine sees it.
+/// The interface of the conductor that the engine uses.
 #[async_trait]
 pub trait Journal: AttemptStore {
-    /// Commit a command. When this returns `Ok`, the change is durable and [`AttemptStore::inquiry`] shows it. Submitted inquiries
-    /// and pushed rows are durable too, but only the member that drives inquiries is sure to show them at once.
+    /// Commits a command. When this returns `Ok`, the change is durable and [`AttemptStore::inquiry`] shows
+    /// it. Submitted inquiries and pushed rows are an exception: they are durable, but only the member that
+    /// drives inquiries is guaranteed to show them immediately.
     async fn propose(&self, command: Command) -> Result<Applied, JournalError>;
 
     /// Ids of the inquiries that have not ended, oldest first.
@@ -115,7 +118,8 @@ pub trait Journal: AttemptStore {
         Ok(Vec::new())
     }
 
-    /// Whether the readings of all continuous inquiries are archived, and go on across edits.
+    /// Returns whether the readings of all continuous inquiries are archived as series that continue across
+    /// edits.
     fn keeps_series(&self) -> bool {
         self.format() >= DataFormat::V9 && self.lineages().is_ok()
     }
@@ -133,13 +137,13 @@ pub trait Journal: AttemptStore {
 /// epoch.
 #[async_trait]
 pub trait LineageStore: Send + Sync {
-    /// The place of the inquiry in its lineage, and the state of that lineage.
+    /// Returns the position of the inquiry in its lineage, and the state of that lineage.
     async fn lineage(&self, inquiry: &InquiryId) -> Result<(Link, Lineage), JournalError>;
 
     /// The inquiry without its steps and its interim finding.
     async fn definition(&self, inquiry: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
 
-    /// The standing of each topic, and the pauses that end after `since`.
+    /// Returns the current alarm state of each topic, and the pauses that end after `since`.
     async fn watch(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Watch, JournalError>;
 
     /// The alarms and pauses that concern the time from `from` to `until`, oldest first.

@@ -2,8 +2,8 @@
 
 use bytes::{Buf as _, Bytes, BytesMut};
 
-/// Largest body of a frame. Most have a few bytes; a record has up to 16 KiB of readings, and the instrument's own words
-/// about refusals and a failure.
+/// The maximum size of a frame's body. Most frames have a few bytes. A record has up to 16 KiB of readings,
+/// plus the instrument's texts about denials and a failure.
 pub(crate) const MAX_FRAME_BYTES: usize = 1 << 20;
 
 /// One byte for the kind, four for the length.
@@ -11,9 +11,9 @@ const HEAD_BYTES: usize = 5;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Frame {
-    /// The executor is still at work.
+    /// A heartbeat: the executor is still running the attempt.
     Beat,
-    /// JSON of what the instrument says.
+    /// A message from the instrument, as JSON.
     Message(Bytes),
     /// JSON of the record. The last frame.
     Record(Bytes),
@@ -44,7 +44,8 @@ impl Frame {
     }
 }
 
-/// Puts frames together from the pieces in which they arrive. Holds less than one frame and one piece.
+/// Reassembles frames from the pieces in which they arrive. The buffer holds less than one frame plus one
+/// piece.
 #[derive(Default)]
 pub(crate) struct Frames(BytesMut);
 
@@ -53,10 +54,10 @@ impl Frames {
         self.0.extend_from_slice(piece);
     }
 
-    /// The next frame; `None` until all of it is there.
+    /// Returns the next frame, or `None` if it has not arrived completely yet.
     ///
     /// # Errors
-    /// When it is no frame.
+    /// Fails if the bytes are not a valid frame.
     pub(crate) fn next(&mut self) -> Result<Option<Frame>, String> {
         let Some(&[kind, a, b, c, d]) = self.0.first_chunk() else { return Ok(None) };
         let length = u32::from_be_bytes([a, b, c, d]) as usize;

@@ -8,9 +8,11 @@ use serde::{Deserialize, Serialize};
 
 /// Any member answers with a [`MemberReport`]. Only the leader answers the other requests.
 pub(crate) const STATUS: &str = "/worker/status";
-/// A [`Poll`], answered by a list of [`Order`]s as soon as there is one, or after [`POLL_WAIT`].
+/// The request is a [`Poll`]. The leader responds with a list of [`Order`]s as soon as it has an order, or
+/// after [`POLL_WAIT`].
 pub(crate) const POLL: &str = "/worker/poll";
-/// Followed by the ticket of an order. The body is the stream of the attempt. The answer lasts while the leader wants the attempt.
+/// The path ends with the ticket of an order. The request body is the stream of the attempt. The response
+/// stays open as long as the leader wants the attempt to run.
 pub(crate) const CLAIM: &str = "/worker/claim/";
 /// The id of an inquiry, answered by the inquiry without the states of its steps.
 pub(crate) const INQUIRY: &str = "/worker/inquiry";
@@ -22,7 +24,7 @@ pub(crate) const BLOB: &str = "/worker/blob";
 pub(crate) const PUSHED: &str = "/worker/pushed";
 /// The bytes of a blob, answered by its digest.
 pub(crate) const PUT: &str = "/worker/put";
-/// A [`DataFormat`] that a result needs, answered by a [`FormatReply`].
+/// The request is the [`DataFormat`] that a result needs. The response is a [`FormatReply`].
 pub(crate) const FORMAT: &str = "/worker/format";
 
 /// How often a worker asks each member for its status.
@@ -32,8 +34,9 @@ pub(crate) const POLL_WAIT: Duration = Duration::from_secs(1);
 
 /// A blob above this size is large.
 pub(crate) const SMALL_PUT_BYTES: u64 = 1 << 20;
-/// The leader reads this many large blobs at once, to bound its memory. A worker sends no more than that either: bodies that wait
-/// unread would use up the window of its connection, and stall those that are being read.
+/// The number of large blobs that the leader reads at once, which bounds its memory. A worker also sends no
+/// more than this at once. Unread bodies would use up the connection's flow-control window and stall the
+/// bodies that are being read.
 pub(crate) const MAX_LARGE_PUTS: usize = 2;
 
 /// The largest body of a request, by path. `None` if the path is unknown.
@@ -49,9 +52,9 @@ pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
 /// What a member tells workers about itself and its cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberReport {
-    /// Whether it should be sent requests.
+    /// Whether the member is ready for requests.
     pub is_ready: bool,
-    /// The term in which it leads, if it does.
+    /// The term in which the member is the leader, or `None` if it is not the leader.
     pub leads_in: Option<u64>,
     /// All members of the cluster.
     pub members: Vec<ListedMember>,
@@ -77,7 +80,7 @@ pub(crate) struct Poll {
     pub(crate) newest_format: DataFormat,
 }
 
-/// An attempt that the worker may claim. It must not begin before the claim is accepted.
+/// An attempt that the worker may claim. The worker must not start the attempt before its claim is accepted.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Order {
     pub(crate) ticket: u64,

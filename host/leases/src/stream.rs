@@ -1,4 +1,5 @@
-//! Both ends of the stream of an attempt: a sign of life every second, messages of the instrument, and at last the record.
+//! Both ends of the stream of an attempt. The stream carries a heartbeat every second, the instrument's
+//! messages, and finally the record.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +14,7 @@ use tokio::time::timeout;
 use crate::STEP_LEASE;
 use crate::frame::{Frame, Frames, MAX_FRAME_BYTES};
 
-/// How often each side gives a sign of life.
+/// How often each side sends a heartbeat.
 pub(crate) const BEAT: Duration = Duration::from_secs(1);
 
 /// Frames that may wait for the network. When the queue is full, messages of the instrument are dropped, and the record waits.
@@ -35,7 +36,8 @@ pub fn open() -> (Sender, Payload) {
 }
 
 impl Sender {
-    /// Forwards the instrument's messages while there is room. They are only for people to read.
+    /// Returns a callback that forwards the instrument's messages while the queue has room. Dropping messages
+    /// is harmless, because they are only for people to read.
     pub fn on_message(&self) -> OnMessage {
         let frames = self.0.clone();
         Arc::new(move |said| {

@@ -89,7 +89,7 @@ impl Handler for RaftPort {
 
 type Work = Box<dyn FnOnce(Arc<LeaderStore>) -> BoxFuture<'static, StepRecord> + Send>;
 
-/// Does the work that a test has left for its next attempt.
+/// An executor that runs the work that the test has set for its next attempt.
 #[derive(Default)]
 struct Scripted {
     store: Arc<LeaderStore>,

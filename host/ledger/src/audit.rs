@@ -34,11 +34,11 @@ impl Auditor {
         self.tree.checkpoint()
     }
 
-    /// Compares what was read so far with a checkpoint. To check an earlier checkpoint, call this when exactly as many
-    /// entries were read as it covers: if it fits, the ledger still begins in the same way.
+    /// Compares the entries read so far with a checkpoint. To check an earlier checkpoint, call this after
+    /// reading exactly as many entries as the checkpoint covers. If it matches, those entries are unchanged.
     ///
     /// # Errors
-    /// When size or root differ.
+    /// Fails if the size or the root differs.
     pub fn compare(&self, expected: &Checkpoint) -> Result<(), LedgerError> {
         let found = self.checkpoint();
         if found.size != expected.size {
@@ -70,15 +70,15 @@ pub fn export_checkpoint_line(checkpoint: &Checkpoint) -> Result<Vec<u8>, Ledger
     crate::canonical_bytes(&LastLine { checkpoint: *checkpoint })
 }
 
-/// Checks an export, given as lines without their newlines. `noted` is a checkpoint that was noted down before, perhaps
-/// at a smaller size; the log must fit it. Returns the checkpoint of the whole log.
+/// Verifies an export, given as lines without their newlines. `noted` is a checkpoint that was saved earlier,
+/// possibly at a smaller size, and the log must match it. Returns the checkpoint of the whole log.
 ///
-/// The export's own checkpoint only guards against accidents. To detect a rewritten log, use a checkpoint that came
-/// another way.
+/// The export's own checkpoint only guards against accidents. To detect a rewritten log, use a checkpoint
+/// that was obtained separately from the export.
 ///
 /// # Errors
-/// When a line is no canonical entry in its place, the export's checkpoint is missing or not that of the entries, or
-/// the noted one does not fit.
+/// Fails if a line is not a canonical entry with the right index, if the export's checkpoint is missing or
+/// does not match the entries, or if `noted` does not match.
 pub fn verify_export<I, L>(lines: I, noted: Option<&Checkpoint>) -> Result<Checkpoint, LedgerError>
 where
     I: IntoIterator<Item = L>,
@@ -98,7 +98,8 @@ where
             compared = true;
         }
         let line = line.as_ref();
-        // This is no entry: a canonical entry begins with `body`, its first member by name.
+        // A line with this prefix cannot be an entry. A canonical entry begins with `body`, because its
+        // members are sorted by name.
         if line.starts_with(br#"{"checkpoint":"#) {
             let last: LastLine = serde_json::from_slice(line)
                 .map_err(|error| LedgerError::BadExport { problem: format!("the checkpoint: {error}") })?;

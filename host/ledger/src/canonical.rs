@@ -1,4 +1,4 @@
-//! Canonical JSON after RFC 8785, and the values that have none.
+//! Canonical JSON according to RFC 8785. Values that have no canonical form are refused.
 
 use inquisitor_values::Timestamp;
 use serde::Serialize;
@@ -9,15 +9,16 @@ use crate::LedgerError;
 /// Largest integer that every JSON reader keeps exactly: 2^53 − 1. Larger ones go in as decimal strings.
 pub const MAX_SAFE_INTEGER: u64 = (1 << 53) - 1;
 
-/// Bytes of one entry's canonical form. Entries stay for ever and are read whole, so data belong into blobs and only
-/// their digests here; the bound also keeps a hostile export from filling the verifier's memory.
+/// The maximum size of an entry's canonical form. Entries are kept for ever and are read whole, so data
+/// belong in blobs and only their digests in the ledger. The limit also keeps a hostile export from filling
+/// the verifier's memory.
 pub const MAX_ENTRY_BYTES: usize = 64 << 10;
 
-/// The canonical bytes of a value: RFC 8785, UTF-8.
+/// Returns the canonical bytes of a value: RFC 8785, in UTF-8.
 ///
 /// # Errors
-/// When the value is not JSON, holds a number that is no integer within ±[`MAX_SAFE_INTEGER`] or a member's name beyond
-/// ASCII, or is larger than [`MAX_ENTRY_BYTES`].
+/// Fails if the value is not JSON, contains a number that is not an integer within ±[`MAX_SAFE_INTEGER`],
+/// contains a member name that is not ASCII, or is larger than [`MAX_ENTRY_BYTES`].
 pub fn canonical_bytes<T: Serialize>(value: &T) -> Result<Vec<u8>, LedgerError> {
     let value =
         serde_json::to_value(value).map_err(|error| not_canonical(&mut Vec::new(), error.to_string()))?;
@@ -25,8 +26,9 @@ pub fn canonical_bytes<T: Serialize>(value: &T) -> Result<Vec<u8>, LedgerError> 
     encode(&value)
 }
 
-/// The bytes of a value whose parts were checked and whose fields are in the order of their names. serde_json writes texts
-/// and integers as the RFC wants them, and sorts maps by name; only fractions and names beyond ASCII would differ.
+/// Encodes a value whose parts have been checked and whose fields are sorted by name. serde_json writes
+/// strings and integers as the RFC requires, and sorts maps by name. Its output would differ only for
+/// fractions and non-ASCII names.
 pub(crate) fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, LedgerError> {
     let bytes =
         serde_json::to_vec(value).map_err(|error| not_canonical(&mut Vec::new(), error.to_string()))?;
@@ -42,7 +44,7 @@ pub fn rfc3339(time: Timestamp) -> String {
     format!("{:.9}", time.to_jiff())
 }
 
-/// Refuses what has another canonical form than serde_json gives it, or none.
+/// Refuses a value that has no canonical form, or whose canonical form differs from the output of serde_json.
 fn check_value<'a>(value: &'a Value, path: &mut Vec<PathPart<'a>>) -> Result<(), LedgerError> {
     match value {
         Value::Number(number) => {
@@ -72,7 +74,7 @@ fn check_value<'a>(value: &'a Value, path: &mut Vec<PathPart<'a>>) -> Result<(),
     }
 }
 
-/// The same for each member of an object.
+/// Checks each member of an object like `check_value`, and refuses member names that are not ASCII.
 pub(crate) fn check_object<'a>(
     members: &'a Map<String, Value>,
     path: &mut Vec<PathPart<'a>>,

@@ -10,8 +10,8 @@ use crate::{Hash, LedgerError, empty_root};
 /// First line of the text form.
 const HEADER: &str = "inquisitor ledger 1";
 
-/// Size and root of a ledger. With a checkpoint that was noted down, anyone can later tell whether the ledger still has
-/// the same beginning.
+/// The size and root hash of a ledger. Anyone who saved a checkpoint can later verify that the entries it
+/// covers are unchanged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Checkpoint {
     /// Number of entries.

@@ -9,13 +9,14 @@ use crate::{LedgerError, MAX_ENTRY_BYTES, MAX_SAFE_INTEGER};
 /// The format that this crate writes and reads, the `v` of each entry.
 pub const FORMAT: u32 = 1;
 
-/// One entry. Its fields are in the order of their names, as its canonical bytes are.
+/// One entry. The fields are declared in alphabetical order, which is their order in the canonical bytes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Entry {
     /// Details that depend on the kind: small values and digests.
     pub body: Map<String, Value>,
-    /// Position in the ledger, from 0. Inside the hashed bytes, so that an entry says where it belongs.
+    /// The position in the ledger, starting at 0. It is part of the hashed bytes, which ties the entry to its
+    /// position.
     pub index: u64,
     /// The inquiry that it is about.
     pub inquiry: String,
@@ -43,11 +44,12 @@ impl Entry {
         encode(self)
     }
 
-    /// Reads the entry at a position from its bytes. Only the canonical bytes are taken: another spelling of the same
-    /// value would have another hash.
+    /// Parses the entry at position `index`. Only the canonical bytes are accepted, because another encoding
+    /// of the same value would have a different hash.
     ///
     /// # Errors
-    /// When the bytes are no entry of this format, are not canonical, are too large, or name another position.
+    /// Fails if the bytes are not an entry of this format, are not canonical, are too large, or state a
+    /// different position.
     pub fn parse(bytes: &[u8], index: u64) -> Result<Self, LedgerError> {
         let bad = |problem: String| LedgerError::BadEntry { index, problem };
         if bytes.len() > MAX_ENTRY_BYTES {

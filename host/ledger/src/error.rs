@@ -5,13 +5,13 @@ use crate::Hash;
 /// What is wrong, and where.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LedgerError {
-    /// A text that should be a hash.
+    /// A text is not a valid hash.
     #[error("`{text}` is not a hash: 64 lower-case hexadecimal digits are needed")]
     HashText {
         /// The start of the text.
         text: String,
     },
-    /// A text that should be a checkpoint.
+    /// A text is not a valid checkpoint.
     #[error(
         "not a checkpoint: {problem}; the form is three lines, `inquisitor ledger 1`, the size, the root"
     )]
@@ -51,7 +51,7 @@ pub enum LedgerError {
         /// What is wrong.
         problem: String,
     },
-    /// The log has another number of entries than the checkpoint.
+    /// The number of entries in the log differs from the checkpoint's size.
     #[error("the log has {found} entries, the checkpoint is of {expected}")]
     SizeMismatch {
         /// Entries of the checkpoint.
@@ -74,7 +74,7 @@ pub enum LedgerError {
     /// A position is outside of the ledger.
     #[error("position {position} is outside a ledger of {size} entries")]
     OutOfRange {
-        /// The position or smaller size asked for.
+        /// The requested position, or the requested earlier size.
         position: u64,
         /// Size of the tree.
         size: u64,
@@ -82,9 +82,9 @@ pub enum LedgerError {
     /// A proof has too few or too many hashes for its positions.
     #[error("the proof has {found} hashes, {expected} belong there")]
     ProofLength {
-        /// Hashes that a proof of these positions has.
+        /// The number of hashes that a proof for these positions needs.
         expected: usize,
-        /// Hashes it has.
+        /// The number of hashes in the proof.
         found: usize,
     },
     /// A proof leads to another root.

@@ -14,7 +14,8 @@ use crate::LedgerError;
 pub struct Hash(pub [u8; 32]);
 
 impl Hash {
-    /// SHA-256 of plain bytes, without a prefix: the digest of what an entry refers to, not of a part of the tree.
+    /// Returns the SHA-256 of plain bytes, without a prefix. This is for data that an entry refers to, not
+    /// for leaves or nodes of the tree.
     pub fn digest(bytes: &[u8]) -> Self {
         Self(Sha256::digest(bytes).into())
     }
@@ -37,7 +38,8 @@ impl FromStr for Hash {
 
     fn from_str(text: &str) -> Result<Self, LedgerError> {
         let wrong = || LedgerError::HashText { text: text.chars().take(80).collect() };
-        // One spelling only: two texts for one hash would make two checkpoints of one tree.
+        // Accept only lower case. If one hash had two text forms, one tree would have two different
+        // checkpoints.
         if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
             return Err(wrong());
         }

@@ -1,4 +1,4 @@
-//! The ledger: an append-only Merkle log after RFC 6962. Anyone can check its entries offline.
+//! The ledger: an append-only Merkle log according to RFC 6962. Anyone can check its entries offline.
 //!
 //! This crate has hashes, the canonical bytes of entries, a tree that grows in O(log n) memory, proofs of inclusion and
 //! of consistency, their verification, and the audit of a whole exported log. It is not a store: it does no I/O and
@@ -6,9 +6,10 @@
 //! and gives them back through [`NodeReader`].
 //!
 //! # Format
-//! - An entry is a JSON object ([`Entry`]); its bytes are the canonical form of RFC 8785 (JCS). Canonical JSON because
-//!   the verifier may be written in any language: members sorted, one spelling of every number and string, so the bytes
-//!   can be made again from the parsed value, and what a person reads is what was hashed.
+//! - An entry is a JSON object ([`Entry`]); its bytes are the canonical form of RFC 8785 (JCS). Canonical
+//!   JSON is used because the verifier may be written in any language. Members are sorted, and every number
+//!   and string has one encoding. So the bytes can be reproduced from the parsed value, and a person reads
+//!   exactly the text that was hashed.
 //! - JCS numbers are IEEE 754 doubles. An integer beyond ±(2^53 − 1) would be rounded by a verifier that parses numbers
 //!   as doubles, JavaScript for one, so such integers are refused: write them as decimal strings. Times are
 //!   nanosecond-exact and go in as RFC 3339 strings ([`rfc3339`]).

@@ -8,23 +8,24 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
 use sha2::{Digest as _, Sha256};
 
-/// The name of every key that this program signs with. It is not the origin, so that one key can sign many ledgers.
+/// The name of every key that this program signs with. The name is independent of the ledger's origin, so
+/// that one key can sign many ledgers.
 const KEY_NAME: &str = "inquisitor";
 /// The signature type of Ed25519.
 const ALGORITHM: u8 = 1;
-/// The most signatures of a note. Witnesses may add theirs.
+/// The maximum number of signatures on a note. Witnesses may add their own signatures.
 const MAX_SIGNATURES: usize = 100;
 const SIGNATURE_LINE: &str = "\u{2014} ";
 
 /// Why a key, a note or a proof is not valid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoteError {
-    /// The text is no list of private keys.
+    /// The text is not a list of private keys.
     #[error(
         "a ledger key is 32 bytes in Base64, as `openssl rand -base64 32` prints them; commas separate several keys"
     )]
     PrivateKey,
-    /// The text is no verifier key.
+    /// The text is not a verifier key.
     #[error(
         "a verifier key looks like `inquisitor+1a2b3c4d+AT…`, as `inquisitor ledger key` prints it; copy all of it"
     )]
@@ -35,7 +36,7 @@ pub enum NoteError {
     /// The key has not signed the note.
     #[error("it has no signature of the key {0}")]
     Unsigned(VerifierKey),
-    /// The key has signed another text.
+    /// The key's signature does not match the note's text.
     #[error("the signature of the key {0} does not match its text")]
     BadSignature(VerifierKey),
 }
@@ -55,7 +56,8 @@ impl VerifierKey {
         [hash[0], hash[1], hash[2], hash[3]]
     }
 
-    /// The text of a note that this key has signed. Signatures of other keys are ignored.
+    /// Verifies this key's signature on a note, and returns the note's text. Signatures of other keys are
+    /// ignored.
     ///
     /// # Errors
     /// If the note is malformed, or has no valid signature of this key.
@@ -94,7 +96,8 @@ impl FromStr for VerifierKey {
     }
 }
 
-/// The private keys of a ledger. The first is the current one. The others sign too, so that verifiers can change over.
+/// The private keys of a ledger. The first is the current key. The other keys also sign, so that verifiers
+/// can switch keys during a rotation.
 pub struct Signer(Vec<(VerifierKey, Ed25519KeyPair)>);
 
 impl Signer {
@@ -108,7 +111,7 @@ impl Signer {
         self.0.iter().map(|(verifier, _)| verifier)
     }
 
-    /// The note with this text, which must end with a newline.
+    /// Signs `text`, which must end with a newline, and returns the note.
     pub fn sign(&self, text: &str) -> String {
         self.0.iter().fold(format!("{text}\n"), |note, (verifier, pair)| {
             let signature = [&verifier.id(), pair.sign(text.as_bytes()).as_ref()].concat();
@@ -133,7 +136,7 @@ impl FromStr for Signer {
     }
 }
 
-/// The text of a note, whoever has signed it.
+/// Returns the text of a note without verifying any signature.
 pub(crate) fn unverified_text(note: &str) -> Result<&str, NoteError> {
     Ok(parts(note)?.0)
 }

@@ -20,7 +20,7 @@ pub enum ProofError<E> {
     /// The positions are outside of the ledger.
     #[error(transparent)]
     Ledger(#[from] LedgerError),
-    /// A subtree that a ledger of this size has is not in the store.
+    /// A subtree hash that a ledger of this size must have is missing from the store.
     #[error("the hash of the ledger's subtree {index} at level {level} is missing from the store")]
     Missing {
         /// Height over the leaves.
@@ -33,7 +33,7 @@ pub enum ProofError<E> {
     Store(#[source] E),
 }
 
-/// A range of leaves that starts at a multiple of its own largest subtree.
+/// A range of leaves whose start is a multiple of the size of its largest complete subtree.
 #[derive(Clone, Copy)]
 struct Span {
     start: u64,
@@ -41,7 +41,8 @@ struct Span {
 }
 
 impl Span {
-    /// The halves after RFC 6962: the left one has the largest power of two below the length. The length is at least 2.
+    /// Splits the span as RFC 6962 does: the left part's length is the largest power of two below the span's
+    /// length. The span must have at least 2 leaves.
     fn split(self) -> (Self, Self) {
         let left = 1_u64 << (u64::BITS - 1 - (self.len - 1).leading_zeros());
         (Self { start: self.start, len: left }, Self { start: self.start + left, len: self.len - left })
@@ -104,8 +105,9 @@ pub fn inclusion_proof<N: NodeReader>(
     Ok(path)
 }
 
-/// The proof that the ledger of `from` entries is the beginning of the one of `to` entries (RFC 6962, section 2.1.2).
-/// Empty if the sizes are equal or `from` is 0, as there is nothing to prove.
+/// Returns the proof that the ledger of `from` entries is a prefix of the ledger of `to` entries (RFC 6962,
+/// section 2.1.2). The proof is empty if the sizes are equal or `from` is 0, because there is nothing to
+/// prove.
 ///
 /// # Errors
 /// When `from` is larger than `to`, or a hash is missing or cannot be read.

@@ -69,7 +69,7 @@ impl FromStr for SignedCheckpoint {
 /// The proof that an entry is in a ledger, with the signed checkpoint that it leads to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TlogProof {
-    /// Data that nothing vouches for. A host puts the entry here.
+    /// Unauthenticated extra data. A host puts the entry here.
     pub extra: Option<Vec<u8>>,
     /// The position of the entry.
     pub index: u64,

@@ -41,10 +41,11 @@ pub fn verify_inclusion(
     same_root(checkpoint.root, root)
 }
 
-/// Checks that the ledger of the older checkpoint is the beginning of the newer one's.
+/// Checks that the ledger of the older checkpoint is a prefix of the ledger of the newer checkpoint.
 ///
 /// # Errors
-/// When the older one is larger, the proof has the wrong length, or it leads to another root.
+/// Fails if the older checkpoint is larger, if the proof has the wrong length, or if the proof leads to a
+/// different root.
 pub fn verify_consistency(older: &Checkpoint, newer: &Checkpoint, proof: &[Hash]) -> Result<(), LedgerError> {
     if older.size > newer.size {
         return Err(LedgerError::OutOfRange { position: older.size, size: newer.size });
@@ -98,11 +99,11 @@ fn same_root(expected: Hash, found: Hash) -> Result<(), LedgerError> {
     if expected == found { Ok(()) } else { Err(LedgerError::ProofMismatch { expected, found }) }
 }
 
-/// Hashes in the audit path of a leaf: one for each level up to where its path meets the right edge, then one for each
-/// subtree to the left of that edge.
+/// Returns the number of hashes in a leaf's audit path. There is one for each level until the path meets the
+/// tree's right edge, and then one for each subtree to the left of that edge.
 fn inclusion_length(index: u64, size: u64) -> usize {
     let inner = u64::BITS - (index ^ (size - 1)).leading_zeros();
-    // A shift by 64 is not defined; there is no bit left then.
+    // A shift by 64 would overflow. No bits remain in that case, so the count is 0.
     let border = index.checked_shr(inner).map_or(0, u64::count_ones);
     (inner + border) as usize
 }

@@ -1,4 +1,4 @@
-//! Libraries of other authors accept our signed checkpoints and proofs.
+//! Tests that third-party libraries accept our signed checkpoints and proofs.
 
 use std::collections::HashMap;
 use std::convert::Infallible;

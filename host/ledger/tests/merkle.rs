@@ -221,7 +221,7 @@ fn every_proof_up_to_40_is_the_naive_one_and_verifies() {
 fn proofs_read_a_logarithmic_number_of_hashes() {
     let leaves: Vec<Vec<u8>> = (0..10_007_u32).map(|leaf| leaf.to_be_bytes().to_vec()).collect();
     let (stored, checkpoints) = grow(&leaves);
-    // ⌈log2 10007⌉ = 14; one span of a proof may be ragged and read up to 14 itself.
+    // ⌈log2 10007⌉ = 14. One span of a proof may be an incomplete subtree, which takes up to 14 more reads.
     for position in [0, 1, 4096, 8191, 8192, 9999, 10_006] {
         stored.reads.set(0);
         let proof = inclusion_proof(&stored, position, 10_007).unwrap();

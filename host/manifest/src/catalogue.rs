@@ -1,4 +1,5 @@
-//! What the compiler asks of the host: which plugins are installed, and whether units and expressions are right.
+//! The questions that the compiler asks the host: which plugins are installed, and whether units and
+//! expressions are valid.
 
 use std::fmt;
 use std::str::FromStr;
@@ -29,7 +30,7 @@ pub struct PluginInfo {
     pub step_parameters_schema: ParametersSchema,
     /// Quantities that it may measure.
     pub quantities: Vec<Quantity>,
-    /// The access that it would like.
+    /// The capabilities that the plugin requests.
     pub capabilities: Vec<WantedCapability>,
     /// Bytes of linear memory that it needs to start.
     pub minimum_memory: u64,
@@ -44,13 +45,13 @@ pub struct Quantity {
     pub unit: String,
 }
 
-/// Access that a plugin would like.
+/// A capability that a plugin requests.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum WantedCapability {
-    /// Outgoing HTTP to this authority; `*` where the parameters decide.
+    /// Outgoing HTTP to this authority, or `*` if the parameters determine the authority.
     Http(String),
-    /// Outgoing TCP to this address; `*` where the parameters decide.
+    /// Outgoing TCP to this address, or `*` if the parameters determine the address.
     Tcp(String),
     /// This directory, to read.
     ReadFiles(String),
@@ -58,7 +59,7 @@ pub enum WantedCapability {
     WriteFiles(String),
 }
 
-/// What the compiler asks of the host.
+/// The host's interface for the compiler, which resolves plugins and checks units and expressions.
 pub trait Catalogue {
     /// The plugin that a manifest refers to. [`resolve_among`] picks it from a list of installed plugins.
     ///
@@ -66,22 +67,22 @@ pub trait Catalogue {
     /// No plugin matches, or more than one does.
     fn resolve(&self, reference: &PluginReference) -> Result<Arc<PluginInfo>, ResolveError>;
 
-    /// Whether a text is a UCUM code.
+    /// Checks that a text is a UCUM code.
     ///
     /// # Errors
-    /// It is not; the message says why, and is shown after "`code`: ".
+    /// Returns the reason why the text is not a code. The reason is shown after "`code`: ".
     fn check_unit(&self, code: &str) -> Result<(), String>;
 
-    /// Whether a text is an expression that can be evaluated over readings.
+    /// Checks that a text is an expression that can be evaluated over readings.
     ///
     /// # Errors
-    /// It is not; the message says why.
+    /// Returns the reason why the text is not such an expression.
     fn check_expression(&self, text: &str) -> Result<(), String>;
 
-    /// Whether values in one unit can be converted to another. The default accepts everything.
+    /// Checks that values in one unit can be converted to another. The default accepts everything.
     ///
     /// # Errors
-    /// They cannot; the message says why.
+    /// Returns the reason why the conversion is not possible.
     fn check_conversion(&self, _from: &str, _to: &str) -> Result<(), String> {
         Ok(())
     }
@@ -94,14 +95,16 @@ pub trait Catalogue {
         Ok(Vec::new())
     }
 
-    /// Problems in parameters that no plugin consumes: those of the substrate, of tests, charts and reports. Pointers
-    /// start at the owner's object, as `/parameters/samples`. The default finds no problems.
+    /// Returns the problems in parameters that do not go to a plugin: those of the substrate, tests, charts
+    /// and reports. Pointers are relative to the owner's object, such as `/parameters/samples`. The default
+    /// finds no problems.
     fn check_parameters(&self, _manifest: &Manifest) -> Vec<(ParameterOwner, ParameterProblem)> {
         Vec::new()
     }
 }
 
-/// Who has parameters, apart from instruments and steps. Positions are those in the manifest's lists.
+/// A part of the manifest that has parameters, other than an instrument or a step. Indexes refer to the
+/// manifest's lists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ParameterOwner {
     /// `substrate.source`.
@@ -253,10 +256,12 @@ impl ResolveError {
     }
 }
 
-/// Choose among installed plugins: by name, else by alias. The newest version wins unless the reference names one.
+/// Chooses among the installed plugins by name, or by alias if no name matches. The newest version wins
+/// unless the reference selects a specific one.
 ///
 /// # Errors
-/// No plugin matches, or several do: an alias of several plugins, or two components of the same name and version.
+/// Fails if no plugin matches or several do. Several match if they share the alias, or if two components have
+/// the same name and version.
 pub fn resolve_among(
     installed: &[Arc<PluginInfo>],
     reference: &PluginReference,

@@ -8,14 +8,14 @@ use serde_json::{Value, json};
 use crate::plan::Plan;
 use crate::spec::Monitoring;
 
-/// The most lines of a list, and the most bytes of a line.
+/// The maximum number of lines in the list, and the maximum length of a line in bytes.
 const MAX_LINES: usize = 40;
 const MAX_LINE: usize = 200;
 
-/// A line for each difference, such as `requirements.storage.max: 8 → 7`.
+/// Returns a line for each difference, such as `requirements.storage.max: 8 → 7`.
 ///
-/// Only the numbers and instruments of requirements, accuracies, the period and the versions of plugins are quoted. Other fields may hold a
-/// password, and nothing can be removed from the ledger.
+/// Values are quoted only for the numbers and instruments of requirements, for accuracies, for the period and
+/// for plugin versions. Other fields may hold a password, and nothing can be removed from the ledger.
 pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
     let mut lines = Vec::new();
     compare(&mut Vec::new(), &outline(before, after), &outline(after, before), &mut lines);
@@ -27,11 +27,13 @@ pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
     lines
 }
 
-/// The plan with its requirements by id, and without the fields that any edit of the text changes.
+/// Returns the plan as JSON for comparison. Requirements are keyed by id, and fields that change with every
+/// edit of the text are cleared.
 fn outline(plan: &Plan, other: &Plan) -> Value {
     let mut outline = json!(plan);
     outline["manifest_digest"] = Value::Null;
-    // The steps of an added or removed instrument are no change of their own, and they move the positions of the others.
+    // Leave out the steps of an added or removed instrument. They are not a separate change, and they would
+    // shift the positions of the other steps.
     let is_common = |at: &usize| {
         plan.steps
             .get(*at)
@@ -46,7 +48,7 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
         shown
     };
     outline["steps"] = (0..plan.steps.len()).filter(is_common).map(step).collect();
-    // The manifest has these fields in other places than the plan.
+    // Move these fields to the paths that they have in the manifest, which differ from those in the plan.
     outline["monitoring"] = Value::Null;
     if let Some(Monitoring { remind, receivers, calendar }) = &plan.monitoring {
         outline["alarms"] = json!({ "remind": remind, "notify": receivers });

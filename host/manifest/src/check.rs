@@ -333,7 +333,7 @@ impl Checker<'_> {
         }
     }
 
-    /// Judge an object, its fields included.
+    /// Checks an object and its fields.
     pub(crate) fn object(&mut self, at: At<'_>, path: &Path<'_>, object: &Object) {
         if !at.is_map() {
             return self.wrong_type(at, path, Expected::Object);
@@ -425,7 +425,7 @@ impl Checker<'_> {
         match (matching.next(), matching.next()) {
             (Some((form, _)), None) => self.object(at, path, &form.object),
             (None, _) => {
-                // No field tells which form it is; most probably that field is misspelt.
+                // No field identifies the form. Most likely the identifying field is misspelt.
                 let names: Vec<&str> = forms
                     .forms
                     .iter()

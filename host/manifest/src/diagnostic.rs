@@ -1,4 +1,4 @@
-//! What is wrong with a manifest, where, and what would be right.
+//! Diagnostics, which give the problem in a manifest, its location, and a suggested fix.
 
 use std::fmt;
 
@@ -7,13 +7,14 @@ use utoipa::ToSchema;
 
 use crate::source::{Position, Source, Span};
 
-/// How many diagnostics are kept; the rest are only counted. Nobody reads more, and a hostile manifest may have a
-/// mistake in every byte.
+/// The maximum number of diagnostics that are kept. The rest are only counted. Nobody reads more than this,
+/// and a hostile manifest may have a mistake in every byte.
 pub const MAX_DIAGNOSTICS: usize = 1000;
 
-/// Characters of a message or a help. Text quoted from the manifest may be as long as the manifest.
+/// The maximum length of a message or a help text, in characters. Text quoted from the manifest could
+/// otherwise be as long as the manifest.
 const MAX_TEXT: usize = 2000;
-/// How many diagnostics suggest what a misspelt name may mean.
+/// Only this many diagnostics get a suggestion for a misspelt name.
 const HELPED: usize = 100;
 
 /// Whether a diagnostic stops a run.
@@ -22,7 +23,7 @@ const HELPED: usize = 100;
 pub enum Severity {
     /// The manifest cannot be run.
     Error,
-    /// It can be run, but probably not as its author meant.
+    /// The manifest can be run, but probably not as its author intended.
     Warning,
 }
 
@@ -57,11 +58,11 @@ codes! {
     NotUtf8 = "not-utf8", Error;
     /// The text is larger, or has more nodes, than a host accepts.
     TooLarge = "too-large", Error;
-    /// Lists and objects lie deeper in each other than a host accepts.
+    /// Lists and objects are nested more deeply than a host accepts.
     TooDeep = "too-deep", Error;
     /// The text is not YAML.
     YamlSyntax = "yaml-syntax", Error;
-    /// There is nothing in it.
+    /// The manifest is empty.
     Empty = "empty", Error;
     /// There is more than one document in the file.
     MultipleDocuments = "multiple-documents", Error;
@@ -69,7 +70,7 @@ codes! {
     DuplicateKey = "duplicate-key", Error;
     /// A key is not text.
     InvalidKey = "invalid-key", Error;
-    /// `<<` does not merge.
+    /// The manifest uses the YAML merge key `<<`, which is not supported.
     MergeKey = "merge-key", Error;
     /// A tag that the format does not have.
     UnsupportedTag = "unsupported-tag", Error;
@@ -81,7 +82,7 @@ codes! {
     WrongType = "wrong-type", Error;
     /// A number, a length or a count beyond its bounds.
     OutOfRange = "out-of-range", Error;
-    /// A word that is not among the field's words.
+    /// A value that is not one of the field's allowed keywords.
     UnknownValue = "unknown-value", Error;
     /// A text that does not have the form that the field takes.
     InvalidValue = "invalid-value", Error;
@@ -111,9 +112,9 @@ codes! {
     UnknownStepType = "unknown-step-type", Warning;
     /// A phase given as a plain name that the host does not know.
     UnknownPhase = "unknown-phase", Warning;
-    /// A field that has no effect where it stands.
+    /// A field that has no effect in its context.
     IgnoredField = "ignored-field", Warning;
-    /// A step that runs later than its place in the manifest suggests.
+    /// A step that runs later than its position in the manifest suggests.
     LateStep = "late-step", Warning;
     /// No such plugin is installed.
     PluginNotInstalled = "plugin-not-installed", Error;
@@ -133,7 +134,7 @@ codes! {
     ScriptFailed = "script-failed", Error;
     /// The plugin needs more memory than `limits.memory` allows.
     NotEnoughMemory = "not-enough-memory", Error;
-    /// The plugin would like access that the manifest does not ask for.
+    /// The plugin requests a capability that the manifest does not grant.
     CapabilityNotAsked = "capability-not-asked", Warning;
     /// No declared instrument measures the quantity.
     UnmeasuredQuantity = "unmeasured-quantity", Warning;
@@ -143,7 +144,7 @@ codes! {
     HistoryTooShort = "history-too-short", Error;
     /// It is unknown which instruments measure the quantity, and the manifest does not list them.
     UnlistedInstruments = "unlisted-instruments", Warning;
-    /// No requirement covers an instrument that is observed again and again.
+    /// No requirement covers a continuously observed instrument.
     UnwatchedInstrument = "unwatched-instrument", Warning;
     /// Two instruments read the very same data.
     DuplicateInstrument = "duplicate-instrument", Warning;
@@ -232,7 +233,7 @@ impl Diagnostic {
         }
     }
 
-    /// Add a suggestion of what would be right.
+    /// Adds a suggested fix.
     pub(crate) fn help(mut self, help: impl Into<String>) -> Self {
         self.help = Some(shorten(help.into(), MAX_TEXT));
         self
@@ -245,7 +246,7 @@ impl Diagnostic {
         }
     }
 
-    /// Add another place that belongs to the mistake.
+    /// Adds a related location.
     pub(crate) fn related(mut self, source: &Source, span: Span, message: impl Into<String>) -> Self {
         let Position { line, column } = source.position(span.start);
         self.related = Some(Related { message: shorten(message.into(), MAX_TEXT), line, column, span });
@@ -292,7 +293,7 @@ impl Diagnostics {
         self.kept.iter().any(|found| found.code == code)
     }
 
-    /// Whether there is nothing to say.
+    /// Returns whether there are no errors and no warnings.
     pub fn is_empty(&self) -> bool {
         self.errors + self.warnings == 0
     }
@@ -325,7 +326,7 @@ impl Diagnostics {
         self.kept.len() >= HELPED
     }
 
-    /// Add one. If there is no room, an error takes the place of a warning.
+    /// Adds a diagnostic. If the list is full, an error replaces a warning.
     pub(crate) fn push(&mut self, diagnostic: Diagnostic) {
         match diagnostic.severity {
             Severity::Error => self.errors += 1,
@@ -390,9 +391,11 @@ pub(crate) fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a s
 
 /// The words that may have been meant, the most similar first.
 pub(crate) fn similar<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
-    /// Names are short; a longer word is not a misspelt name, and the distance costs the product of the lengths.
+    /// The longest word that is compared. Names are short, so a longer word is not a misspelt name. The cost
+    /// of the edit distance is the product of the two lengths.
     const LONGEST: usize = 64;
-    /// Longer lists come from generated manifests, which have no typing mistakes.
+    /// The maximum number of candidates that are compared. Longer lists come from generated manifests, which
+    /// have no typos.
     const COMPARED: usize = 500;
     let fold = |word: &str| {
         word.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect::<String>()
@@ -435,7 +438,7 @@ fn join<'a>(words: impl IntoIterator<Item = &'a str>, conjunction: &str) -> Stri
     }
 }
 
-/// A word of the manifest in a message: in backquotes, cut where it is long.
+/// Quotes a word of the manifest for a message, in backquotes. A long word is truncated.
 pub(crate) fn quote(word: &str) -> String {
     const MOST: usize = 80;
     format!("`{}`", shorten(word.to_owned(), MOST))

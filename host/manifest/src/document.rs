@@ -154,7 +154,7 @@ impl Layout {
     }
 }
 
-/// Which of the two spellings a manifest uses.
+/// Which of the two forms a manifest uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Spelling {
     /// Below `manifest:`, or with the body's fields at the top.

@@ -1,4 +1,5 @@
-//! A plugin's JSON Schema together with its validator, which is kept because making it costs more than using it.
+//! A plugin's JSON Schema together with its validator. The validator is cached, because building it costs
+//! more than using it.
 
 use std::fmt;
 use std::ops::Deref;
@@ -10,11 +11,12 @@ use serde_json::Value;
 
 use crate::schema_guard::{Guarded, guard};
 
-/// Values of all schemas whose validators are kept; referenced values count each time. A plugin's schemas have some
-/// hundreds. Beyond the limit, validators are made for each manifest anew, so that many large uploads take no more memory.
+/// The maximum total number of values in the schemas whose validators are cached. A referenced value counts
+/// once for each reference. A plugin's schemas have a few hundred values. Beyond the limit, validators are
+/// rebuilt for each manifest, so that many large uploads use no additional memory.
 const MAX_KEPT: usize = 200_000;
 
-/// Values of the schemas whose validators are kept at the moment.
+/// The current total number of values in the schemas whose validators are cached.
 static KEPT: AtomicUsize = AtomicUsize::new(0);
 
 /// A JSON Schema of parameters. Clones share the kept validator.

@@ -15,11 +15,12 @@ use crate::spec::{Instrument, Manifest, Phase, Protocol, Step, Substrate};
 use crate::tree::{At, Document, Tree};
 use crate::{pattern, secret, yaml};
 
-/// A manifest's text with what was understood of it and what is wrong with it.
+/// A manifest's text with its parsed content and its diagnostics.
 #[derive(Debug, Clone)]
 pub struct Parsed {
-    /// What the parser understood; `None` if the text has no structure at all. While there are errors it is partial:
-    /// wrong values have their default or are missing. [`Parsed::valid`] returns it only if there are no errors.
+    /// The parsed manifest, or `None` if the text has no structure at all. If there are errors, the manifest
+    /// is partial: wrong values have their default or are missing. [`Parsed::valid`] returns it only if there
+    /// are no errors.
     pub manifest: Option<Manifest>,
     /// What is wrong, in the order of the text.
     pub diagnostics: Diagnostics,
@@ -32,14 +33,14 @@ pub struct Parsed {
     matches: BTreeMap<String, Vec<String>>,
 }
 
-/// A place in a manifest's text.
+/// A location in a manifest's text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Location {
     /// Line, from 1.
     pub line: usize,
     /// Column in characters, from 1.
     pub column: usize,
-    /// The stretch of the text, in bytes.
+    /// The byte range in the text.
     pub span: Span,
 }
 
@@ -50,7 +51,7 @@ pub struct SecretReference {
     pub name: String,
     /// The field that refers to it.
     pub path: String,
-    /// Place of that field.
+    /// The location of that field.
     pub location: Location,
 }
 
@@ -65,7 +66,7 @@ pub fn parse_bytes(name: &str, bytes: &[u8]) -> Parsed {
         Ok(text) => parse(name, text),
         Err(error) => {
             let (right, wrong) = bytes.split_at(error.valid_up_to());
-            // The text up to the wrong byte is enough to give its place.
+            // The text before the invalid byte is enough to compute the byte's location.
             let text = std::str::from_utf8(right).unwrap_or_default();
             let source = Source::new(name, text);
             let at = Span { start: text.len(), end: text.len() };
@@ -86,7 +87,8 @@ pub fn parse_bytes(name: &str, bytes: &[u8]) -> Parsed {
     }
 }
 
-/// Parse a manifest in either spelling, YAML or JSON. `name` is what diagnostics call the file.
+/// Parses a manifest in YAML or JSON, whether it is a plain manifest or a Kubernetes resource. `name` is the
+/// file name that diagnostics show.
 pub fn parse(name: &str, text: &str) -> Parsed {
     let source = Source::new(name, text);
     let digest = digest(text.as_bytes());
@@ -156,7 +158,7 @@ impl Parsed {
         self.manifest.as_ref().filter(|_| !self.diagnostics.has_errors())
     }
 
-    /// Which spelling it uses.
+    /// Returns whether the text is a plain manifest or a Kubernetes resource.
     pub fn spelling(&self) -> Spelling {
         self.layout.spelling()
     }
@@ -166,7 +168,7 @@ impl Parsed {
         self.source.text()
     }
 
-    /// What the caller named it.
+    /// Returns the file name that the caller gave.
     pub fn name(&self) -> &str {
         self.source.name()
     }
@@ -197,8 +199,9 @@ impl Parsed {
         }
     }
 
-    /// The place of a value in an instrument's parameters, for messages from its plugin. `pointer` is a JSON Pointer (RFC
-    /// 6901). If it leads nowhere, the result is the last place that it reaches. `None` if there is no such instrument.
+    /// Returns the location of a value in an instrument's parameters, for messages from its plugin. `pointer`
+    /// is a JSON Pointer (RFC 6901). If the value does not exist, the result is the location of its nearest
+    /// existing ancestor. Returns `None` if there is no such instrument.
     pub fn instrument_parameter(&self, id: &str, pointer: &str) -> Option<Location> {
         let index = self.manifest.as_ref()?.instruments.iter().position(|instrument| instrument.id == id)?;
         let instrument = self.body()?.get(Manifest::INSTRUMENTS)?.item(index)?;

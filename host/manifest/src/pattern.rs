@@ -1,4 +1,4 @@
-//! Patterns of file names, such as `loggers/*.csv`, and the instrument ids that files give.
+//! Patterns of file names, such as `loggers/*.csv`, and the instrument ids that are derived from file names.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,8 @@ use crate::secret;
 use crate::shape::TextRule;
 use crate::spec::{MAX_FILES, MAX_INSTRUMENTS};
 
-/// Different patterns in one manifest. Each one is compared with every name in its folder.
+/// The maximum number of distinct patterns in one manifest. Each pattern is compared with every name in its
+/// folder.
 pub(crate) const MAX_PATTERNS: usize = 64;
 
 /// Whether the file name in a path has the wildcard `*` or `?`. A path with a secret reference is never a pattern.
@@ -34,7 +35,7 @@ pub(crate) fn matching(pattern: &str, names: &[String]) -> Vec<String> {
     let fits = |name: &&String| wildcards.matches(name) && name.starts_with('.') == pattern.starts_with('.');
     let mut names: Vec<&String> = names.iter().filter(fits).collect();
     names.sort_unstable();
-    // A name must not become a secret reference.
+    // Escape the name, so that it is not mistaken for a secret reference.
     names.into_iter().take(MAX_FILES + 1).map(|name| format!("{folder}{}", secret::escape(name))).collect()
 }
 
@@ -47,7 +48,8 @@ pub fn id_of(path: &str) -> Option<String> {
     is_id.then(|| stem.to_owned())
 }
 
-/// The name, made unique among `taken` with `-2`, `-3`, …, and added to them.
+/// Makes `name` unique among `taken` by appending `-2`, `-3`, … if needed. Adds the result to `taken` and
+/// returns it.
 pub fn unique(name: &str, taken: &mut BTreeSet<String>) -> String {
     let mut id = name.to_owned();
     // A longer list is refused anyway, and counting through all of it would take quadratic time.

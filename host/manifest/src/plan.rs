@@ -51,13 +51,13 @@ pub struct Plan {
     /// Quantities that are calculated from others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub derived: Vec<Derived>,
-    /// The question of state over time.
+    /// The optional model of the system's state over time.
     pub belief: Option<Belief>,
     /// Statistical tests and charts.
     pub analysis: Analysis,
     /// Artifacts to write.
     pub reporting: Reporting,
-    /// Who is told of the verdict.
+    /// The targets that are notified of the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notify: Vec<Notice>,
     /// Alarms and periods. A plan with this field needs data format 7.
@@ -65,12 +65,13 @@ pub struct Plan {
     pub monitoring: Option<Monitoring>,
     /// Limits of each call.
     pub limits: Limits,
-    /// Access asked for all instruments.
+    /// The capabilities requested for all instruments.
     pub capabilities: Capabilities,
 }
 
-/// About how many bytes of memory a plan, or a part of one, takes when it is decoded from this JSON. Small objects take the
-/// most: each reserves room for eleven members. Members of a cluster store the result, so a change is one of their format.
+/// Estimates the bytes of memory that a plan, or a part of one, takes when it is decoded from this JSON.
+/// Small objects cost the most, because each reserves room for eleven entries. Cluster members store the
+/// result, so changing this function changes their data format.
 pub fn memory_of(json: &[u8]) -> usize {
     let of_pair = |pair: &[u8]| match pair {
         [b'{', b'"'] => 640,
@@ -103,7 +104,8 @@ impl Plan {
         self.source_of_id(step.action.instrument()?)
     }
 
-    /// The access of a step's instrument: the plan's and its own. A step without an instrument has none.
+    /// Returns the capabilities of a step's instrument, which are the plan's plus the instrument's own. A
+    /// step without an instrument has none.
     pub fn capabilities_of_step(&self, step: &PlannedStep) -> Capabilities {
         let instrument = step.action.instrument().and_then(|id| self.instruments.get(id));
         instrument.map(|own| self.capabilities.and(&own.capabilities)).unwrap_or_default()
@@ -153,7 +155,8 @@ impl Plan {
             || self.reporting.artifacts.iter().any(|artifact| artifact.format == ArtifactFormat::Pdf)
     }
 
-    /// The same for a member that reads only data format 4.
+    /// Returns whether a member that reads only data format 4 would fail on this plan, or ignore a part of
+    /// it.
     pub fn needs_format_5(&self) -> bool {
         self.requirements.iter().any(|asked| asked.max_loss.is_some())
             || self.belief.as_ref().is_some_and(|belief| belief.max_loss.is_some())
@@ -161,7 +164,8 @@ impl Plan {
             || self.instruments.values().any(|instrument| instrument.capabilities.needs_format_5())
     }
 
-    /// The same for a member that reads only data format 5.
+    /// Returns whether a member that reads only data format 5 would fail on this plan, or ignore a part of
+    /// it.
     pub fn needs_format_6(&self) -> bool {
         self.steps.iter().any(|step| step.at_most_once)
     }
@@ -192,7 +196,7 @@ impl Plan {
             .unwrap_or(jiff::tz::TimeZone::UTC)
     }
 
-    /// Who gets notices of alarms, and when.
+    /// Returns the routes, which determine who gets notices of alarms and when.
     pub fn receivers(&self) -> &[Route] {
         self.monitoring.as_ref().map_or(&[], |monitoring| &monitoring.receivers)
     }
@@ -211,17 +215,17 @@ impl Plan {
         frozen.fold(self.longest_interval() * u64::from(SETTLING_ROUNDS), TimeSpan::max)
     }
 
-    /// Whether a requirement speaks of a quantity.
+    /// Returns whether any requirement applies to the quantity.
     pub fn is_required(&self, quantity: &str) -> bool {
         self.requirements.iter().any(|asked| asked.quantity == quantity)
     }
 
-    /// Whether an instrument is observed again and again. Then the inquiry runs until somebody ends it.
+    /// Returns whether any instrument is observed repeatedly. Such an inquiry runs until somebody ends it.
     pub fn is_continuous(&self) -> bool {
         self.steps.iter().any(|step| self.probe_interval(step).is_some())
     }
 
-    /// The interval in nanoseconds at which a step is observed again; `None` if it is observed once.
+    /// The interval at which a step is observed again; `None` if it is observed once.
     pub fn probe_interval(&self, step: &PlannedStep) -> Option<TimeSpan> {
         let Action::Observe { instrument, .. } = &step.action else { return None };
         self.instruments.get(instrument)?.probe_interval.filter(|interval| *interval > TimeSpan::ZERO)
@@ -233,7 +237,8 @@ impl Plan {
         !asked.http.is_empty() || asked.may_connect()
     }
 
-    /// Whether an instrument reads the data source or a device. All others make up their readings.
+    /// Returns whether an instrument reads a data source or a device. Any other instrument generates its
+    /// readings itself.
     pub fn reads_something(&self, instrument: &PlannedInstrument) -> bool {
         self.source_of(instrument).is_some() || self.reaches_a_network(instrument)
     }
@@ -247,9 +252,10 @@ impl Plan {
             .collect()
     }
 
-    /// Instruments that read the same as another one: the same rows of the data source, or the same device. Each is
-    /// mapped to the id of the first. They have the same plugin, parameters and steps, apart from parameters about
-    /// accuracy. Reading the same twice confirms nothing.
+    /// Finds instruments that read the same rows of the data source, or the same device, as another
+    /// instrument. Maps the id of each duplicate to the id of the first such instrument. Duplicates have the
+    /// same plugin, parameters and steps, apart from parameters about accuracy. Reading the same data twice
+    /// is no independent confirmation.
     pub fn duplicates(&self) -> BTreeMap<&str, &str> {
         let mut observed: BTreeMap<&str, Vec<_>> = BTreeMap::new();
         for step in &self.steps {
@@ -321,15 +327,15 @@ pub struct PlannedInstrument {
     /// The line of the manifest in which the instrument's script begins, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub script_line: Option<usize>,
-    /// Interval in nanoseconds at which a continuous inquiry observes it.
+    /// Interval at which a continuous inquiry observes it.
     pub probe_interval: Option<TimeSpan>,
-    /// What is known of its errors.
+    /// The known measurement errors of the instrument.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub calibrations: Vec<Calibration>,
-    /// Quantities that the plugin declares; `*` if its parameters decide.
+    /// The quantities that the plugin declares, or `*` if its parameters determine them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub quantities: Vec<String>,
-    /// What it alone may reach, beside [`Plan::capabilities`].
+    /// The capabilities of this instrument alone, in addition to [`Plan::capabilities`].
     #[serde(default, skip_serializing_if = "Capabilities::is_empty")]
     pub capabilities: Capabilities,
 }
@@ -392,7 +398,8 @@ pub enum Action {
     Analyze,
     /// Write the artifacts.
     Report,
-    /// Close the instruments. Sessions end with their step, so this marks the phase in the ledger.
+    /// Close the instruments. Sessions already end with their step, so this action only marks the phase in
+    /// the ledger.
     Close,
 }
 
@@ -406,7 +413,7 @@ impl Action {
     }
 }
 
-/// Parameters without those that only say how good the readings are.
+/// Returns the parameters, except those that only describe the accuracy of the readings.
 fn without_accuracy(parameters: &Parameters) -> Vec<(&String, &Value)> {
     let says_what =
         |(name, _): &(&String, &Value)| !["accuracy", "uncertainty", "confidence"].contains(&name.as_str());

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 pub struct ParameterProblem {
     /// JSON Pointer to the parameter, within the parameters' owner.
     pub pointer: String,
-    /// What is wrong and what would be right.
+    /// A description of the problem and of its fix.
     pub message: String,
 }
 

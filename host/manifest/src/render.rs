@@ -76,8 +76,9 @@ struct Place {
     span: Span,
 }
 
-/// The line with the mistake underlined. The renderer only gets the part that is shown, so that the cost does not
-/// grow with the file. If that is not the whole line, the renderer cannot know the column and is told it.
+/// Adds the source line with the mistake underlined. The renderer gets only the part that is shown, so that
+/// the cost does not grow with the file. If that part is not the whole line, the renderer cannot work out the
+/// column, so the column is passed explicitly.
 fn snippet<'a>(group: Group<'a>, source: &'a Source, place: Place, label: Option<&'a str>) -> Group<'a> {
     let (_, line) = source.line(place.span.start);
     let shown = window(source, line, place.span.start);

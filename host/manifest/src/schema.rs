@@ -1,7 +1,7 @@
 //! The description of the format as JSON Schema (2020-12), for editors and for programs that write manifests.
 //!
-//! It is made from the same description that the parser uses, so both agree on fields, words and ranges. Further
-//! checks of the parser (unique names, references that lead somewhere) cannot be expressed in a schema.
+//! It is made from the same description that the parser uses, so both agree on fields, words and ranges.
+//! Further checks of the parser (unique names, references that resolve) cannot be expressed in a schema.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::document::Layout;
 use crate::shape::{Field, Forms, MAX_NAME, Object, Others, Shape, Tagged, TextRule, Words};
 use crate::units::{DURATION_PATTERN, SIZE_PATTERN};
 
-/// JSON Schema of a manifest in either spelling.
+/// Returns the JSON Schema of a manifest, for both the plain form and the Kubernetes resource form.
 pub fn schema() -> Value {
     let mut writer = Writer { definitions: BTreeMap::new() };
     let wrapped = writer.shape(Layout::Wrapped.shape());
@@ -23,7 +23,7 @@ pub fn schema() -> Value {
         "title": "Inquiry manifest",
         "description": "Which instruments to ask, over which data, in which order, and how their readings become a finding.",
         "type": "object",
-        // `apiVersion` decides which spelling applies, so that an editor reports only mistakes of that spelling.
+        // `apiVersion` selects the form, so that an editor reports only the mistakes that apply to that form.
         "if": { "required": ["apiVersion"] },
         "then": resource,
         "else": { "if": { "required": ["manifest"] }, "then": wrapped, "else": bare },

@@ -11,16 +11,18 @@ use jsonschema::{Draft, PatternOptions, Validator};
 use regex_automata::nfa::thompson::NFA;
 use serde_json::Value;
 
-/// Bytes of a schema. The largest that generators make of real parameters are some tens of thousands.
+/// The maximum size of a schema in bytes. The largest generated schemas of real parameters have a few tens of
+/// thousands of bytes.
 const MAX_SCHEMA_BYTES: usize = 256 << 10;
 /// How deep a schema may be, references included.
 const MAX_SCHEMA_DEPTH: usize = 64;
-/// Values in a schema. The target of a reference counts each time it is used.
+/// The maximum number of values in a schema. The target of a reference counts each time it is used.
 const MAX_SCHEMA_NODES: usize = 20_000;
-/// `unevaluatedProperties` and `unevaluatedItems` in a schema. Each may evaluate its neighbouring keywords once more,
-/// so nested ones double the cost.
+/// The maximum number of `unevaluatedProperties` and `unevaluatedItems` keywords in a schema. Each may
+/// evaluate its neighbouring keywords once more, so each level of nesting doubles the cost.
 const MAX_UNEVALUATED: usize = 8;
-/// Patterns in a schema, and bytes of one pattern before and after compiling. Compiling is the expensive part.
+/// The maximum number of patterns in a schema, and the maximum size of one pattern before and after
+/// compiling. Compiling is the expensive part.
 const MAX_PATTERNS: usize = 256;
 const MAX_PATTERN_BYTES: usize = 1024;
 const MAX_COMPILED_PATTERN_BYTES: usize = 256 << 10;
@@ -32,11 +34,12 @@ pub(crate) struct Guarded {
     pub(crate) validator: Validator,
     /// Values in the schema: roughly the cost of validating one value of the parameters.
     pub(crate) nodes: NonZeroUsize,
-    /// States of all patterns: at most the cost for each byte of text.
+    /// The total number of automaton states of all patterns. This is an upper bound on the cost per byte of
+    /// text.
     pub(crate) pattern_states: usize,
 }
 
-/// Compile a schema, or say why not.
+/// Compiles a schema, or returns the reason why it is refused.
 pub(crate) fn guard(schema: &Value) -> Result<Guarded, String> {
     let mut counter = Counter(0);
     if serde_json::to_writer(&mut counter, schema).is_err() {
@@ -84,8 +87,8 @@ impl io::Write for Counter {
     }
 }
 
-/// Visits a schema as deep and as often as a validator may. It does not tell keywords from the names of properties, so
-/// it may count too much, never too little.
+/// Visits a schema as deeply and as often as a validator might. It does not distinguish keywords from
+/// property names, so it may overcount but never undercounts.
 struct Walk<'a> {
     root: &'a Value,
     nodes: usize,
@@ -240,7 +243,7 @@ mod tests {
         refused(&json!({ "pattern": "(a{1000}){1000}" }), "");
         refused(&json!({ "pattern": "x".repeat(2000) }), "pattern");
         refused(&json!({ "description": "x".repeat(300 << 10) }), "bytes");
-        // Each level refers twice to the one below: 2^15 in the end.
+        // Each level refers twice to the level below, which adds up to 2^15 visits.
         let mut levels = serde_json::Map::new();
         for level in 0..15 {
             let below = json!({ "$ref": format!("#/$defs/l{}", level + 1) });

@@ -1,7 +1,7 @@
-//! Scripts that are parameters in a manifest: where their lines are, and what is wrong with them.
+//! Locates the scripts that are parameters in a manifest, and builds diagnostics for them.
 //!
-//! The schema of a plugin's parameters marks a script with `contentMediaType: text/x-…`. The plugin's messages about
-//! a script begin with `line N: `. This module turns N into a line of the manifest.
+//! The schema of a plugin's parameters marks a script with `contentMediaType: text/x-…`. The plugin's
+//! messages about a script begin with `line N: `. This module turns N into a line of the manifest.
 
 use std::sync::Arc;
 
@@ -74,8 +74,9 @@ impl Parsed {
         self.in_script(Code::ScriptNotChecked, span, script.index, &pointer, &message)
     }
 
-    /// Where a script failed while it ran. `message` is that of the step: the name of the failure, then `line N: …`,
-    /// where N is a line of the manifest. `None` if N is not a line of this instrument's script.
+    /// Returns a diagnostic at the line where a running script failed. `message` is the step's message, which
+    /// has the name of the failure followed by `line N: …`. N is a line of the manifest. Returns `None` if N
+    /// is not a line of this instrument's script.
     pub fn script_failure(&self, instrument: &str, message: &str) -> Option<Diagnostic> {
         let (line, rest) = line_and_rest(&message[message.find("line ")?..])?;
         let instruments = &self.manifest.as_ref()?.instruments;
@@ -96,7 +97,8 @@ impl Parsed {
         let lines: Vec<&str> = at.text()?.lines().map(str::trim).collect();
         let blank = lines.iter().take_while(|line| line.is_empty()).count();
         let (begins, _) = self.source().line(at.span().start);
-        // If a block begins with blank lines, the parser's start is not reliable, so the lines are compared with the text.
+        // If a block begins with blank lines, the start that the parser reports is unreliable. So compare the
+        // script's lines with the manifest's text.
         let is_here = |first: &usize| {
             lines.iter().enumerate().all(|(line, text)| {
                 let span = self.source().text_of_line(first + line);

@@ -32,10 +32,10 @@ pub(crate) enum Piece<'a> {
     Secret(&'a str),
 }
 
-/// Characters of a secret's name.
+/// The maximum length of a secret's name, in characters.
 const MAX_NAME: usize = 128;
 
-/// Write a text so that a manifest takes it as it is, and never as a reference to a secret.
+/// Escapes a text so that a manifest treats it literally, and never as a secret reference.
 pub fn escape(text: &str) -> String {
     text.replace("${", "$${")
 }

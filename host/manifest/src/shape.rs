@@ -9,19 +9,19 @@ use crate::path::Key;
 /// What a value may be.
 #[derive(Clone)]
 pub(crate) enum Shape {
-    /// A text of some form.
+    /// A text that satisfies the rule.
     Text(TextRule),
     /// One word of a vocabulary.
     Words(Words),
     /// A whole number, both bounds inclusive.
     Integer { min: u64, max: u64 },
-    /// A number, both bounds inclusive; with `above`, `min` itself is too small.
+    /// A number between inclusive bounds. If `above` is set, the lower bound is exclusive.
     Number { min: f64, max: f64, above: bool },
     /// True or false.
     Boolean,
     /// A size of at least one byte, as `64MiB` or in bytes.
     Size,
-    /// A length of time of at least `min` nanoseconds, as `10s` or in seconds.
+    /// A length of time of at least `min`, as `10s` or in seconds.
     Duration { min: TimeSpan },
     /// A length of time in whole seconds, at least one.
     Seconds,
@@ -37,7 +37,7 @@ pub(crate) enum Shape {
     Map { value: Box<Shape>, max: usize },
     /// A text, or an object. The last field describes both in words.
     TextOr(TextRule, Object, &'static str),
-    /// An object of the shape `long`, or anything else as the shorthand `short`.
+    /// An object of the shape `long`. Any value that is not an object is checked as the shorthand `short`.
     Shorthand { short: Box<Shape>, long: Box<Shape> },
     /// An object whose kind is given by the value of one field.
     Tagged(Tagged),
@@ -83,7 +83,8 @@ pub(crate) enum TextRule {
     PortName,
     /// The absolute path of a serial device.
     Device,
-    /// Such as `8N1`. YAML reads `8E1` as a number, so the scalar counts as it is written.
+    /// A serial character format such as `8N1`. YAML reads `8E1` as a number, so the scalar's source text is
+    /// used.
     CharacterFormat,
     /// A unit. The catalogue checks whether it exists.
     Unit,
@@ -91,12 +92,13 @@ pub(crate) enum TextRule {
     Expression,
 }
 
-/// Characters of a name. Names are keys of maps, labels of metrics and parts of file names.
+/// The maximum length of a name, in characters. Names are used as map keys, metric labels and parts of file
+/// names.
 pub(crate) const MAX_NAME: usize = 256;
 
 #[derive(Clone, Copy)]
 pub(crate) struct Words {
-    /// What the words are, in the singular.
+    /// A singular noun for these words, used in messages.
     pub(crate) what: &'static str,
     /// Words that this host supports.
     pub(crate) known: &'static [&'static str],
@@ -119,7 +121,7 @@ pub(crate) enum Others {
 pub(crate) struct Object {
     /// Unique among the objects: its name in the JSON Schema.
     pub(crate) name: &'static str,
-    /// Describes it for people.
+    /// A description for users.
     pub(crate) about: &'static str,
     pub(crate) fields: Vec<Field>,
     /// Shape of all further fields, if the author may choose their names.
@@ -142,18 +144,18 @@ impl Object {
 #[derive(Clone)]
 pub(crate) struct Field {
     pub(crate) key: Key,
-    /// What it holds.
+    /// The values that the field accepts.
     pub(crate) shape: Shape,
     /// Whether it must be there.
     pub(crate) is_required: bool,
-    /// What it means.
+    /// A description for users.
     pub(crate) about: &'static str,
 }
 
 /// Objects told apart by the value of a field.
 #[derive(Clone)]
 pub(crate) struct Tagged {
-    /// What the kinds are, in the singular.
+    /// A singular noun for the kinds, used in messages.
     pub(crate) what: &'static str,
     /// The field whose value gives the kind.
     pub(crate) tag: Key,
@@ -178,7 +180,7 @@ impl Tagged {
 /// Objects told apart by which fields they have.
 #[derive(Clone)]
 pub(crate) struct Forms {
-    /// What it is, with its article.
+    /// A noun for the object, with its article, used in messages.
     pub(crate) what: &'static str,
     pub(crate) forms: Vec<Form>,
 }

@@ -16,7 +16,7 @@ pub struct Span {
     pub end: usize,
 }
 
-/// A place for people: both numbers count from 1, columns in characters.
+/// A position as shown to users. Both numbers start at 1, and columns count characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Position {
     /// Line.
@@ -27,8 +27,8 @@ pub struct Position {
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
-/// In a text that is not plain ASCII, the byte offset of every so many characters is stored. A look-up walks at most
-/// this many characters, so reading a file with one long line stays linear.
+/// The distance in characters between two stored byte offsets, for a text that is not plain ASCII. A look-up
+/// walks at most this many characters, so reading a file with one long line takes linear time.
 const CHECKPOINT: usize = 64;
 
 /// A named text with an index from characters and bytes to lines.
@@ -72,7 +72,8 @@ impl Source {
         if self.text.starts_with(BYTE_ORDER_MARK) { BYTE_ORDER_MARK.len() } else { 0 }
     }
 
-    /// Byte offset in the text of a character of the body; the end if there is none.
+    /// Converts a character index in the body into a byte offset in the text. Returns the end of the text if
+    /// the index is out of range.
     pub(crate) fn byte_of_char(&self, index: usize) -> usize {
         let body = self.body();
         let at = if self.checkpoints.is_empty() {

@@ -1,4 +1,5 @@
-//! Forms of text: which texts are right, what is wrong with the others, and the same as JSON Schema.
+//! The rules for texts. Each rule checks a text, explains what is wrong with an invalid one, and can be
+//! written as JSON Schema.
 
 use inquisitor_values::serial_port::is_port_name;
 
@@ -10,14 +11,15 @@ use crate::spec::{
 };
 use crate::{secret, units};
 
-/// Bytes of a path, a unit or an expression. Longer ones are not mistakes but an attack on the compiler.
+/// The maximum length of a path, a unit or an expression, in bytes. A longer text is an attack on the
+/// compiler rather than a mistake.
 const MAX_LINE: usize = 4096;
 
 /// What is wrong with a text.
 pub(crate) struct Fault {
     /// What is wrong with it, to go after "the text `…` ".
     pub(crate) what: String,
-    /// What would be right.
+    /// A suggested fix.
     pub(crate) help: String,
 }
 
@@ -104,7 +106,7 @@ impl TextRule {
                 "write the name that the host gives the port, or `{ name: meter, device: /dev/ttyUSB0 }` for `inquisitor run`",
             ),
             Self::PortName => fault("is not the name of a serial port", PORT_NAME_RULE),
-            // The written form of a port, which plans store, separates its settings by commas.
+            // Refuse commas, because plans store a port as a text whose settings are separated by commas.
             Self::Device if text.contains(',') => {
                 fault("has a comma", "write the speed as `baud`, and the bits as `format`")
             }
@@ -119,7 +121,8 @@ impl TextRule {
         matches!(self, Self::Location | Self::Key | Self::Identity | Self::Url)
     }
 
-    /// A regular expression for JSON Schema. Every right text matches it; some wrong ones may match too.
+    /// Returns a regular expression for JSON Schema. Every valid text matches it, and some invalid texts may
+    /// match too.
     pub(crate) fn pattern(self) -> Option<&'static str> {
         match self {
             Self::Any

@@ -1,7 +1,8 @@
-//! The manifest's text as a tree in which every node knows its place in the text.
+//! The manifest's text as a tree in which every node has its location in the text.
 //!
-//! Nodes lie in one vector and refer to each other by number. Scalars without escapes are not copied from the text.
-//! So a manifest of a few megabytes takes only a few times its size. An alias is a second reference to a node.
+//! Nodes are stored in one vector and refer to each other by index. Scalars without escapes are not copied
+//! from the text. A manifest of a few megabytes therefore takes only a few times its size in memory. An alias
+//! is a second reference to a node.
 
 use inquisitor_values::TimeSpan;
 use serde_json::{Map, Number, Value};
@@ -29,7 +30,7 @@ enum NodeKind {
     Owned { text: u32, plain: bool },
     /// Items: a part of `Tree::children`.
     List { first: u32, len: u32 },
-    /// Keys and values in turn: a part of `Tree::children`, twice `len` long.
+    /// Alternating keys and values: a slice of `Tree::children` with `2 * len` items.
     Map { first: u32, len: u32 },
 }
 
@@ -56,7 +57,7 @@ pub(crate) enum Scalar<'a> {
 /// How a scalar is read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Style {
-    /// By what it looks like: `1` is a number.
+    /// The type is inferred from the text, so `1` is a number.
     Plain,
     /// Text, whatever it looks like.
     Text,
@@ -66,7 +67,8 @@ impl Tree {
     pub(crate) fn add_scalar(&mut self, source: &Source, span: Span, text: &str, style: Style) -> NodeId {
         let plain = style == Style::Plain;
         let raw = source.slice(span);
-        // A plain scalar is written as it reads. So is the part between the quotes of a quoted one, unless it has escapes.
+        // The value of a plain scalar equals its source text. The value of a quoted scalar equals the text
+        // between the quotes, unless it has escapes.
         let borrowed = if raw == text {
             Some(span)
         } else if raw.len() == text.len() + 2 && raw.get(1..raw.len() - 1) == Some(text) {
@@ -90,7 +92,7 @@ impl Tree {
         self.add(span, NodeKind::List { first, len: items.len() as u32 })
     }
 
-    /// `entries` holds keys and values in turn.
+    /// Adds a map. `entries` alternates keys and values.
     pub(crate) fn add_map(&mut self, span: Span, entries: &[NodeId]) -> NodeId {
         let first = self.children.len() as u32;
         self.children.extend_from_slice(entries);
@@ -170,7 +172,7 @@ impl<'a> At<'a> {
         self.key.and_then(|key| self.document.text(key)).unwrap_or_default()
     }
 
-    /// The place of the key; if there is none, the beginning of the node.
+    /// Returns the span of the key, or the first line of the node if it has no key.
     pub(crate) fn key_span(self) -> Span {
         match self.key {
             Some(key) => self.document.source.first_line(self.document.tree.span(key)),
@@ -178,7 +180,8 @@ impl<'a> At<'a> {
         }
     }
 
-    /// What to underline for this node: a scalar itself; for an object or a list its key, else its first line.
+    /// Returns the span to underline for this node. For a scalar, this is the scalar itself. For an object or
+    /// a list, it is the key, or the first line if there is no key.
     pub(crate) fn span(self) -> Span {
         match self.kind() {
             NodeKind::List { .. } | NodeKind::Map { .. } => self.key_span(),
@@ -267,7 +270,7 @@ impl<'a> At<'a> {
         }
     }
 
-    /// A whole number, zero or more. `2.0` is one too.
+    /// Returns a non-negative whole number. `2.0` is accepted too.
     pub(crate) fn unsigned(self) -> Option<u64> {
         match self.scalar() {
             Some(Scalar::Integer(value)) => u64::try_from(value).ok(),
@@ -292,7 +295,7 @@ impl<'a> At<'a> {
         }
     }
 
-    /// Nanoseconds of a length of time; a plain number counts seconds.
+    /// Reads a length of time; a plain number counts seconds.
     pub(crate) fn duration(self) -> Option<TimeSpan> {
         match self.text() {
             Some(text) => units::duration(text),
@@ -338,7 +341,7 @@ impl<'a> At<'a> {
         self.entries().map(|entry| (entry.key_text().to_owned(), entry.json())).collect()
     }
 
-    /// The node that a JSON Pointer (RFC 6901) names, or the last one that it reaches.
+    /// Returns the node that a JSON Pointer (RFC 6901) names, or its nearest existing ancestor.
     pub(crate) fn pointer(self, pointer: &str) -> At<'a> {
         let mut at = self;
         for token in pointer.split('/').skip(1) {

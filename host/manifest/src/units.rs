@@ -93,10 +93,11 @@ pub(crate) fn instant(text: &str) -> Option<Timestamp> {
     Timestamp::from_jiff(time)
 }
 
-/// Length of `2026-02-16`. A longer text that begins with a date is a local time, which does not name one moment.
+/// The length of `2026-02-16`. A longer text that begins with a date is a local time, which does not identify
+/// a unique instant.
 const DATE_BYTES: usize = 10;
 
-/// The change in a year of a text such as `0.05/a`; `None` if the text is not one.
+/// Converts a drift such as `0.05/a` into the change per year. Returns `None` if the text is not a drift.
 pub(crate) fn per_year(text: &str) -> Option<f64> {
     const IN_A_YEAR: [(&str, f64); 4] = [("a", 1.0), ("mo", 12.0), ("d", 365.25), ("h", 8766.0)];
     let (amount, unit) = text.split_once('/')?;

@@ -9,20 +9,22 @@ use crate::path::Path;
 use crate::source::{Source, Span};
 use crate::tree::{NodeId, Scalar, Style, Tree, resolve};
 
-/// Bytes of a manifest. Ten thousand steps take two million. Anything larger is data, which belongs in the substrate.
+/// The maximum size of a manifest in bytes. Ten thousand steps take two million bytes. Anything larger is
+/// data, which belongs in the substrate.
 pub const MAX_MANIFEST_BYTES: usize = 4 << 20;
 
 /// How deep lists and objects may be nested. The format itself needs nine levels; parameters get the rest. Because of
 /// this limit, code that walks a tree may recurse.
 pub const MAX_DEPTH: usize = 64;
 
-/// Nodes of a manifest. An alias counts as everything that it stands for, so that aliases of aliases cannot grow without end.
+/// The maximum number of nodes in a manifest. An alias counts as all the nodes that it expands to, so that
+/// nested aliases cannot grow without limit.
 pub const MAX_NODES: usize = 500_000;
 
 /// Extra nodes that each object counts as, because its JSON reserves room for ten members from the start.
 const OBJECT: usize = 8;
 
-/// Every so many bytes of a text count as another node, because each alias copies the text.
+/// A text counts as one more node for every this many bytes, because each alias copies the text.
 const BYTES_OF_NODE: usize = 8;
 
 /// An open list or object.
@@ -37,7 +39,7 @@ struct Frame {
     height: usize,
 }
 
-/// What an alias stands for.
+/// The node that an alias refers to.
 struct Anchored {
     node: NodeId,
     count: usize,
@@ -71,7 +73,8 @@ pub(crate) fn read(source: &Source, diagnostics: &mut Diagnostics) -> Option<Tre
         );
         return None;
     }
-    // The scanner buffers a whole list until it knows that the list is not the key of a map.
+    // Limit the number of separators first, because the scanner buffers a whole list until it knows that the
+    // list is not the key of a map.
     let separators = source.text().bytes().filter(|byte| matches!(byte, b',' | b':')).count();
     if separators > MAX_NODES {
         let message = format!("the manifest has {separators} commas and colons, and may have {MAX_NODES}");
@@ -203,7 +206,7 @@ impl Builder<'_> {
         Ok(())
     }
 
-    /// How a tag wants a scalar to be read.
+    /// Returns how a scalar with this tag must be read.
     fn tagged_style(&mut self, tag: &Tag, text: &str, style: Style, span: Span) -> Style {
         if tag.handle.is_empty() && tag.suffix == "!" {
             return Style::Text;
@@ -306,7 +309,7 @@ impl Builder<'_> {
         Ok(())
     }
 
-    /// Count nodes up to [`MAX_NODES`].
+    /// Adds `nodes` to the count, and fails if the count exceeds [`MAX_NODES`].
     fn charge(&mut self, nodes: usize, span: Span) -> Result<(), Box<Diagnostic>> {
         self.count += nodes;
         if self.count > MAX_NODES {
@@ -350,7 +353,8 @@ impl Builder<'_> {
         path
     }
 
-    /// Keys and values in turn, without the entries whose key is not usable. Reports these.
+    /// Returns the alternating keys and values of a map. Entries with an unusable key are reported and left
+    /// out.
     fn checked_entries(&mut self, children: &[NodeId]) -> Vec<NodeId> {
         /// Up to this many keys are compared one by one, which is faster than hashing them.
         const FEW: usize = 16;

@@ -60,7 +60,7 @@ pub(crate) async fn reachable(
     Ok(addresses)
 }
 
-/// Bytes of a server's first line.
+/// The maximum length of a server's first line, in bytes.
 const MAX_GREETING: usize = 64 << 10;
 
 /// When a connection is encrypted.
@@ -72,7 +72,7 @@ pub enum Encryption {
     AtOnce,
     /// As soon as the server has sent its first line.
     AfterGreeting,
-    /// As soon as the server has agreed to a request for it.
+    /// As soon as the server has accepted a request to start TLS.
     Asked(&'static TlsRequest),
 }
 
@@ -86,10 +86,10 @@ pub struct TlsRequest {
     pub hint: &'static str,
 }
 
-/// Connect to `authority`. If the connection is encrypted, the server's certificate was checked.
+/// Connects to `authority`. For an encrypted connection, the server's certificate is verified.
 ///
 /// # Errors
-/// Why there is none: `capability-denied`, `unavailable` or `failed`.
+/// Fails with `capability-denied`, `unavailable` or `failed`.
 pub async fn connect(
     grants: Grants,
     authority: &str,
@@ -150,7 +150,7 @@ pub async fn encrypt(
     Ok(Box::new(TlsConnector::from(trust).connect(name, stream).await?))
 }
 
-/// Read the first line of a server, byte by byte: the next ones are not for us.
+/// Skips a server's first line. It is read byte by byte, so that none of the following bytes are consumed.
 async fn skip_line(stream: &mut TcpStream) -> io::Result<()> {
     for _ in 0..MAX_GREETING {
         if stream.read_u8().await? == b'\n' {

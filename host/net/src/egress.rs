@@ -21,7 +21,7 @@ use crate::trust::Trust;
 /// The timeout of each part of a request through [`Guarded`].
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The host's way out to the network. Clones share the same rules and secrets.
+/// The host's outbound network access. Clones share the same rules and secrets.
 #[derive(Clone)]
 pub struct Egress {
     secrets: Arc<dyn Secrets>,
@@ -38,7 +38,8 @@ pub struct StreamedResponse {
 }
 
 impl Egress {
-    /// Requests run on `threads`, because an answer may keep a thread busy for long.
+    /// Creates the egress. Requests run on `threads`, because processing a response may keep a thread busy
+    /// for a long time.
     pub fn new(secrets: Arc<dyn Secrets>, networks: Arc<Networks>, threads: Threads) -> Self {
         Self { secrets, networks, threads }
     }

@@ -13,16 +13,18 @@ use crate::grants::{Grants, HostHeaders};
 use crate::serial::Port;
 use crate::trust::{Trust, TrustError};
 
-/// Different refusals that are remembered in one session.
+/// The maximum number of distinct denials that one session remembers.
 const MAX_DENIALS: usize = 64;
-/// Bytes of one refusal that are kept; what was asked for comes from the guest.
+/// The maximum number of bytes kept of one denial. The limit is needed because the text comes from the guest.
 const MAX_DENIAL_BYTES: usize = 300;
-/// Addresses that names may resolve to in one session.
+/// The maximum number of resolved addresses in one session.
 const MAX_RESOLVED: usize = 256;
-/// The address that stands for a session's first serial port; the others follow. 240.0.0.0/4 is reserved (RFC 1112).
+/// The placeholder address of a session's first serial port. Further ports get the following addresses.
+/// 240.0.0.0/4 is reserved (RFC 1112).
 const FIRST_SERIAL: u32 = Ipv4Addr::new(240, 0, 0, 1).to_bits();
 
-/// Decides, and remembers refusals. Shared with tasks beside the guest.
+/// Decides which connections a session may open, and remembers the denials. It is shared with tasks that run
+/// beside the guest.
 pub struct Gate {
     grants: Grants,
     tcp: Vec<Authority>,
@@ -39,11 +41,11 @@ struct State {
     connection_failure: Option<String>,
 }
 
-/// An address at which the host speaks TLS for the guest.
+/// An address at which the host handles TLS for the guest.
 pub struct Secured {
-    /// As it was granted.
+    /// The address as the grant names it.
     pub to: String,
-    /// Who the server has to be.
+    /// The name that the server's certificate must match.
     pub name: ServerName<'static>,
     /// The certificates to trust.
     pub config: Arc<ClientConfig>,
@@ -106,10 +108,12 @@ impl Gate {
         granted || self.state().resolved.iter().any(|(_, known)| *known == canonical(address))
     }
 
-    /// How the host speaks TLS at an address that a guest is connected to; `None` if it does not.
+    /// Returns the TLS settings for an address that a guest is connected to, or `None` if the host does not
+    /// use TLS there.
     ///
     /// # Errors
-    /// If it should, but no certificate can be for the granted name. Then nothing may be sent there.
+    /// Fails if TLS is required but the granted name is not valid for any certificate. Nothing may be sent to
+    /// the address in that case.
     pub fn secured(&self, address: SocketAddr) -> Result<Option<Secured>, TrustError> {
         let address = canonical(address);
         let state = self.state();
@@ -129,7 +133,7 @@ impl Gate {
         }
     }
 
-    /// Remember why the host could not speak TLS or use a serial port for the guest.
+    /// Records why TLS or a serial port failed for the guest.
     pub fn fail_connection(&self, why: &str) {
         self.state().connection_failure = Some(escape(why, MAX_DENIAL_BYTES));
     }
@@ -139,12 +143,14 @@ impl Gate {
         self.state().connection_failure.clone()
     }
 
-    /// Why the host does not let a session connect to an address that its grants allow; `None` if it does.
+    /// Returns the reason why the host's rules refuse an address even though the grants allow it. Returns
+    /// `None` if the rules allow it.
     pub fn refusal(&self, address: SocketAddr) -> Option<&'static str> {
         self.grants.networks.refusal(address, &self.grants.named)
     }
 
-    /// The address that stands for the granted serial port with this name. That address, as text, resolves to itself.
+    /// Returns the placeholder address of the granted serial port with this name. If `name` is itself such an
+    /// address, it resolves to itself.
     pub fn serial_address(&self, name: &str) -> Option<IpAddr> {
         if let Ok(ip) = name.parse::<IpAddr>() {
             return self.serial_port_at(ip).map(|_| ip);
@@ -161,7 +167,8 @@ impl Gate {
         self.grants.serial.get(usize::try_from(index).ok()?).cloned()
     }
 
-    /// What the guest calls the device at an address: the name of a serial port, or `host:port`.
+    /// Returns the guest's name for the device at an address. This is the name of a serial port, or
+    /// `host:port`.
     pub fn device_at(&self, address: SocketAddr) -> String {
         let state = self.state();
         let resolved =
@@ -205,7 +212,7 @@ impl Gate {
         self.grants.headers.iter().filter(|added| Authority::parse(&added.to) == asked).cloned().collect()
     }
 
-    /// Which certificates to trust at this host and port, if the manifest says it.
+    /// Returns the certificates to trust at this host and port, if the manifest specifies any.
     pub(crate) fn trust(&self, host: &str, port: u16) -> Option<Arc<ClientConfig>> {
         let asked = Authority { host: bare(&normal(host)).to_owned(), port: Some(port) };
         let trust = self.grants.trust.iter().find(|trust| Authority::parse(&trust.to) == asked);

@@ -21,14 +21,17 @@ pub struct Grants {
     pub headers: Vec<HostHeaders>,
     /// Which certificates to trust at some of these authorities.
     pub trust: Vec<Trust>,
-    /// Where HTTP connections wait for the next round. Without it, each request has a connection of its own.
+    /// The pool that keeps HTTP connections open for the next round. Without it, each request opens its own
+    /// connection.
     pub keep_alive: Option<KeepAlive>,
     /// Addresses (`host:port`) for outgoing TCP.
     pub tcp: Vec<String>,
-    /// Those of `tcp` at which the host speaks TLS for the guest, and which certificates to trust there.
+    /// The addresses of `tcp` at which the host handles TLS for the guest, with the certificates to trust
+    /// there.
     pub tls: Vec<Trust>,
-    /// The grants for HTTP and TCP whose host is an address or `localhost`; the port `*` is any. Only through these can
-    /// a session reach addresses of the host itself, of its cluster and of its link. See [`crate::networks`].
+    /// The HTTP and TCP grants whose host is an IP address or `localhost`. The port `*` matches any port.
+    /// Only these grants let a session reach the host's own addresses, its cluster, or link-local addresses.
+    /// See [`crate::networks`].
     pub named: Vec<String>,
     /// The host's network rules, the same for all sessions.
     pub networks: Arc<Networks>,
@@ -36,7 +39,7 @@ pub struct Grants {
     pub serial: Vec<Arc<Port>>,
     /// Directories.
     pub files: Vec<FolderGrant>,
-    /// Records the conversation with devices, or stands in for them.
+    /// Records the conversation with devices, or replays a recorded one in their place.
     pub tap: Option<Tap>,
 }
 

@@ -1,8 +1,9 @@
 //! The host's rules for which IP addresses may be reached at all. They apply after the grants.
 //!
-//! The owner of a granted name can make it resolve to any address. So every address is checked at the moment of connecting. The
-//! addresses of the host, of its cluster and of its link, where clouds hand out credentials, need a grant that names the address,
-//! such as `127.0.0.1:502` or `localhost:502`.
+//! The owner of a granted name can make it resolve to any address, so every address is checked at the moment
+//! of connecting. Some addresses need a grant that names them explicitly, such as `127.0.0.1:502` or
+//! `localhost:502`. These are the addresses of the host and of its cluster, and link-local addresses, where
+//! clouds hand out credentials.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
@@ -10,7 +11,8 @@ use parking_lot::RwLock;
 
 pub use ipnet::IpNet;
 
-/// Where Alibaba Cloud, and AWS over IPv6, hand out credentials beside the link-local address.
+/// The addresses at which Alibaba Cloud, and AWS over IPv6, hand out credentials. They are outside the
+/// link-local range.
 const CREDENTIALS: [IpAddr; 2] = [
     IpAddr::V4(Ipv4Addr::new(100, 100, 100, 200)),
     IpAddr::V6(Ipv6Addr::new(0xfd00, 0x0ec2, 0, 0, 0, 0, 0, 0x0254)),
@@ -65,7 +67,8 @@ impl Networks {
     }
 }
 
-/// The authorities whose host is an address or `localhost`. Such a grant says exactly which machine it means.
+/// Returns the authorities whose host is an IP address or `localhost`. Such a grant identifies the machine
+/// exactly.
 pub fn named<'a>(authorities: impl IntoIterator<Item = &'a String>) -> Vec<String> {
     let says = |authority: &&String| {
         authority.rsplit_once(':').is_some_and(|(host, _)| literal(host).is_some() || is_localhost(host))
@@ -123,7 +126,8 @@ fn reserved(ip: IpAddr) -> Option<&'static str> {
     }
 }
 
-/// Whether an address is this machine's own: then the system also sends from it. Connecting a UDP socket sends nothing.
+/// Returns whether an address belongs to this machine. If it does, the system picks it as the source address
+/// for a connection to it. Connecting a UDP socket sends nothing.
 fn is_own(ip: IpAddr) -> bool {
     let any = match ip {
         IpAddr::V4(_) => IpAddr::V4(Ipv4Addr::UNSPECIFIED),

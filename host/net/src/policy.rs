@@ -24,7 +24,8 @@ pub fn bounds(tenant: &str, policy: &Policy) -> Bounds {
     }
 }
 
-/// The name in an entry of a policy's `secrets`, and the pattern `host:port` after its `@`.
+/// Splits an entry of a policy's `secrets` into the secret's name and the optional `host:port` pattern after
+/// the `@`.
 pub fn secret_entry(entry: &str) -> (&str, Option<&str>) {
     entry.split_once('@').map_or((entry, None), |(name, pattern)| (name, Some(pattern)))
 }

@@ -11,12 +11,12 @@ use inquisitor_values::Failure;
 /// What replaces a secret.
 pub const REDACTED: &str = "[secret]";
 
-/// Finds secrets in all forms in which programs usually write text into other text: as they are, with characters
-/// escaped as in JSON, HTML and URLs, in hexadecimal and in Base64. The first half of a long secret is found too, and
-/// so is one without its first characters.
+/// Finds secrets in all the forms in which programs usually embed text: verbatim, with characters escaped as
+/// in JSON, HTML and URLs, in hexadecimal and in Base64. It also finds the first half of a long secret, and a
+/// long secret without its first characters.
 ///
-/// This hides what an honest program repeats, not what a plugin writes in a way of its own. So plugins need not know
-/// any secret: the host can add them to requests.
+/// This hides a secret that an honest program echoes. It does not hide one that a plugin encodes in its own
+/// way. For that reason the host can add secrets to requests itself, so that plugins need not know them.
 #[derive(Clone, Default)]
 pub struct Redactor {
     forms: BTreeSet<Form>,
@@ -31,13 +31,16 @@ enum Form {
     Written(Vec<char>),
 }
 
-/// Characters that a first half must have at least. A shorter one would match too much other text.
+/// The minimum length of a secret's first half, in characters. A shorter half would match too much other
+/// text.
 const SHORTEST_HALF: usize = 12;
-/// Most characters of a secret that an unfinished escape before it, such as `%4` or `\u`, can take as its own.
+/// The maximum number of a secret's leading characters that an unfinished escape before it, such as `%4` or
+/// `\u`, can consume.
 const ESCAPE_DIGITS: usize = 4;
-/// Most backslashes before an escaped character: JSON inside of JSON has several.
+/// The maximum number of backslashes before an escaped character. JSON that is nested in JSON has several.
 const MAX_BACKSLASHES: usize = 4;
-/// Most bytes of one character: two escapes of `u` and four digits, each behind backslashes.
+/// The maximum length of one escaped character in bytes. That is two escapes, each with backslashes, a `u`
+/// and four digits.
 const LONGEST: usize = 2 * (MAX_BACKSLASHES + 5);
 
 impl Redactor {
@@ -89,11 +92,12 @@ impl Redactor {
         }
     }
 
-    /// For bytes that come in pieces: take out the part of `bytes` in which no secret is unfinished, without its
-    /// secrets.
+    /// Removes the leading part of `bytes` that cannot contain an unfinished secret, and returns it redacted.
+    /// This is for data that arrive in pieces.
     ///
-    /// How many bytes stay depends on the longest secret, never on the content. If only the beginning of a secret
-    /// stayed, its length would tell the secret, character by character, to somebody who can have guesses repeated.
+    /// The number of bytes held back depends on the longest secret, never on the content. If only a matching
+    /// prefix of a secret were held back, its length would reveal the secret character by character to an
+    /// attacker who can have guesses echoed.
     pub(crate) fn take_finished(&self, bytes: &mut Vec<u8>) -> Vec<u8> {
         let longest = self.forms.iter().map(Form::longest).max().unwrap_or(0);
         let mut redacted = Vec::new();
@@ -103,8 +107,8 @@ impl Redactor {
         redacted
     }
 
-    /// Write the bytes before `end` without the secrets that begin there. Returns how many bytes were read: more than
-    /// `end` if the last secret ends behind it.
+    /// Appends the bytes before `end` to `redacted`, replacing the secrets that begin in that range. Returns
+    /// the number of bytes consumed, which exceeds `end` if the last secret extends past it.
     fn redact_until(&self, bytes: &[u8], end: usize, redacted: &mut Vec<u8>) -> usize {
         let mut next: Vec<Option<Range<usize>>> = self.forms.iter().map(|form| form.find(bytes, 0)).collect();
         let mut done = 0;
@@ -161,8 +165,9 @@ impl Form {
     }
 }
 
-/// The length of a secret at the start of `bytes`. If only its first half is there, the rest of that word counts too:
-/// how much of it is right must not show, or somebody who knows the half could guess the rest character by character.
+/// Returns the length of the secret at the start of `bytes`. If only the secret's first half matches, the
+/// length includes the rest of that word. This hides how much of the rest is correct. Otherwise somebody who
+/// knows the first half could guess the rest character by character.
 fn written(bytes: &[u8], secret: &[char]) -> Option<usize> {
     let half = SHORTEST_HALF.max(secret.len().div_ceil(2));
     let (mut length, mut known, mut begun) = (0, 0, None);
@@ -183,13 +188,14 @@ fn written(bytes: &[u8], secret: &[char]) -> Option<usize> {
     Some(begun + bytes[begun..].iter().take_while(is_word).count())
 }
 
-/// The length of a character at the start of `bytes`, however it is written there.
+/// Returns the length of `character` at the start of `bytes`, whether it is plain or escaped.
 fn one(bytes: &[u8], character: char) -> Option<usize> {
     let mut plain = [0; 4];
     let plain = character.encode_utf8(&mut plain).as_bytes();
     let backslashes = bytes.iter().take(MAX_BACKSLASHES).take_while(|byte| **byte == b'\\').count();
     if character == '\\' && backslashes > 0 {
-        // JSON doubles each backslash, JSON in JSON again. Of three, the last belongs to the next character.
+        // JSON doubles each backslash, and nested JSON doubles it again. If there are three, the last one
+        // belongs to the next character.
         return Some(if backslashes == 3 { 2 } else { backslashes });
     }
     // A character that begins escapes, such as `%`, may also stand for itself.
@@ -267,8 +273,8 @@ fn forms(secret: &str) -> Vec<Form> {
     encoded.map(|form| Form::Encoded(form.into_bytes())).chain([written]).collect()
 }
 
-/// How a secret looks in Base64, in both alphabets. It may begin at three places within a group of three bytes.
-/// Characters that also depend on neighbouring bytes are left out.
+/// Returns the Base64 forms of a secret, in both alphabets. The secret may begin at any of the three offsets
+/// within a group of three bytes. Characters that also depend on neighbouring bytes are left out.
 fn base64(secret: &[u8]) -> Vec<String> {
     /// Shorter texts would match too much else.
     const SHORTEST: usize = 6;
@@ -302,7 +308,8 @@ mod tests {
             "p%22a%2fs%20s%26w%c3%b6rd%2b1",
             "p%22a%2Fs+s%26w%C3%B6rd%2B1",
             "7022612f7320732677c3b672642b31",
-            // As Go, Gson and .NET write JSON, and JSON in JSON; and numbers in HTML.
+            // The escapes that Go, Gson and .NET write in JSON, then nested JSON, then numeric references in
+            // HTML.
             r#"p\u0022a\/s\u0020s\u0026w\u00f6rd\u002B1"#,
             r#"p\\\"a/s s\\u0026wörd+1"#,
             "p&#34;a&#x2F;s s&#38;w&#246;rd&#43;1",
@@ -365,7 +372,7 @@ mod tests {
         assert_eq!(String::from_utf8(told).unwrap(), "say [secret], [secret]");
     }
 
-    /// As the crate `url` writes a secret that a manifest puts into an address.
+    /// Uses the encoding that the `url` crate gives a secret which a manifest puts into a URL.
     #[test]
     fn a_secret_is_found_in_an_address() {
         let secrets = Redactor::new([SECRET.to_owned()]);

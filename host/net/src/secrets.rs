@@ -61,10 +61,10 @@ pub enum ResolveError {
     /// A reference is not written correctly.
     #[error("{0}")]
     Malformed(String),
-    /// The resolved value is no valid header.
+    /// The resolved value is not a valid header.
     #[error(transparent)]
     Header(#[from] InvalidHeader),
-    /// The resolved value is no valid certificate or key.
+    /// The resolved value is not a valid certificate or key.
     #[error(transparent)]
     Trust(#[from] TrustError),
 }
@@ -87,7 +87,7 @@ impl<'a> Resolver<'a> {
         self.redactor_with([])
     }
 
-    /// Like [`Self::redactor`], and also for those of these secrets that are allowed and set.
+    /// Like [`Self::redactor`], but also redacts the secrets in `names` that are allowed and set.
     pub fn redactor_with<'n>(&self, names: impl IntoIterator<Item = &'n String>) -> Redactor {
         let others = names.into_iter().filter(|name| self.used.iter().all(|(used, _)| used != *name));
         Redactor::new(self.values_from(0).chain(others.filter_map(|name| self.look_up(name).ok())))

@@ -28,10 +28,10 @@ pub struct Ports(BTreeMap<String, Arc<Port>>);
 /// Two ports that cannot both be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PortConflict {
-    /// One name has two meanings.
+    /// One name is given twice, with different devices or settings.
     #[error("the serial port `{0}` is given twice, with different devices or settings")]
     Name(String),
-    /// The two names would not take turns with each other.
+    /// Two names refer to the same device. Calls through different names would not take turns.
     #[error("the serial ports `{0}` and `{1}` are the same device; use one name for it")]
     Device(String, String),
 }
@@ -115,7 +115,8 @@ impl Port {
         &self.settings.name
     }
 
-    /// The open line, without input from earlier connections. Must be called within tokio.
+    /// Returns the line, opening it if necessary. Input from earlier connections is discarded. Must be called
+    /// within a tokio runtime.
     ///
     /// # Errors
     /// If the device cannot be opened or set up.
@@ -151,7 +152,7 @@ pub struct Line {
 struct Buffers {
     /// Read ahead, so that [`Line::readable`] returns only if there is something to read.
     received: BytesMut,
-    /// What the kernel had no room for yet.
+    /// The bytes that the kernel has had no room for yet.
     unsent: BytesMut,
     /// Why the line has failed for good.
     failure: Option<String>,
@@ -164,7 +165,7 @@ impl Line {
         if !isatty(&device) {
             return Err(Problem::NotATerminal);
         }
-        // Unlike TIOCEXCL, this lock also binds root, and always ends with the process.
+        // Unlike TIOCEXCL, this lock also applies to root, and it is always released when the process ends.
         flock(&device, FlockOperation::NonBlockingLockExclusive).map_err(problem)?;
         set_line(&device, settings)?;
         tcflush(&device, QueueSelector::IFlush).map_err(problem)?;
@@ -173,10 +174,10 @@ impl Line {
         Ok(Self { settings: settings.clone(), device, buffers: Mutex::default() })
     }
 
-    /// Up to `most` bytes that have arrived; none if nothing has.
+    /// Returns up to `most` bytes that have arrived, which may be none.
     ///
     /// # Errors
-    /// If the line has failed, and all that arrived before was read.
+    /// Fails if the line has failed and all earlier input has been read.
     pub fn read(&self, most: usize) -> Result<Bytes, PortError> {
         self.send();
         self.receive();
@@ -217,7 +218,8 @@ impl Line {
                 }
             }
         };
-        // The answer may depend on the rest of the question.
+        // Keep sending while waiting, because the device may answer only after it has received the whole
+        // request.
         let sending = async {
             self.writable().await;
             std::future::pending::<()>().await;
@@ -268,7 +270,7 @@ impl Line {
         true
     }
 
-    /// Drops what earlier calls left. Returns whether the line still works.
+    /// Discards the input and output that earlier calls left behind. Returns whether the line still works.
     fn discard(&self) -> bool {
         let mut buffers = self.buffers.lock();
         buffers.received.clear();
@@ -277,7 +279,8 @@ impl Line {
             buffers.failure = Some(error.to_string());
         }
         if buffers.failure.is_some() {
-            // A session may still hold this line, and must not keep the device from being opened again.
+            // Release the lock, because a session may still hold this line and must not keep the device from
+            // being reopened.
             let _ = flock(self.device.get_ref(), FlockOperation::Unlock);
         }
         buffers.failure.is_none()
@@ -302,7 +305,8 @@ fn problem(error: Errno) -> Problem {
 }
 
 fn set_line(device: &OwnedFd, settings: &SerialPort) -> Result<(), Problem> {
-    // A pseudo-terminal, as `socat` makes one, carries whole bytes. Linux ignores or refuses any other format there.
+    // A pseudo-terminal, such as one from `socat`, always carries 8-bit bytes. Linux ignores or refuses any
+    // other format there.
     let is_pseudo = std::fs::canonicalize(&settings.device).is_ok_and(|path| path.starts_with("/dev/pts"));
     let format = if is_pseudo { CharacterFormat::default() } else { settings.format };
     let unsupported = || Problem::Unsupported(settings.baud, format);
@@ -311,7 +315,7 @@ fn set_line(device: &OwnedFd, settings: &SerialPort) -> Result<(), Problem> {
     wanted.set_speed(settings.baud).map_err(|_| unsupported())?;
     tcsetattr(device, OptionalActions::Now, &wanted)
         .map_err(|error| if error == Errno::INVAL { unsupported() } else { problem(error) })?;
-    // The call succeeds even if the driver has left out a part.
+    // Read the settings back, because `tcsetattr` succeeds even if the driver applied only some of them.
     let bits = |modes: &Termios| modes.control_modes & (ControlModes::CSIZE | ControlModes::PARENB);
     if bits(&tcgetattr(device).map_err(problem)?) == bits(&wanted) { Ok(()) } else { Err(unsupported()) }
 }

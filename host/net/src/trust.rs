@@ -18,12 +18,12 @@ fn roots() -> RootCertStore {
     RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.into() }
 }
 
-/// Trust in the public authorities.
+/// Returns a TLS configuration that trusts the public certificate authorities.
 pub(crate) fn public() -> Arc<ClientConfig> {
     Arc::clone(&PUBLIC)
 }
 
-/// How the server at `to` (`host:port`) and this host prove to each other who they are.
+/// The TLS settings with which this host and the server at `to` (`host:port`) authenticate each other.
 #[derive(Debug, Clone)]
 pub struct Trust {
     pub(crate) to: String,
@@ -39,7 +39,7 @@ pub enum TrustError {
     /// The host's own certificate or key is not valid.
     #[error("the identity for {0} cannot be used: {1}")]
     Identity(String, String),
-    /// The granted host is no valid server name.
+    /// The granted host is not a valid server name.
     #[error("TLS with {0}: no certificate can be for this name")]
     Name(String),
 }
@@ -50,9 +50,9 @@ impl Trust {
         &self.to
     }
 
-    /// Trust a server at `to` that has one of these certificates (PEM), or one signed with them. Without certificates,
-    /// trust the public authorities. `identity` is the host's own certificate and its private key (PEM), in case the
-    /// server asks for them.
+    /// Trusts a server at `to` that presents one of these certificates (PEM), or a certificate signed by one
+    /// of them. If `certificates` is empty, trusts the public certificate authorities. `identity` is the
+    /// host's own certificate and private key (PEM), in case the server asks for them.
     ///
     /// # Errors
     /// If the certificates or the identity are not valid.
@@ -111,8 +111,9 @@ fn read(pem: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     }
 }
 
-/// Accepts a certificate that the manifest names, whatever is in it: devices often sign their own, mark it as an
-/// authority's and give it a wrong name. The handshake still proves that the device has the key.
+/// Accepts a certificate that the manifest names, regardless of its content. Devices often sign their own
+/// certificate, mark it as a CA certificate and give it a wrong name. The handshake still proves that the
+/// device has the private key.
 #[derive(Debug)]
 struct Verifier {
     certificates: Vec<CertificateDer<'static>>,

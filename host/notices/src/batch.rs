@@ -21,7 +21,7 @@ pub(super) struct Batch {
 
 pub(super) enum Content {
     Alarms(Vec<Item>),
-    /// `name` is that in the queue, and `id` that of the request.
+    /// A verdict for a webhook. `name` is its name in the queue, and `id` is the id of the request.
     Verdict {
         name: String,
         id: String,
@@ -31,7 +31,7 @@ pub(super) enum Content {
 }
 
 impl Batch {
-    /// Drops the alarms that have no reason to be sent. Returns whether any work is left.
+    /// Drops the alarms that need not be sent. Returns whether any work is left.
     pub(super) fn tidy(&mut self) -> bool {
         let Content::Alarms(items) = &mut self.content else { return true };
         // A manifest may list one recipient twice.
@@ -57,7 +57,7 @@ impl Batch {
         items.iter().filter(|item| !item.can_wait)
     }
 
-    /// Whether it only repeats what the recipient has accepted before.
+    /// Returns whether this errand only repeats something that the recipient has already accepted.
     pub(super) fn is_routine(&self) -> bool {
         !matches!(self.content, Content::Verdict { .. }) && self.due_items().next().is_none()
     }
@@ -75,7 +75,8 @@ impl Batch {
                 return Ok(discard_verdict(sender, &self.to.tenant, name).await?);
             }
             Content::Heartbeat => {
-                // A leader without a majority watches nothing.
+                // Send a heartbeat only with a majority, because a leader without one cannot monitor
+                // anything.
                 sender.conductor.linearize().await?;
                 return channel.get(&channel.receiver.url).await.map(drop);
             }
@@ -115,7 +116,7 @@ impl Batch {
         outcome
     }
 
-    /// Notes the notices of these items, or `only` one of them.
+    /// Records the notices of these items as delivered. If `only` is given, records just that notice.
     async fn note(&self, sender: &Sender, items: &[Item], only: Option<Notice>) -> SendResult {
         let at = Timestamp::now();
         let mut proposals = Vec::new();
@@ -123,7 +124,7 @@ impl Batch {
             let alarm = item.alarm();
             let notices = only.map_or_else(|| item.notices.clone(), |only| vec![only]);
             let was_closed = item.one.deliveries.get(&self.to.key).is_some_and(|before| before.is_closed);
-            // For PagerDuty, the time tells whether it knows of the acknowledgement.
+            // For PagerDuty, `last` records whether it has been notified of the acknowledgement.
             let last = match (self.to.receiver.kind, &alarm.acknowledgement) {
                 (ReceiverKind::Pagerduty, Some(signed)) if notices == [Notice::Acknowledged] => signed.at,
                 (ReceiverKind::Pagerduty, _) => Timestamp::EPOCH,

@@ -1,4 +1,4 @@
-//! Decides which notices of an alarm a receiver lacks. Pure.
+//! Decides which notices of an alarm still have to be sent to a receiver. Pure.
 
 use inquisitor_conductor::Unsettled;
 use inquisitor_findings::alarm::{AlarmCause, Pause};
@@ -11,7 +11,7 @@ use crate::recipient::Recipient;
 /// The notices of a closed alarm are given up after this time.
 const GIVE_UP: TimeSpan = TimeSpan::from_days(7);
 
-/// What the alarms of one lineage have in common. Times are in nanoseconds.
+/// What the alarms of one lineage have in common.
 #[derive(Clone, Copy)]
 pub(super) struct Situation<'a> {
     /// The time between two reminders.
@@ -23,7 +23,7 @@ pub(super) struct Situation<'a> {
 }
 
 impl Situation<'_> {
-    /// The notices that a recipient lacks, in their order.
+    /// Returns the notices that still have to be sent to a recipient, in order.
     pub(super) fn due(&self, one: &Unsettled, to: &Recipient) -> Vec<Notice> {
         let alarm = &one.stored.alarm;
         let closed = alarm.closing.map(|_| Notice::Closed);
@@ -54,7 +54,8 @@ impl Situation<'_> {
         Vec::new()
     }
 
-    /// An excursion that is over may have spoilt the stock, so it still escalates. A silence that is over does not.
+    /// Returns whether the alarm may still escalate to this recipient. An excursion that has ended may have
+    /// spoilt the stock, so it still escalates. A no-data alarm that has ended does not.
     fn may_escalate(&self, one: &Unsettled, to: &Recipient) -> bool {
         let alarm = &one.stored.alarm;
         to.after.is_some()
@@ -64,8 +65,9 @@ impl Situation<'_> {
             && (alarm.closing.is_none() || alarm.incident.topic.cause != AlarmCause::NoData)
     }
 
-    /// People are reminded only of open alarms, and Alertmanager and PagerDuty remind by themselves. Of a sensor that flaps, only the
-    /// latest alarm reminds.
+    /// Returns whether this receiver gets reminders of the alarm. People are reminded only of open alarms.
+    /// Alertmanager and PagerDuty send their own reminders. If a sensor flaps, only its latest alarm causes
+    /// reminders.
     fn reminds(&self, one: &Unsettled, Recipient { receiver, .. }: &Recipient) -> bool {
         let alarm = &one.stored.alarm;
         let is_wanted = if receiver.is_person() {
@@ -108,7 +110,7 @@ mod tests {
         .remove(0)
     }
 
-    /// An alarm whose receiver accepted its last notice at the time 10, if `told_closed` is given.
+    /// Builds an alarm. If `told_closed` is `Some`, the receiver accepted the alarm's last notice at time 10.
     fn alarm(is_closed: bool, told_closed: Option<bool>) -> Unsettled {
         let topic =
             Topic { requirement: "storage".into(), subject: "shelf".into(), cause: AlarmCause::NoData };

@@ -1,4 +1,4 @@
-//! Words alarms for people, as plain text. A person can act on the subject alone. Pure.
+//! Formats alarms as plain text for people. The subject line alone is enough to act on. Pure.
 
 use std::sync::Arc;
 
@@ -14,18 +14,18 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::saved::Outage;
 
-/// The alarms that a subject names, and those that a text describes.
+/// The maximum number of alarms that a subject names, and the maximum number that a text describes.
 const MAX_NAMED: usize = 6;
 const MAX_DESCRIBED: usize = 20;
 
-/// An alarm, with the notices that one recipient lacks.
+/// An alarm, with the notices that still have to be sent to one recipient.
 #[derive(Clone)]
 pub(super) struct Item {
     pub(super) one: Unsettled,
     /// The newest inquiry of its lineage.
     pub(super) inquiry: Arc<Inquiry>,
     pub(super) notices: Vec<Notice>,
-    /// Whether it is sent only together with others.
+    /// Whether this item is only sent along with other items, and never alone.
     pub(super) can_wait: bool,
     pub(super) is_escalated: bool,
     pub(super) outage: Option<Outage>,
@@ -61,7 +61,8 @@ impl Message {
         }
     }
 
-    /// One message about at least one alarm. Bad news comes first: open alarms, and among them the new ones.
+    /// Builds one message about one or more alarms. Bad news comes first: open alarms, and among them the new
+    /// ones.
     pub(super) fn of(items: &[Item], pages: &str, now: Timestamp) -> Self {
         let mut items = Vec::from_iter(items);
         items.sort_by_key(|item| {
@@ -126,7 +127,8 @@ impl Item {
         self.alarm().closing.is_none()
     }
 
-    /// Late readings may show an excursion that is already over. Its first notice is no all-clear.
+    /// Returns whether the item reports a problem. Late readings may reveal an excursion that is already
+    /// over, and the first notice of such an excursion must not read as an all-clear.
     fn is_bad_news(&self) -> bool {
         self.is_open() || (self.alarm().incident.limit.is_some() && self.notices.contains(&Notice::Opened))
     }
@@ -135,7 +137,8 @@ impl Item {
         format!("{pages}/alarms/{}", self.alarm().id)
     }
 
-    /// A sensor with a requirement of its own name stands for itself. Any other is a part of its inquiry.
+    /// Returns the name of the alarm's sensor. The sensor's name appears alone if it equals the name of the
+    /// requirement or of the watch. Otherwise the name of the watch is put in front.
     pub(super) fn name(&self) -> String {
         let topic = &self.alarm().incident.topic;
         let watch = &self.inquiry.plan.name;
@@ -144,7 +147,7 @@ impl Item {
             .to_string()
     }
 
-    /// A time in the zone of the periods. It has a date unless it is of today.
+    /// Formats a time in the time zone of the periods. The date is omitted if it is today.
     fn clock(&self, time: Timestamp, now: Timestamp) -> String {
         let plan = &self.inquiry.plan;
         let [time, now] = [time, now].map(|time| plan.time_zone().to_datetime(time.to_jiff()));
@@ -189,7 +192,7 @@ impl Item {
                 if self.is_bad_news() { format!("was {past}; {end}") } else { format!("{end}; {past}") }
             }
         };
-        // The unit of a temperature tells the quantity.
+        // Omit the quantity for a temperature, because the unit makes it obvious.
         let quantity = if incident.quantity == "temperature" {
             String::new()
         } else {
@@ -206,7 +209,8 @@ impl Item {
             .find(|asked| asked.id == self.alarm().incident.topic.requirement)
     }
 
-    /// The reading that ends an alarm may be beyond another limit.
+    /// Returns a remark if the value is out of limits. The reading that ends an alarm may violate another
+    /// limit.
     fn breach(&self, value: f64) -> &'static str {
         let is_outside = |asked: &Requirement| {
             asked.min.is_some_and(|min| value < min) || asked.max.is_some_and(|max| value > max)

@@ -27,7 +27,8 @@ pub(super) struct Outbox {
     pub(super) sender: Arc<Sender>,
     /// The time before this member began to lead.
     before_start: Outage,
-    /// The inquiries that this reading has needed, and those of the reading before.
+    /// A cache of inquiries: those that the current pass over the outbox has used, and those of the previous
+    /// pass.
     inquiries: [HashMap<InquiryId, Arc<Inquiry>>; 2],
 }
 
@@ -61,7 +62,7 @@ impl Outbox {
         Ok(found)
     }
 
-    /// The oldest verdict that each webhook lacks.
+    /// Returns an errand with the oldest undelivered verdict of each webhook.
     pub(super) async fn verdicts(&mut self) -> Result<Batches, JournalError> {
         let sender = self.sender.clone();
         let mut batches = Batches::new();
@@ -103,7 +104,8 @@ impl Outbox {
         Ok(batches)
     }
 
-    /// The outage of each alarm that one explains, and whether all alarms of that outage have closed.
+    /// Maps each alarm that was caused by an outage to that outage, and to whether all alarms of the outage
+    /// have closed.
     async fn outages(&self, alarms: &[Unsettled]) -> Result<HashMap<u64, (Outage, bool)>, JournalError> {
         let conductor = &self.sender.conductor;
         let name = self.before_start.until.as_nanos().to_string();
@@ -194,17 +196,18 @@ fn item(
     outage: Option<(Outage, bool)>,
 ) -> Option<Item> {
     let mut notices = situation.due(one, to);
-    // Sensors come back from an outage one by one, and it ends with the last.
+    // Sensors recover from an outage one by one. Hold back the closing notices until the last sensor has
+    // recovered.
     notices.retain(|notice| {
         !(*notice == Notice::Closed && is_grouped(to) && matches!(outage, Some((_, false))))
     });
     let can_wait = notices.is_empty();
     let is_open = one.stored.alarm.closing.is_none();
     if can_wait && is_open && to.receiver.is_person() {
-        // A reminder that is due soon joins another one.
+        // A reminder that is due soon may be sent early, together with another reminder.
         notices = Situation { remind: situation.remind / 2, ..situation }.due(one, to);
     }
-    // Alertmanager forgets its alerts when it restarts.
+    // Resend open alarms to Alertmanager, because it forgets its alerts when it restarts.
     let is_repeated =
         is_open && to.receiver.kind == ReceiverKind::Alertmanager && one.deliveries.contains_key(&to.key);
     if notices.is_empty() && !is_repeated {

@@ -1,4 +1,4 @@
-//! From the receivers of a manifest or a tenant to the channels on which they are reached.
+//! Turns the receivers of a manifest or a tenant into recipients, and opens the channels that reach them.
 
 use std::sync::Arc;
 
@@ -45,13 +45,14 @@ impl Sender {
     }
 }
 
-/// A receiver, or one address of a receiver of e-mail. A wrong address then neither stops nor repeats the mail to the others.
+/// A receiver, or a single address of an e-mail receiver. Each address is its own recipient, so that a wrong
+/// address neither blocks nor duplicates the mail to the other addresses.
 #[derive(Clone)]
 pub struct Recipient {
     pub(super) tenant: String,
-    /// For people, without secrets.
+    /// A description for people. It contains no secrets.
     pub(crate) label: String,
-    /// The name under which the state notes its deliveries.
+    /// The name under which the state records this recipient's deliveries.
     pub(super) key: String,
     pub(super) receiver: Receiver,
     /// See [`inquisitor_manifest::spec::Route::after`].
@@ -62,12 +63,12 @@ pub struct Recipient {
 #[derive(Clone)]
 enum Source {
     Manifest(Arc<Inquiry>),
-    /// With [`NamedReceiver::origin`].
+    /// A tenant's named receiver. The field is [`NamedReceiver::origin`].
     Tenant(Option<String>),
 }
 
 impl Recipient {
-    /// Those of an inquiry's alarms.
+    /// Returns the recipients of an inquiry's alarms.
     pub fn of_alarms(conductor: &Conductor, inquiry: &Arc<Inquiry>) -> Result<Vec<Self>, JournalError> {
         let tenant = &inquiry.bounds.tenant;
         let mut all = Vec::new();
@@ -96,7 +97,8 @@ impl Recipient {
     fn each(tenant: &str, name: Option<&str>, receiver: &Receiver, source: &Source) -> Vec<Self> {
         let one = |at: usize| {
             let receiver = Receiver { to: Vec::from_iter(receiver.to.get(at).cloned()), ..receiver.clone() };
-            // One address may be listed with an old and a new key, or with a template for each phone number.
+            // The URL alone does not identify a recipient: it may be listed with both an old and a new key,
+            // or with one template for each phone number.
             let [secret, body] =
                 [&receiver.secret, &receiver.body].map(|text| text.as_deref().unwrap_or_default());
             let identity = name.map_or_else(|| format!("{} {secret}{body}", receiver.url), str::to_owned)
@@ -109,7 +111,8 @@ impl Recipient {
         (0..receiver.to.len().max(1)).map(one).collect()
     }
 
-    /// Equal for recipients with equal settings, within one `scope`. Such recipients share their messages and their retries.
+    /// Returns an id that is equal for recipients with the same settings and the same `scope`. Such
+    /// recipients share their messages and their retries.
     pub(super) fn queue_name(&self, scope: &str) -> String {
         digest(json!([self.tenant, self.key, self.receiver, scope]).to_string().as_bytes())
     }

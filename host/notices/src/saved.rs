@@ -26,19 +26,20 @@ pub struct Failure {
     pub why: String,
     /// When the attempts began to fail.
     pub since: Timestamp,
-    /// The alarms whose notices wait for it.
+    /// The alarms whose notices are waiting for this receiver.
     pub alarms: Vec<u64>,
 }
 
-/// A time in which no host watched, and which was long enough for alarms.
+/// An interval in which no host was monitoring, and which was long enough to cause alarms.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outage {
-    /// When a host began to watch again.
+    /// When a host resumed monitoring.
     pub until: Timestamp,
 }
 
 impl Outage {
-    /// Whether an alarm is of a silence that became too long during the outage, and was found at its end.
+    /// Returns whether the outage caused this alarm: it is a no-data alarm whose delay ran out during the
+    /// outage, and it was opened when the outage ended.
     pub fn explains(self, alarm: &Alarm) -> bool {
         alarm.incident.topic.cause == AlarmCause::NoData
             && alarm.incident.raised <= self.until

@@ -26,15 +26,16 @@ const TICK: Duration = Duration::from_secs(1);
 const LONGEST_WAIT: Duration = Duration::from_secs(60);
 /// A longer `Retry-After` is cut to this.
 const LONGEST_RETRY_AFTER: Duration = Duration::from_secs(3600);
-/// How long a message to a person waits for further alarms. This doubles with each recent message but the first.
+/// How long a message to a person waits for further alarms to group with. The wait doubles with each recent
+/// message after the first.
 const GATHER: Duration = Duration::from_secs(5);
 const RECENT: Duration = Duration::from_secs(600);
-/// The same after an outage, when the watches find their gaps one after another.
+/// The wait for further alarms after an outage, when the watches report their gaps one after another.
 const GATHER_OUTAGE: Duration = Duration::from_secs(20);
 /// The most batches at once, and how many each tenant may always have.
 const MAX_BATCHES: usize = 200;
 const MIN_BATCHES: usize = 10;
-/// The most alarms that a failure lists.
+/// The maximum number of alarms that a failure lists.
 const MAX_LISTED: usize = 1000;
 
 /// Sends notices until the future is dropped. Meanwhile `failing` is the number of receivers whose latest attempt has failed.
@@ -197,7 +198,7 @@ impl Scheduler {
         let mut changes = Vec::new();
         for (name, batch) in batches {
             match self.queues.get(name).filter(|queue| queue.ended.is_some()).map(|queue| &queue.failure) {
-                // What the leader before has found holds until this one has tried.
+                // Keep a failure that the previous leader saved until this leader has made its own attempt.
                 None => drop(saved.remove(name)),
                 Some(None) => {}
                 Some(Some((error, _))) => {

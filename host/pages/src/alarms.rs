@@ -18,7 +18,8 @@ use crate::badge::Badge;
 use crate::form::Form;
 use crate::frame::{Frame, render};
 
-/// The most alarms that are listed because they are open or unacknowledged, and the latest ones that are listed in any case.
+/// The maximum number of open or unacknowledged alarms in the list, and the number of latest alarms that are
+/// always listed.
 const MAX_UNSETTLED: usize = 100;
 const LATEST: usize = 20;
 
@@ -69,7 +70,7 @@ pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: For
     render(&List { frame, ticks_all: form.get("tick") == "all", unacknowledged, alarms })
 }
 
-/// Notices link here.
+/// The page of one alarm. Notices link to this page.
 pub(super) async fn one(
     Caller(app, principal): Caller,
     frame: Frame,
@@ -97,7 +98,8 @@ pub(super) async fn acknowledge(
     Ok(Redirect::to(form.back(&format!("/alarms/{}", alarm.id))))
 }
 
-/// An alarm that a colleague has acknowledged in the meantime keeps that reason.
+/// Acknowledges the ticked alarms. An alarm that somebody else has acknowledged in the meantime keeps that
+/// person's reason.
 pub(super) async fn acknowledge_several(Caller(app, principal): Caller, form: Form) -> Result<Redirect> {
     app.gate.require(&principal, Action::AlarmAcknowledge).await?;
     form.filled("alarm").ok_or_else(|| HttpError::bad_request("tick at least one alarm"))?;

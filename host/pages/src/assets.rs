@@ -23,7 +23,8 @@ const ASSETS: [(&str, &str, &str); 5] = [
     ("icon.svg", "image/svg+xml", joined!("icon.svg")),
 ];
 
-/// Changes with any asset. Pages put it into the query of each asset, so that browsers may keep the assets.
+/// A hash that changes whenever any asset changes. Pages add it to the query of each asset's URL, so that
+/// browsers can cache the assets.
 pub(super) static VERSION: LazyLock<String> = LazyLock::new(|| {
     let digest = ASSETS.iter().fold(Sha256::new(), |digest, (.., content)| digest.chain_update(content));
     hex::encode(&digest.finalize()[..6])
@@ -32,7 +33,8 @@ pub(super) static VERSION: LazyLock<String> = LazyLock::new(|| {
 pub(super) async fn serve(Path(name): Path<String>, uri: http::Uri) -> Result<Response> {
     let asset = ASSETS.iter().find(|(known, ..)| *known == name);
     let (_, media_type, content) = asset.ok_or_else(|| HttpError::not_found("there is no such asset"))?;
-    // During an upgrade, the page may have come from a member with other assets.
+    // Allow caching only if the version matches. During an upgrade, the page may have come from a member with
+    // different assets.
     let caching =
         if uri.query() == Some(&VERSION) { "public, max-age=31536000, immutable" } else { "no-store" };
     Ok(([(header::CONTENT_TYPE, *media_type), (header::CACHE_CONTROL, caching)], *content).into_response())

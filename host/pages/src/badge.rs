@@ -1,4 +1,4 @@
-//! A state in a word and a colour.
+//! Badges, which show a state as a word and a colour.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary};
 use inquisitor_findings::finding::{Decision, State, Verdict};
 use inquisitor_report::wording;
 
-/// A label for a state. Its words are never a user's text, so it displays as HTML.
+/// A label for a state. The label never contains user input, so it is rendered as HTML without escaping.
 #[derive(Clone, Copy)]
 pub(super) struct Badge {
     /// The class that gives it a colour and a symbol: `good`, `warn`, `bad`, `unknown` or `plain`.
@@ -66,7 +66,8 @@ impl Badge {
         }
     }
 
-    /// The verdict of an inquiry that has ended, or else how far it is.
+    /// Returns the badge with the verdict of an ended inquiry, or with the status of an inquiry that has no
+    /// verdict.
     pub(super) fn of_inquiry(inquiry: &InquirySummary) -> Self {
         match (inquiry.verdict, inquiry.status) {
             (Some(verdict), _) => Self::of_verdict(verdict),

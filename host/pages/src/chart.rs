@@ -14,7 +14,8 @@ use serde::Deserialize;
 
 use crate::frame::Frame;
 
-/// The picture has a style sheet of its own.
+/// The content security policy of the SVG picture. It allows inline styles, because the picture has its own
+/// style sheet.
 const SVG_POLICY: &str = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
 
 #[derive(Deserialize)]

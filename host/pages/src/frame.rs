@@ -1,4 +1,5 @@
-//! What all pages share: the reader, the navigation, and the way to write times and sizes.
+//! The parts that all pages share: the signed-in reader, the navigation, and the formatting of times and
+//! sizes.
 
 use std::sync::Arc;
 
@@ -47,13 +48,13 @@ pub(super) struct Frame {
     /// The name of the key; `None` if the host asks for no key.
     pub(super) key_name: Option<String>,
     pub(super) is_cut_off: bool,
-    /// With its query.
+    /// The page's path, including its query.
     pub(super) path: String,
-    /// The address of the host as the sender of a form knows it.
+    /// The host's address as seen by the browser that sent a form.
     pub(super) origin: String,
     zone: Option<TimeZone>,
     pub(super) times: Times,
-    /// When the page was asked for, in nanoseconds since the Unix epoch.
+    /// When the page was asked for.
     pub(super) now: Timestamp,
 }
 
@@ -101,7 +102,8 @@ impl Frame {
         }
     }
 
-    /// How to write the times of readings. Those of files without a zone stay as they were written.
+    /// Returns the formatter for the times of readings. Times from files without a time zone are shown as
+    /// they were written.
     pub(super) fn times_of(&self, steps: &[StepOutcome]) -> Times {
         Times::of(steps, self.zone.clone())
     }
@@ -128,13 +130,15 @@ impl Frame {
         format!("{}{}", principal.role.as_str(), tenant.unwrap_or_default())
     }
 
-    /// The name of a tenant, if the reader may confuse it with another one.
+    /// Returns the tenant's name if it should be shown: the reader sees all tenants, and this is not the
+    /// default tenant.
     pub(super) fn tenant<'t>(&self, name: &'t str) -> Option<&'t str> {
         let sees_all = self.principal.as_ref().is_some_and(|principal| principal.sees().is_none());
         Some(name).filter(|name| sees_all && *name != inquisitor_policy::DEFAULT_TENANT)
     }
 
-    /// The present state of an inquiry. Without a majority, the stored one may be of any age.
+    /// Returns the present state of an inquiry. Without a majority, the stored state may be arbitrarily old,
+    /// so it is replaced by "no data".
     pub(super) fn present(&self, stored: Option<State>) -> Option<State> {
         stored.map(|state| if self.is_cut_off { State::NoData } else { state })
     }
@@ -159,7 +163,7 @@ impl Frame {
     }
 }
 
-/// A length of time that a script counts on while the page is open.
+/// An elapsed time, which a script keeps counting up while the page is open.
 #[derive(Clone, Copy, Template)]
 #[template(ext = "html", source = r#"<span data-age="{{ seconds }}">{{ self.in_words() }}</span>"#)]
 pub(super) struct Age {
@@ -169,7 +173,7 @@ pub(super) struct Age {
 impl askama::filters::HtmlSafe for Age {}
 
 impl Age {
-    /// `live.js` has the same rule.
+    /// Formats the age. `live.js` implements the same rule.
     fn in_words(&self) -> String {
         let shown = if self.seconds < 60 { self.seconds } else { self.seconds - self.seconds % 60 };
         format::elapsed(TimeSpan::from_secs(shown))
@@ -194,7 +198,7 @@ pub(super) fn duration(span: TimeSpan) -> String {
     format!("{} {unit}", format::significant(span.as_nanos_f64() / size, 3))
 }
 
-/// A path with those parts of a query that have a value.
+/// Builds a link from a path and query parameters, and omits parameters with empty values.
 pub(super) fn link(path: &str, query: &[(&str, &str)]) -> String {
     let query = url::form_urlencoded::Serializer::new(String::new())
         .extend_pairs(query.iter().filter(|(_, value)| !value.is_empty()))
@@ -202,7 +206,7 @@ pub(super) fn link(path: &str, query: &[(&str, &str)]) -> String {
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
 }
 
-/// The folder of the API that has the reports and the readings of a period or a range.
+/// Returns the API path under which the reports and readings of a period or a range are found.
 pub(super) fn period_folder(inquiry: &str, period: &str) -> String {
     format!(
         "/v1/inquiries/{inquiry}/periods/{}",

@@ -56,7 +56,7 @@ impl ErrorPage {
         }
     }
 
-    /// The message of each mistake that the detail does not tell.
+    /// Returns the messages of the mistakes that the problem's detail does not already contain.
     fn mistakes(&self) -> Vec<&str> {
         let HttpError::App(error) = &self.error else { return Vec::new() };
         let mut messages: Vec<&str> = match error {

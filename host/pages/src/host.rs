@@ -1,4 +1,4 @@
-//! The page "Host": members and workers, what waits, the disk and the last backup.
+//! The page "Host": members and workers, queued work, the disk and the last backup.
 
 use std::sync::Arc;
 
@@ -76,7 +76,7 @@ impl Host {
         }
     }
 
-    /// Only the leader hears from all members and workers.
+    /// Returns whether this member leads. Only the leader hears from all members and workers.
     fn leads(&self) -> bool {
         self.status.raft.role == "leader"
     }

@@ -1,4 +1,5 @@
-//! Tells live pages when to ask again, so that any number of them takes a small part of one processor.
+//! Tells live pages when to refresh, so that any number of open pages uses only a small fraction of one
+//! processor.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -11,12 +12,13 @@ use http::HeaderName;
 use inquisitor_app::gate::Principal;
 use parking_lot::Mutex;
 
-/// A script sends this header when it refreshes a page. In the response it has the milliseconds until the next refresh.
+/// The header that a script sends when it refreshes a page. In the response, it holds the milliseconds until
+/// the next refresh.
 static REFRESH: HeaderName = HeaderName::from_static("inquisitor-refresh");
 
 const MIN_PAUSE: Duration = Duration::from_secs(2);
 const MAX_PAUSE: Duration = Duration::from_secs(60);
-/// The refreshes of one kind of page take one part in this many of the time.
+/// Refreshes of one kind of page may use at most 1/`SHARE` of the time.
 const SHARE: u32 = 30;
 /// An estimate of the time that a request takes outside of its handler.
 const OVERHEAD: Duration = Duration::from_millis(1);
@@ -26,19 +28,21 @@ const OVERHEAD: Duration = Duration::from_millis(1);
 pub(super) struct Schedule(Mutex<HashMap<(Option<String>, String), Refreshes>>);
 
 struct Refreshes {
-    /// When the last one was answered.
+    /// When the last refresh was answered.
     answered: Instant,
-    /// The time of the last one that is scheduled.
+    /// The time of the latest scheduled refresh.
     scheduled: Instant,
 }
 
 impl Schedule {
-    /// Schedules the next refresh of a page behind those of the others, and returns the time until then.
+    /// Schedules a page's next refresh after the refreshes that are already scheduled, and returns the delay
+    /// until then.
     fn next(&self, key: (Option<String>, String), began: Instant, now: Instant) -> Duration {
         let mut all = self.0.lock();
         all.retain(|_, refreshes| refreshes.scheduled > now);
         let own = all.entry(key).or_insert(Refreshes { answered: began, scheduled: now });
-        // After a restart, all pages ask at once and wait for each other. That time counts only once.
+        // After a restart, all pages refresh at once and wait for each other. Count that waiting time only
+        // once.
         let took = now - began.max(own.answered);
         own.answered = now;
         own.scheduled = (own.scheduled + (took + OVERHEAD) * SHARE).min(now + MAX_PAUSE);

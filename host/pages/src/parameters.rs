@@ -3,12 +3,12 @@
 use inquisitor_values::text::cut;
 use serde_json::{Map, Value};
 
-/// The most parameters that are listed, and the most alternatives of one.
+/// The maximum number of listed parameters, and the maximum number of alternatives for one parameter.
 const MAX_PARAMETERS: usize = 100;
 const MAX_CHOICES: usize = 12;
 /// How deep references and alternatives are followed. A schema may refer to itself.
 const MAX_DEPTH: usize = 4;
-/// The bytes of each text.
+/// The maximum length in bytes of each text.
 const MAX_TEXT: usize = 600;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -74,7 +74,7 @@ impl Parameter {
     }
 }
 
-/// The required parameters come first.
+/// Lists the parameters of a schema, with the required ones first.
 pub(super) fn of(schema: &Map<String, Value>) -> Vec<Parameter> {
     let required = schema.get("required").and_then(Value::as_array);
     let properties = schema.get("properties").and_then(Value::as_object).into_iter().flatten();

@@ -17,7 +17,7 @@ use crate::frame::{Frame, render};
 
 /// How long a cookie lasts, unless the browser is closed before.
 const SHIFT: Duration = Duration::from_secs(12 * 3600);
-/// How long it lasts with "Stay signed in".
+/// How long a cookie lasts with "Stay signed in".
 const YEAR: Duration = Duration::from_secs(365 * 86_400);
 
 #[derive(Template)]
@@ -58,7 +58,8 @@ pub(super) async fn sign_in(
     Ok(with_cookie(&value, stays.then_some(YEAR), &headers, back))
 }
 
-/// Mail programs open links by themselves, so only the button of this page uses an invitation up.
+/// Shows an invitation, and accepts it when the form is submitted. Opening the link alone does not use up the
+/// invitation, because mail programs open links automatically.
 pub(super) async fn join(
     State(app): State<Arc<App>>,
     frame: Frame,
@@ -78,12 +79,13 @@ pub(super) async fn sign_out(headers: HeaderMap) -> Response {
 }
 
 fn with_cookie(value: &str, max_age: Option<Duration>, request: &HeaderMap, location: &str) -> Response {
-    // A proxy may have ended TLS, so only the browser knows the scheme.
+    // A proxy may have terminated TLS, so take the scheme from the browser's `Origin` header.
     let is_secure =
         request.get(header::ORIGIN).is_some_and(|origin| origin.as_bytes().starts_with(b"https:"));
     let secure = if is_secure { "; Secure" } else { "" };
     let max_age = max_age.map(|age| format!("; Max-Age={}", age.as_secs())).unwrap_or_default();
-    // With `Strict`, the link in the notice of an alarm would lead to the form for signing in.
+    // Use `SameSite=Lax`. With `Strict`, following the link in an alarm's notice would lead to the sign-in
+    // form.
     let cookie = format!("{SESSION_COOKIE}={value}; Path=/; HttpOnly; SameSite=Lax{secure}{max_age}");
     ([(header::SET_COOKIE, cookie)], Redirect::to(location)).into_response()
 }

@@ -65,12 +65,12 @@ pub(super) async fn submit(
     render(&Verify { frame, max_bytes, signer: form.get("signer").to_owned(), result: Some(result) })
 }
 
-/// Tells the bundle, a certificate and reports apart by their content.
+/// Classifies the uploaded files by their content as the bundle, a certificate or a report.
 fn sort(files: &[(String, Bytes)], limit: u64) -> Result<(Bundle, Auditor<'static>)> {
     let mut bundle = Err(format!("choose a bundle, and at most {MAX_FILES} files"));
     let mut held = Auditor { signer: None, reports: Vec::new(), certificates: None, may_run: &|_| false };
     let mut files = Vec::from_iter(files.iter().filter(|_| files.len() <= MAX_FILES));
-    // A tar file comes before a PDF that has the same bundle attached.
+    // Put PDFs last, so that a tar file is preferred to a PDF that has the same bundle attached.
     files.sort_by_key(|(_, bytes)| bytes.starts_with(b"%PDF"));
     for (name, bytes) in files {
         if let Some(found) =
@@ -91,7 +91,8 @@ fn sort(files: &[(String, Bytes)], limit: u64) -> Result<(Bundle, Auditor<'stati
     Ok((bundle.map_err(HttpError::bad_request)?, held))
 }
 
-/// A bundle must not bring code onto the host that the same key could not upload.
+/// Returns whether a bundle's plugin may run here. A bundle must not run code on the host that the same key
+/// could not upload.
 fn may_run(app: &App, principal: &Principal, digest: &str) -> bool {
     let catalogue = &app.plugins.catalogue;
     let known =

@@ -8,7 +8,7 @@ use std::str::FromStr;
 
 use crate::error::{ErrorKind, PeerError};
 
-/// `host:port`, the host a name, an IPv4 address or an IPv6 address in brackets.
+/// A `host:port`. The host is a name, an IPv4 address, or an IPv6 address in brackets.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Address {
     host: Box<str>,
@@ -72,8 +72,8 @@ impl From<SocketAddr> for Address {
 /// What a [`Resolver`] returns.
 pub type Resolving<'a> = Pin<Box<dyn Future<Output = io::Result<Vec<SocketAddr>>> + Send + 'a>>;
 
-/// Turns a host's name into addresses. Asked for each attempt to connect, and never cached: a member that was restarted
-/// may have moved.
+/// Resolves a host name into addresses. It is called for each connection attempt and its results are never
+/// cached, because a restarted member may have moved.
 pub trait Resolver: Send + Sync + 'static {
     /// The addresses of `address`, best first. At most the first [`crate::MAX_RESOLVED`] are tried.
     ///

@@ -1,7 +1,8 @@
-//! Limits the connections whose peer has not proved itself: strangers.
+//! Limits the number of connections whose peer has not authenticated yet. This module calls such peers
+//! strangers.
 //!
-//! A member proves itself within milliseconds. So if there are too many strangers, the oldest is disconnected, and no newcomer
-//! is refused: a crowd of strangers cannot keep members out.
+//! A member authenticates within milliseconds. If there are too many strangers, the oldest is therefore
+//! disconnected and no new connection is refused. This way, a flood of strangers cannot keep members out.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -10,7 +11,7 @@ use std::sync::Arc;
 use futures::future::AbortHandle;
 use parking_lot::Mutex;
 
-/// Connections that have not proved themselves yet.
+/// The connections that have not authenticated yet.
 #[derive(Debug, Clone)]
 pub(crate) struct Admission(Arc<Shared>);
 
@@ -28,7 +29,7 @@ struct Waiting {
     strangers: BTreeMap<u64, (IpAddr, AbortHandle)>,
 }
 
-/// The place of one stranger; free again when this is dropped.
+/// The slot of one unauthenticated connection. Dropping it frees the slot.
 #[derive(Debug)]
 pub(crate) struct Place {
     shared: Arc<Shared>,
@@ -36,7 +37,8 @@ pub(crate) struct Place {
 }
 
 impl Admission {
-    /// At most `max` strangers, of them `max_per_source` from one source; both at least 1.
+    /// Allows at most `max` strangers in total, and at most `max_per_source` from one source. Both limits are
+    /// at least 1.
     pub(crate) fn new(max: usize, max_per_source: usize) -> Self {
         let waiting = Mutex::default();
         Self(Arc::new(Shared { max: max.max(1), max_per_source: max_per_source.max(1), waiting }))
@@ -70,7 +72,8 @@ impl Drop for Place {
     }
 }
 
-/// What counts as one source: an IPv4 address, or a /64 of IPv6, in which a subscriber can use any address.
+/// Returns the source that an address is counted under. This is the IPv4 address itself, or the /64 of an
+/// IPv6 address, because a subscriber can use any address in its /64.
 fn source(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V4(address) => IpAddr::V4(address),

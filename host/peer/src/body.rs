@@ -108,10 +108,11 @@ impl Body {
         PeerError::at(&self.sender, ErrorKind::TooLarge { limit: self.limit })
     }
 
-    /// The next piece, of any size up to 64 KiB or so; `None` at the end. While nobody asks for it, the sender waits.
+    /// Returns the next piece, which has up to about 64 KiB, or `None` at the end. The sender waits while the
+    /// body is not being read.
     ///
     /// # Errors
-    /// When the body is larger than its limit, stops coming, or is broken off.
+    /// Fails if the body exceeds its limit, stalls, or is cut off.
     pub async fn chunk(&mut self) -> Result<Option<Bytes>, PeerError> {
         loop {
             let next =
@@ -147,7 +148,7 @@ impl Body {
         }
         let Some(first) = self.chunk().await? else { return Ok(Bytes::new()) };
         let Some(second) = self.chunk().await? else { return Ok(first) };
-        // Never more than the limit: a larger announcement was refused above.
+        // This never exceeds the limit, because a larger announced length was refused above.
         let announced = self.length().unwrap_or_default() as usize;
         let mut all = BytesMut::with_capacity(first.len() + second.len() + announced);
         all.extend_from_slice(&first);

@@ -1,4 +1,5 @@
-//! Mutual TLS from certificate files: reading them, and checking whose certificate it is.
+//! Mutual TLS with certificate files. This module reads the files and checks which member a certificate
+//! belongs to.
 
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -24,7 +25,7 @@ const MAX_FILE_BYTES: u64 = 1024 * 1024;
 /// must hold the member's name as a DNS name, or the host under which others reach it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CertificatePaths {
-    /// The authorities that sign members' certificates.
+    /// The certificate authorities that sign members' certificates.
     pub ca: PathBuf,
     /// This member's certificate, followed by intermediate ones.
     pub certificate: PathBuf,
@@ -66,7 +67,8 @@ pub(crate) fn digest(files: &Files) -> [u8; 32] {
     hash.finalize().into()
 }
 
-/// TLS in which both sides show a certificate of the authority.
+/// Builds a TLS configuration in which both sides must present a certificate signed by the certificate
+/// authority.
 pub(crate) fn mutual(paths: &CertificatePaths, files: &Files) -> Result<Tls, PeerError> {
     let unusable = |path: &Path, error: &dyn std::fmt::Display| {
         refused(format!("cannot use {}: {error}", path.display()))
@@ -100,8 +102,9 @@ fn certificates(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>,
     }
 }
 
-/// Whether a certificate proves that its owner is the member `name`. It must be valid for that name, or for `host`: the host that
-/// was called, if it is known that this member lives there.
+/// Returns whether a certificate proves that its owner is the member `name`. The certificate must be valid
+/// for that name or for `host`. `host` is the host name that was dialed, and is given only if the member is
+/// known to run there.
 pub(crate) fn proves(certificate: &CertificateDer<'_>, name: &MemberName, host: Option<&str>) -> bool {
     let Ok(parsed) = ParsedCertificate::try_from(certificate) else { return false };
     [Some(name.as_str()), host]
@@ -110,7 +113,8 @@ pub(crate) fn proves(certificate: &CertificateDer<'_>, name: &MemberName, host: 
         .any(|name| ServerName::try_from(name).is_ok_and(|name| verify_server_name(&parsed, &name).is_ok()))
 }
 
-/// Checks the chain only. Whose certificate it must be is known later, after the introduction: see [`proves`].
+/// Verifies only the certificate chain. The member that the certificate must belong to is known only after
+/// the introduction, and [`proves`] checks it then.
 #[derive(Debug)]
 struct SignedByAuthority {
     roots: Arc<RootCertStore>,

@@ -1,4 +1,4 @@
-//! Asking: channels to peers, and requests on them.
+//! The client side: channels to peers, and the requests that are sent on them.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -22,25 +22,26 @@ use crate::name::MemberName;
 use crate::slot::Slot;
 use crate::time::after as after_now;
 
-/// Most peers whose connections are kept although nobody holds a [`Channel`] to them. When there are more, all of these
-/// connections are closed.
+/// The maximum number of peers whose connections are kept although nobody holds a [`Channel`] to them. When
+/// there are more, all of these connections are closed.
 pub const MAX_UNHELD: usize = 64;
 
-/// Most connections that a request is tried on. It is retried only if it certainly was not processed.
+/// The maximum number of connections that a request is tried on. A request is retried only if it certainly
+/// was not processed.
 const MAX_TRIES: u32 = 3;
 
 /// What a request is about. Each class has a connection of its own, so that consensus never waits behind a snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Class {
-    /// What leadership depends on: votes, heartbeats, entries of the log.
+    /// The traffic that leadership depends on: votes, heartbeats and log entries.
     Consensus,
-    /// Requests that were forwarded, steps.
+    /// Forwarded requests and steps.
     Request,
     /// Snapshots, blobs.
     Bulk,
 }
 
-/// The peers that this member talks to. Cheap to clone; connects to nobody by itself.
+/// The peers that this member talks to. It is cheap to clone, and opens connections only on demand.
 #[derive(Clone)]
 pub struct Peers(Arc<Shared>);
 
@@ -63,8 +64,8 @@ impl Peers {
         Self(Arc::new(Shared { endpoint, resolver, options, channels: Mutex::default() }))
     }
 
-    /// The channel to the member at `address`. If `member` is given, nobody else is accepted there. Connects with the first
-    /// request.
+    /// Returns the channel to the member at `address`. If `member` is given, any other member at that address
+    /// is refused. The channel connects on its first request.
     pub fn channel(&self, address: &Address, member: Option<&MemberName>) -> Channel {
         let mut channels = self.0.channels.lock();
         let key = (address.clone(), member.cloned());
@@ -93,14 +94,16 @@ impl Peers {
         channel
     }
 
-    /// Lets go of the connections to `address`, as when its member was removed. Requests under way go on.
+    /// Drops the connections to `address`, for example after its member was removed. Requests in flight
+    /// continue.
     pub fn forget(&self, address: &Address) {
         let mut channels = self.0.channels.lock();
         channels.retain(|(other, _), _| other != address);
     }
 }
 
-/// The way to one peer: a connection for each [`Class`], made when it is needed, and again when it is lost. Cheap to clone.
+/// A channel to one peer. It has a connection for each [`Class`], which is opened on demand and reopened
+/// after it is lost. Cheap to clone.
 #[derive(Clone)]
 pub struct Channel(Arc<Inner>);
 
@@ -138,8 +141,9 @@ impl Call {
         self
     }
 
-    /// How long it may take, connecting included. For [`Channel::open`] this is the time until the reply begins, and then the
-    /// time for each of its pieces. It includes sending as much of a streamed body as the peer needs for its reply.
+    /// Sets the time limit of the request, which includes connecting. For [`Channel::open`], the limit
+    /// applies to the wait for the start of the reply, and then to each piece of the reply. It includes
+    /// sending as much of a streamed body as the peer needs for its reply.
     #[must_use]
     pub fn deadline(mut self, deadline: Duration) -> Self {
         self.deadline = deadline;
@@ -153,7 +157,8 @@ impl Call {
         self
     }
 
-    /// Connects at once, even if the last attempt failed a moment ago: for when there is news of the peer.
+    /// Makes the request connect at once, even if the last attempt failed a moment ago. Use this when there
+    /// is a sign that the peer is back.
     #[must_use]
     pub fn urgent(mut self) -> Self {
         self.urgent = true;
@@ -164,7 +169,7 @@ impl Call {
 /// The beginning of an answer.
 #[derive(Debug)]
 pub struct Reply {
-    /// Who answers.
+    /// The peer that replied.
     pub peer: Arc<PeerIdentity>,
     /// The body of the answer. Dropping it tells the peer to stop.
     pub body: Body,
@@ -183,10 +188,11 @@ impl std::fmt::Debug for Channel {
 }
 
 impl Channel {
-    /// Asks, and waits for the whole answer. Dropping the future withdraws the request.
+    /// Sends a request and waits for the whole reply. Dropping the future cancels the request.
     ///
     /// # Errors
-    /// Whatever kept the peer from answering; [`PeerError::certainly_not_processed`] says whether to ask again.
+    /// Fails if the peer does not reply. [`PeerError::certainly_not_processed`] tells whether a retry is
+    /// safe.
     pub async fn call(&self, class: Class, call: Call) -> Result<Bytes, PeerError> {
         let after = call.deadline;
         let deadline = after_now(after);
@@ -195,7 +201,7 @@ impl Channel {
         timeout_at(deadline, reply.body.bytes()).await.map_err(late)?
     }
 
-    /// Asks, and returns when the answer begins; its body may be read piece by piece.
+    /// Sends a request and returns as soon as the reply begins. The body can then be read piece by piece.
     ///
     /// # Errors
     /// As [`Channel::call`].
@@ -212,7 +218,7 @@ impl Channel {
         self.0.dialer.tunnel().await
     }
 
-    /// Who answers on this channel; `None` while there is no connection.
+    /// Returns the identity of the connected peer, or `None` while there is no connection.
     pub fn peer(&self) -> Option<Arc<PeerIdentity>> {
         self.0.slots.iter().find_map(|slot| slot.connected()).map(|connection| connection.peer)
     }
@@ -229,7 +235,7 @@ impl Channel {
         }
     }
 
-    /// Sends the request until one connection has taken it.
+    /// Sends the request, retrying until a connection has accepted it.
     async fn exchange(
         &self,
         class: Class,

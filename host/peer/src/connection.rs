@@ -8,12 +8,13 @@ use crate::error::Refusal;
 pub const MAX_PATH_BYTES: usize = 1024;
 /// Longest message of a refusal, in bytes.
 pub const MAX_MESSAGE_BYTES: usize = 4096;
-/// Largest list of headers: ours are five short ones and a path.
+/// The maximum size of a header list. Our messages have five short headers and a path.
 pub(crate) const MAX_HEADER_BYTES: u32 = 8 * 1024;
-/// Largest frame that is accepted: four records of TLS. Larger ones make small requests on the connection wait.
+/// The maximum size of an accepted frame, which is four TLS records. Larger frames would delay small requests
+/// on the same connection.
 pub(crate) const MAX_FRAME_BYTES: u32 = 64 * 1024;
-/// What a sender may send ahead of the reader on one stream, and on all streams of a connection together: 1 MiB fills
-/// 10 Gbit/s at a round trip of 0.8 ms, and bounds what a connection may hold in memory.
+/// The flow-control windows for one stream and for a whole connection. 1 MiB saturates 10 Gbit/s at a round
+/// trip of 0.8 ms. The windows also bound the memory that a connection may hold.
 pub(crate) const STREAM_WINDOW_BYTES: u32 = 1024 * 1024;
 pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 4 * 1024 * 1024;
 
@@ -30,20 +31,20 @@ pub(crate) fn status(refusal: Refusal) -> StatusCode {
     found.map_or(StatusCode::INTERNAL_SERVER_ERROR, |(_, status)| *status)
 }
 
-/// What a status other than OK stands for.
+/// Converts a status other than OK into a refusal.
 pub(crate) fn refusal(status: StatusCode) -> Refusal {
     let found = STATUS.iter().find(|(_, candidate)| *candidate == status);
     found.map_or(Refusal::Failed, |(refusal, _)| *refusal)
 }
 
-/// Whether a path may stand in a request: `/` and visible ASCII.
+/// Returns whether a path is valid in a request. It must begin with `/` and consist of visible ASCII.
 pub(crate) fn is_path(path: &str) -> bool {
     path.starts_with('/')
         && path.len() <= MAX_PATH_BYTES
         && path.bytes().all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'?' | b'#'))
 }
 
-/// The chain of causes in one line: hyper's own text seldom says what happened.
+/// Formats the chain of causes as one line, because hyper's own message seldom explains what happened.
 pub(crate) fn reason(error: &(dyn std::error::Error + 'static)) -> String {
     let mut parts: Vec<String> = Vec::new();
     let mut next = Some(error);

@@ -1,4 +1,4 @@
-//! How members prove themselves: a shared secret, or certificate files.
+//! The credentials with which members authenticate: a shared secret, or certificate files.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -12,15 +12,16 @@ use crate::certificates::{CertificatePaths, Files, digest, mutual};
 use crate::error::{PeerError, refused};
 use crate::tls::{Tls, anybody};
 
-/// Shortest secret, in bytes. Whoever takes over a member's address sees a keyed hash, and can test guesses of the secret
-/// against it offline. So a secret must be drawn at random and not be a word.
+/// The minimum length of a secret in bytes. An attacker who takes over a member's address sees a keyed hash,
+/// and can test guesses of the secret against it offline. A secret must therefore be random and not a word.
 pub const MIN_SECRET_BYTES: usize = 16;
 
-/// A new connection looks for changed files if the last look is at least this old: long enough to cost nothing, far shorter
-/// than anybody waits after replacing a certificate.
+/// A new connection checks for changed files if the last check is at least this old. The interval is long
+/// enough to make the cost negligible, and far shorter than anybody would wait after replacing a certificate.
 const RECHECK: Duration = Duration::from_secs(1);
 
-/// What this member proves itself with. Cheap to clone; never shows a secret.
+/// The credentials with which this member authenticates. Cheap to clone. Formatting them never reveals a
+/// secret.
 #[derive(Clone)]
 pub struct Credentials(Arc<Kind>);
 
@@ -54,8 +55,8 @@ impl Credentials {
         Self::from_secrets(secret, None)
     }
 
-    /// Like [`Credentials::from_secret`], and members that know only the `previous` secret are trusted too. So one rolling restart
-    /// replaces the secret.
+    /// Like [`Credentials::from_secret`], but also trusts members that know only the `previous` secret. This
+    /// allows replacing the secret with one rolling restart.
     ///
     /// # Errors
     /// As [`Credentials::from_secret`].
@@ -65,7 +66,8 @@ impl Credentials {
         Ok(Self(Arc::new(Kind::Secret(Arc::new(tls)))))
     }
 
-    /// The credentials with which workers and members prove themselves to each other. They never admit anybody as a member.
+    /// Creates the credentials with which workers and members authenticate each other. They never admit a
+    /// peer as a member.
     ///
     /// # Errors
     /// As [`Credentials::from_secret`].
@@ -142,7 +144,7 @@ fn with_secrets(whose: &str, label: &[u8], secret: &[u8], previous: Option<&[u8]
         mac.update(label);
         keys.push(mac.finalize().into_bytes().into());
     }
-    // A certificate that says nothing: strangers see it.
+    // The certificate contains no information, because unauthenticated clients can see it.
     let key = KeyPair::generate().map_err(|error| unusable(&error))?;
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();

@@ -27,13 +27,13 @@ use crate::name::MemberName;
 use crate::time::after;
 use crate::tls::{Key, TUNNEL_ALPN, Tls};
 
-/// Most addresses of one name that are tried.
+/// The maximum number of a name's addresses that are tried.
 pub const MAX_RESOLVED: usize = 8;
 
 /// How to connect. The defaults fit members in one region.
 #[derive(Debug, Clone)]
 pub struct ClientOptions {
-    /// Timeout of one attempt, from the name to HTTP/2.
+    /// The timeout of one connection attempt, from resolving the name to the end of the HTTP/2 handshake.
     pub connect_timeout: Duration,
     /// Wait after the first failed attempt. It doubles with each further failure, and is shortened at random by at most half.
     pub backoff: Duration,
@@ -67,7 +67,8 @@ pub(crate) struct Dialer {
     pub(crate) target: Arc<str>,
 }
 
-/// A connection that both sides have proved themselves on. Ends when the last clone is dropped and its requests are done.
+/// A connection on which both sides have authenticated. It closes when the last clone is dropped and its
+/// requests are done.
 #[derive(Clone)]
 pub(crate) struct Connection {
     number: u64,
@@ -90,7 +91,7 @@ static NUMBERS: AtomicU64 = AtomicU64::new(0);
 /// How long a lookup may take if the peer can be reached without it.
 const LOOKUP_PATIENCE: Duration = Duration::from_secs(1);
 
-/// A stream on which both sides have proved themselves, and who is at its other end.
+/// A stream on which both sides have authenticated, and the identity of the peer.
 type Proved = (TlsStream<TcpStream>, PeerIdentity);
 
 impl Dialer {
@@ -153,7 +154,7 @@ impl Dialer {
         let unreachable =
             |error: std::io::Error| self.error(ErrorKind::Unreachable(format!("{error} ({address})")));
         let stream = self.within(end, CONNECTING, TcpStream::connect(address)).await?.map_err(unreachable)?;
-        // Without it everything still works, but slower.
+        // Ignore a failure. Without this option, the connection is only slower.
         let _ = stream.set_nodelay(true);
         let connector = TlsConnector::from(Arc::clone(&keyed.0.client));
         // This name is neither sent nor checked: `handshake` checks whose certificate it is.
@@ -213,7 +214,7 @@ impl Dialer {
 
 fn tls_failure(error: &std::io::Error) -> ErrorKind {
     match error.get_ref().and_then(|inner| inner.downcast_ref()) {
-        // Every member offers the protocol of members, so this answers a worker.
+        // Every member supports the protocol between members, so only a worker can get this alert.
         Some(rustls::Error::AlertReceived(rustls::AlertDescription::NoApplicationProtocol)) => {
             ErrorKind::NoWorkers
         }

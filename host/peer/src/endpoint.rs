@@ -5,11 +5,12 @@ use std::sync::Arc;
 use crate::credentials::Credentials;
 use crate::identity::LocalMember;
 
-/// Who this member is and what it proves it with; the same for calling and for answering. Cheap to clone.
+/// This member's identity and credentials, which are used for both outgoing and incoming connections. Cheap
+/// to clone.
 #[derive(Debug, Clone)]
 pub struct Endpoint {
-    /// Who it is.
+    /// The member's identity.
     pub member: Arc<LocalMember>,
-    /// What it proves it with.
+    /// The credentials that prove the identity.
     pub credentials: Credentials,
 }

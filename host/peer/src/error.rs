@@ -1,4 +1,5 @@
-//! The one error of this crate: which peer, where, what, and whether the request may be sent again.
+//! The error type of this crate. It names the peer and its address, the kind of failure, and whether the
+//! request may be sent again.
 
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ pub(crate) const CONNECTING: &str = "connecting";
 /// Cheap to clone: several requests may wait for the connection that failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub struct PeerError {
-    /// Whom it concerns, as `peer b at b.example:4321`; empty where no peer is concerned.
+    /// The affected peer, such as `peer b at b.example:4321`. Empty if the error concerns no peer.
     target: Box<str>,
     kind: Box<ErrorKind>,
 }
@@ -41,21 +42,21 @@ pub enum ErrorKind {
     /// The host's name has no address.
     #[error("its name does not resolve: {0}")]
     Unresolved(String),
-    /// Nobody answers there.
+    /// No connection to the address could be made.
     #[error("cannot connect: {0}")]
     Unreachable(String),
     /// Connecting took too long.
     #[error("no connection within {after:?}: it got no further than {stage}")]
     ConnectTimeout {
-        /// The time that it had.
+        /// The timeout.
         after: Duration,
-        /// What was being done.
+        /// The stage that timed out.
         stage: &'static str,
     },
-    /// The TLS handshake failed: no TLS there, or a certificate that does not hold.
+    /// The TLS handshake failed, because the peer does not use TLS or a certificate is invalid.
     #[error("TLS failed: {0}")]
     Tls(String),
-    /// The other side closed the connection without a word, as it does to strangers.
+    /// The other side closed the connection without a response, as it does to unauthenticated peers.
     #[error(
         "it closed the connection without an answer: it does not accept this host's certificate or secret (CLUSTER_SECRET, \
          or WORKER_SECRET on a worker), is overloaded by others, or is no member of a cluster"
@@ -90,9 +91,9 @@ pub enum ErrorKind {
     /// No version of the protocol is spoken by both.
     #[error("it speaks protocol {theirs}, this member speaks {ours}; upgrade the older one")]
     Version {
-        /// What this member speaks.
+        /// The versions that this member supports.
         ours: Protocol,
-        /// What the peer speaks.
+        /// The versions that the peer supports.
         theirs: Protocol,
     },
     /// The peer belongs to another cluster.
@@ -105,21 +106,21 @@ pub enum ErrorKind {
         /// The peer's.
         theirs: Uuid,
     },
-    /// Somebody else lives at the address.
+    /// A different member runs at the address.
     #[error("member `{found}` answers there, not `{expected}`")]
     OtherMember {
-        /// Who was asked for.
+        /// The member that was expected.
         expected: MemberName,
-        /// Who answered.
+        /// The member that answered.
         found: MemberName,
     },
-    /// The peer serves as many connections as it may.
+    /// The peer has reached its limit of connections.
     #[error("it has too many connections")]
     TooManyConnections,
     /// No answer within the request's deadline.
     #[error("no answer within {after:?}{}", if *.sent { "" } else { "; the request was not sent" })]
     Deadline {
-        /// The time that the request had.
+        /// The request's time limit.
         after: Duration,
         /// Whether the peer may have seen the request.
         sent: bool,
@@ -151,18 +152,18 @@ pub enum ErrorKind {
     },
 }
 
-/// Why a peer does not do what it is asked.
+/// The reason why a peer refuses a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Refusal {
     /// It knows no such path.
     UnknownPath,
-    /// The request makes no sense to it.
+    /// The request is malformed or not valid.
     Invalid,
     /// The body is larger than this path accepts.
     TooLarge,
-    /// Not now; nothing was done.
+    /// The peer cannot handle the request now, and has done nothing.
     Busy,
-    /// It tried and failed; something may have been done.
+    /// The peer tried and failed. The request may have had an effect.
     Failed,
 }
 
@@ -187,7 +188,7 @@ impl PeerError {
         Self { target: target.into(), kind: Box::new(kind) }
     }
 
-    /// Names the peer, unless that was done before.
+    /// Adds the peer's name to the error, unless the error already has one.
     pub(crate) fn about(mut self, target: &str) -> Self {
         if self.target.is_empty() {
             self.target = target.into();
@@ -200,7 +201,7 @@ impl PeerError {
         &self.kind
     }
 
-    /// Whether the peer certainly did not act on the request, so that sending it again cannot do a thing twice.
+    /// Returns whether the peer certainly did not act on the request, so that a retry cannot apply it twice.
     ///
     /// False means that this is unknown, not that the peer acted.
     pub fn certainly_not_processed(&self) -> bool {

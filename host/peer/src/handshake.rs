@@ -7,9 +7,9 @@
 //! server → client   verdict, introduction of the server, tag
 //! client → server   tag                                              HTTP/2 follows at once
 //! ```
-//! The key comes from the cluster's secret. A man in the middle has two TLS sessions with two exporters, and can make a valid
-//! tag for neither. With certificates, TLS has proved who is there: the key is all zeros, and the tags only confirm that both
-//! sides saw the same messages.
+//! The key is derived from the cluster's secret. A man in the middle has two TLS sessions with two exporters,
+//! and can make a valid tag for neither. With certificates, TLS has already authenticated the peer. Then the
+//! key is all zeros, and the tags only confirm that both sides saw the same messages.
 //!
 //! While a secret is rotated, the server accepts either key and answers with the one that the client used.
 
@@ -29,7 +29,7 @@ use crate::tls::{Key, Tls};
 
 const TAG_BYTES: usize = 32;
 
-/// The server's answer to a client that has proved itself. The number is what is sent.
+/// The server's response to an authenticated client. The discriminant is the byte that is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Verdict {
     Welcome = 0,
@@ -47,13 +47,13 @@ impl Verdict {
     }
 }
 
-/// Whom a client asked for.
+/// The peer that a client wants to reach.
 pub(crate) struct Asked<'a> {
     pub(crate) host: &'a str,
     pub(crate) member: Option<&'a MemberName>,
 }
 
-/// One TLS session, and what was said in it.
+/// One TLS session, with the transcript of the handshake messages so far.
 struct Session {
     key: [u8; 64],
     exporter: [u8; 32],
@@ -85,10 +85,10 @@ impl Session {
 const HELLO: &[u8; 6] = b"hello ";
 const ANSWER: &[u8; 6] = b"answer";
 const ACCEPT: &[u8; 6] = b"accept";
-/// RFC 9266: what binds other protocols to a TLS 1.3 session.
+/// The exporter label of RFC 9266, which binds other protocols to a TLS 1.3 session.
 const EXPORTER_LABEL: &[u8] = b"EXPORTER-Channel-Binding";
 
-/// Proves this member to the server, then checks the server's proof.
+/// Authenticates this member to the server, then checks the server's proof.
 pub(crate) async fn as_client<S: AsyncRead + AsyncWrite + Unpin>(
     stream: &mut client::TlsStream<S>,
     (tls, key): (&Tls, &Key),
@@ -132,7 +132,7 @@ pub(crate) async fn as_client<S: AsyncRead + AsyncWrite + Unpin>(
         }
         Verdict::TooManyConnections => return Err(PeerError::new(ErrorKind::TooManyConnections)),
     }
-    // Not flushed by itself: it travels with the first bytes of HTTP/2.
+    // The last tag is not flushed, so that it travels with the first bytes of HTTP/2.
     stream
         .write_all(&session.tag(ACCEPT, &[]).finalize().into_bytes())
         .await
@@ -140,7 +140,8 @@ pub(crate) async fn as_client<S: AsyncRead + AsyncWrite + Unpin>(
     Ok(theirs.into_identity(protocol, address))
 }
 
-/// Checks the client's proof, and only then proves this member to it. `admit` takes a place among the connections.
+/// Checks the client's proof, and only then authenticates this member to the client. `admit` reserves a
+/// connection slot.
 pub(crate) async fn as_server<S: AsyncRead + AsyncWrite + Unpin, P>(
     stream: &mut server::TlsStream<S>,
     tls: &Tls,
@@ -182,7 +183,7 @@ pub(crate) async fn as_server<S: AsyncRead + AsyncWrite + Unpin, P>(
     let (protocol, place) = match agreed {
         Ok(agreed) => agreed,
         Err(error) => {
-            // Close TLS in good order, so that the verdict is not lost with the connection.
+            // Shut TLS down cleanly, so that the verdict is not lost when the connection closes.
             let _ = stream.shutdown().await;
             return Err(error);
         }
@@ -192,8 +193,8 @@ pub(crate) async fn as_server<S: AsyncRead + AsyncWrite + Unpin, P>(
     Ok((theirs.into_identity(protocol, address), place))
 }
 
-/// What both sides check of each other. `certificate` is `None` if a secret is the proof, and `Some(None)` if a certificate
-/// was required and did not come.
+/// Runs the checks that both sides make of each other, and returns the common protocol version. `certificate`
+/// is `None` if a secret is the proof, and `Some(None)` if a certificate was required but not presented.
 fn agree(
     ours: &Introduction,
     theirs: &Introduction,
@@ -235,7 +236,8 @@ fn first_label(host: &str) -> &str {
     host.split('.').next().unwrap_or(host)
 }
 
-/// A connection that ends in the handshake was refused, silently or with an alert of TLS.
+/// Converts an I/O error during the handshake. It means that the peer refused the connection, either silently
+/// or with a TLS alert.
 fn closed(error: &std::io::Error) -> PeerError {
     let tls = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
     PeerError::new(match tls {

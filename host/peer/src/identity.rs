@@ -1,4 +1,4 @@
-//! Who the members are, and how that is written in the handshake.
+//! The identities of members, and their encoding in the handshake.
 
 use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
@@ -26,7 +26,7 @@ impl FromStr for MemberName {
     }
 }
 
-/// The most members whose addresses are remembered. When there are more, all are forgotten.
+/// The maximum number of members whose addresses are remembered. When there are more, all are forgotten.
 const MAX_CALLERS: usize = 1024;
 
 /// This member, as it introduces itself to others.
@@ -44,7 +44,8 @@ pub struct LocalMember {
 }
 
 impl LocalMember {
-    /// A member that belongs to no cluster yet. `incarnation` stands for the disk, `node_id` for the member in Raft.
+    /// Creates a member that belongs to no cluster yet. `incarnation` identifies its disk, and `node_id`
+    /// identifies it in Raft.
     pub fn new(name: MemberName, node_id: u64, incarnation: Uuid, protocol: Protocol) -> Self {
         Self {
             name,
@@ -63,10 +64,11 @@ impl LocalMember {
         self.oldest_dialed.fetch_max(version, Ordering::Relaxed);
     }
 
-    /// Joins a cluster. From now on new connections are only for its members, and for those of no cluster yet.
+    /// Joins a cluster. From now on, new connections are limited to members of that cluster and to peers that
+    /// have not joined any.
     ///
     /// # Errors
-    /// [`ErrorKind::OtherCluster`] when the member belongs to another one already.
+    /// [`ErrorKind::OtherCluster`] when the member already belongs to another cluster.
     pub fn join(&self, cluster: Uuid) -> Result<(), PeerError> {
         let ours = *self.cluster.get_or_init(|| cluster);
         match ours == cluster {
@@ -85,7 +87,7 @@ impl LocalMember {
         &self.name
     }
 
-    /// Notes the address of a member that has connected and proved itself.
+    /// Records the address of a member that has connected and authenticated.
     pub(crate) fn called_by(&self, peer: &PeerIdentity) {
         let mut callers = self.callers.lock();
         if callers.len() >= MAX_CALLERS {
@@ -118,14 +120,15 @@ impl LocalMember {
     }
 }
 
-/// A peer that has proved itself.
+/// An authenticated peer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerIdentity {
-    /// Its name. Certificates prove it; with a secret, it is only claimed by somebody who knows the secret.
+    /// The peer's name. A certificate proves the name. With a shared secret, any peer that knows the secret
+    /// can claim any name.
     pub name: MemberName,
     /// Its id in Raft.
     pub node_id: u64,
-    /// Its disk.
+    /// The id of the peer's disk.
     pub incarnation: Uuid,
     /// Its cluster; `None` while it has not joined one.
     pub cluster: Option<Uuid>,
@@ -133,7 +136,7 @@ pub struct PeerIdentity {
     pub protocol: u16,
     /// The newest version that the peer speaks, which this member may not know.
     pub newest_protocol: u16,
-    /// Where this connection comes from or leads to.
+    /// The remote address of this connection.
     pub address: SocketAddr,
 }
 
@@ -148,8 +151,9 @@ pub(crate) struct Introduction {
 }
 
 const FORMAT: u8 = 1;
-/// In bytes: format 1, cluster known 1, oldest and newest version 2 each, node 8, incarnation 16, cluster 16, name's length 1,
-/// name 63. Numbers are in network order, the name is padded with zeros.
+/// The size of an introduction. Its fields and their sizes in bytes are: format (1), whether the cluster is
+/// known (1), oldest and newest version (2 each), node id (8), incarnation (16), cluster (16), length of the
+/// name (1) and name (63). Numbers are in network byte order, and the name is padded with zeros.
 pub(crate) const INTRODUCTION_BYTES: usize = 47 + MAX_NAME_BYTES;
 
 impl Introduction {

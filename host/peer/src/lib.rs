@@ -1,8 +1,8 @@
 //! Authenticated connections between the members of a cluster, over one port.
 //!
-//! A member sends another one a request and gets an answer, and both are sure who the other is. The transport is HTTP/2 over
-//! TLS 1.3, with bodies that may be streamed both ways. This crate knows no Raft, no storage and no inquiries: only its users
-//! know what paths and bodies mean.
+//! A member sends another one a request and gets an answer, and both sides are authenticated. The transport
+//! is HTTP/2 over TLS 1.3, with bodies that may be streamed both ways. This crate knows no Raft, no storage
+//! and no inquiries: only its users know what paths and bodies mean.
 //!
 //! # In short
 //! ```no_run
@@ -35,16 +35,18 @@
 //! ```
 //!
 //! # Who is a member
-//! A member either knows the cluster's secret ([`Credentials::from_secret`]), or has a certificate of the cluster's authority
-//! for the name that it claims ([`Credentials::from_files`]). `handshake` says how that is proved, and why there can be no man
-//! in the middle. With a secret, a member could claim the name of another; with certificates it cannot.
+//! A member either knows the cluster's secret ([`Credentials::from_secret`]), or has a certificate from the
+//! cluster's certificate authority for the name that it claims ([`Credentials::from_files`]). `handshake`
+//! explains how that is proved, and why there can be no man in the middle. With a secret, a member could
+//! claim the name of another; with certificates it cannot.
 //!
-//! Strangers get no answer beyond TLS, which shows them a certificate without a name (with certificate files: the member's own).
-//! Their connections are closed after [`ServerOptions::handshake_timeout`], and the oldest earlier if there are too many.
+//! Unauthenticated clients (strangers) get no answer beyond TLS, which shows them a certificate without a
+//! name (with certificate files: the member's own). Their connections are closed after
+//! [`ServerOptions::handshake_timeout`], and the oldest are closed sooner if there are too many.
 //!
-//! Two risks remain. Strangers can make a member do the work of TLS handshakes: a network policy should let only members reach
-//! the port. And whoever takes over a member's address learns the caller's name, and can test guesses of the secret against what
-//! the caller sends: the secret should be drawn at random.
+//! Two risks remain. Strangers can make a member do the work of TLS handshakes, so a network policy should
+//! let only members reach the port. An attacker who takes over a member's address learns the caller's name,
+//! and can test guesses of the secret against what the caller sends, so the secret should be random.
 //!
 //! # What callers may rely on
 //! - A peer that is dead, or that a network has cut off, is noticed within [`ClientOptions::ping_interval`] plus
@@ -54,15 +56,16 @@
 //! - Names are resolved for each connection. A member whose name does not resolve is reached at the address that it connected
 //!   from. For each peer and [`Class`] there is one attempt to connect at a time.
 //! - Dropping a request or a body stops the other side; a reader that does not read stops the writer.
-//! - All that comes in is limited: bodies by path and by call, headers to 8 KiB, pieces to 64 KiB, and what is under way on a
-//!   connection to 4 MiB.
+//! - All input is limited: bodies by path and by call, headers to 8 KiB, pieces to 64 KiB, and the data in
+//!   flight on a connection to 4 MiB.
 //! - Two members speak the newest protocol version that both know ([`PeerIdentity::protocol`]).
 //!
 //! # Where to start reading
-//! - `handshake`, `tls`, `credentials`, `certificates`: who it is.
-//! - `server`, `admission`, `rejection_log`: answering. `workers`: answering workers, which are no members.
-//! - `client`, `slot`, `dial`: asking, reconnecting, connecting.
-//! - `body`, `connection`: what both have in common.
+//! - `handshake`, `tls`, `credentials`, `certificates`: authentication.
+//! - `server`, `admission`, `rejection_log`: the server side. `workers`: serving workers, which are not
+//!   members.
+//! - `client`, `slot`, `dial`: sending requests, reconnecting and connecting.
+//! - `body`, `connection`: the parts that client and server share.
 
 mod address;
 mod admission;

@@ -5,17 +5,18 @@ use std::net::SocketAddr;
 
 use tokio::net::{TcpListener, TcpSocket};
 
-/// Most connections that wait to be accepted. The system drops further ones, and their clients try again after a second: with
-/// the usual 128, one fast client could keep all others waiting.
+/// The maximum number of connections that wait to be accepted. The system drops further connections, and
+/// their clients retry after a second. With the usual backlog of 128, one fast client could keep all others
+/// waiting.
 const BACKLOG: u32 = 4096;
 
-/// Listen on an address.
+/// Listens on an address.
 ///
 /// # Errors
-/// When it is taken, or is not one of this machine.
+/// Fails if the address is in use or does not belong to this machine.
 pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    // As `TcpListener::bind` does, so that a host starts again at once.
+    // `TcpListener::bind` sets this option too. It lets a restarted host bind the address at once.
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)

@@ -10,7 +10,7 @@ use crate::error::{ErrorKind, PeerError, Refusal};
 /// A request of a peer.
 #[derive(Debug)]
 pub struct Request {
-    /// What is asked, as `/raft/append`.
+    /// The path of the request, such as `/raft/append`.
     pub path: String,
     /// The body; at most [`crate::Handler::max_body_bytes`] of the path.
     pub body: Body,
@@ -21,12 +21,13 @@ pub struct Request {
 pub struct Response(Result<Payload, (Refusal, String)>);
 
 impl Response {
-    /// The request was done.
+    /// Creates a successful response.
     pub fn ok(body: impl Into<Payload>) -> Self {
         Self(Ok(body.into()))
     }
 
-    /// The request was not done. The message is for the peer's operator, and is cut after [`crate::MAX_MESSAGE_BYTES`].
+    /// Creates a refusal. The message is for the peer's operator, and is truncated to
+    /// [`crate::MAX_MESSAGE_BYTES`].
     pub fn refuse(refusal: Refusal, message: impl Into<String>) -> Self {
         Self(Err((refusal, message.into())))
     }

@@ -1,4 +1,5 @@
-//! Logs connections that were turned away: enough to find a wrong secret, too little for strangers to fill a disk.
+//! Logs rejected connections. The log has enough detail to diagnose a wrong secret, and is rate-limited so
+//! that strangers cannot fill a disk.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -10,12 +11,12 @@ use crate::error::{ErrorKind, PeerError};
 /// Least time between two warnings.
 const PAUSE: Duration = Duration::from_secs(10);
 
-/// Counts those who were turned away since the last warning.
+/// Counts the connections that were rejected since the last warning.
 #[derive(Debug, Default)]
 pub(crate) struct RejectionLog(Mutex<(u64, Option<Instant>)>);
 
 impl RejectionLog {
-    /// A peer did not prove itself, or is no member to talk to.
+    /// Logs a peer that failed to authenticate, or that this member must not talk to.
     pub(crate) fn turned_away(&self, address: SocketAddr, error: &PeerError) {
         let why = match error.kind() {
             ErrorKind::Unproven => {

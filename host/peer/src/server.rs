@@ -1,4 +1,4 @@
-//! Answering: who may connect, how much may be asked, and how it ends.
+//! The server side: authentication of connections, limits on requests, and shutdown.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -37,8 +37,8 @@ pub trait Handler: Send + Sync + 'static {
     /// How large the body of a request with this path may be, in bytes; `None` if there is no such path.
     fn max_body_bytes(&self, path: &str) -> Option<u64>;
 
-    /// Answers a request. The future is dropped when the peer withdraws the request or is gone, so what must not stop half-way
-    /// belongs into a task of its own.
+    /// Answers a request. The future is dropped when the peer cancels the request or disconnects, so work
+    /// that must not stop half-way belongs in a separate task.
     fn handle(&self, peer: &PeerIdentity, request: Request) -> impl Future<Output = Response> + Send;
 
     /// The handler of workers; `None` while this member accepts none.
@@ -50,13 +50,15 @@ pub trait Handler: Send + Sync + 'static {
 /// Bounds of a server. The defaults fit a cluster of a few dozen members.
 #[derive(Debug, Clone)]
 pub struct ServerOptions {
-    /// Most connections at a time whose peer has not proved itself. When there are more, the oldest are closed.
+    /// The maximum number of concurrent connections whose peer has not authenticated. When there are more,
+    /// the oldest are closed.
     pub max_strangers: usize,
-    /// Most of these from one address (one /64 of IPv6).
+    /// The maximum number of unauthenticated connections from one IPv4 address or one IPv6 /64.
     pub max_strangers_per_source: usize,
-    /// How long a connection may take to prove itself.
+    /// How long a peer may take to authenticate.
     pub handshake_timeout: Duration,
-    /// Most connections at a time whose peer has proved itself. Workers may have as many again, beside their tunnels.
+    /// The maximum number of concurrent authenticated connections. Workers have a separate limit of the same
+    /// size, which does not count their tunnels.
     pub max_connections: usize,
     /// Requests at a time on one connection; more of them wait at the sender.
     pub max_requests_per_connection: u32,
@@ -66,8 +68,9 @@ pub struct ServerOptions {
     pub ping_interval: Duration,
     /// How long the answer to a ping may take.
     pub ping_timeout: Duration,
-    /// A connection takes no more requests after this time, or up to half of it earlier, at random. So its peer has to prove
-    /// itself again. Requests under way may take as long again.
+    /// The age after which a connection accepts no more requests, so that its peer has to authenticate again.
+    /// Each connection's limit is shortened at random by up to half. Requests in flight then get another
+    /// `max_age` to finish.
     pub max_age: Duration,
     /// How long requests may take to finish after the server was told to shut down.
     pub drain_timeout: Duration,
@@ -101,11 +104,11 @@ struct Server<H> {
     shutdown: watch::Receiver<bool>,
 }
 
-/// How long accepting rests when the operating system has no more sockets to give.
+/// How long to pause accepting when the operating system has run out of sockets.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Answers peers on `listener` until `shutdown` completes and the requests under way are done, or
-/// [`ServerOptions::drain_timeout`] is over. Dropping the future breaks everything off at once.
+/// Serves peers on `listener` until `shutdown` completes. Then waits for the requests in flight, for at most
+/// [`ServerOptions::drain_timeout`]. Dropping the future aborts everything at once.
 pub async fn serve<H: Handler>(
     listener: TcpListener,
     endpoint: &Endpoint,
@@ -166,7 +169,7 @@ pub async fn serve<H: Handler>(
     connections.shutdown().await;
 }
 
-/// A connection whose peer has proved itself.
+/// A connection whose peer has authenticated.
 struct Proved {
     stream: TlsStream<TcpStream>,
     peer: PeerIdentity,
@@ -180,11 +183,11 @@ fn is_tunnel(stream: &TlsStream<TcpStream>) -> bool {
 }
 
 impl<H: Handler> Server<H> {
-    /// From a TCP connection to a peer that has proved itself.
+    /// Runs the TLS handshake on a new TCP connection, and authenticates the peer.
     async fn prove(self: Arc<Self>, stream: TcpStream, address: SocketAddr) -> Result<Proved, PeerError> {
         let limit = self.options.handshake_timeout;
         let proof = async {
-            // Without it everything still works, but slower.
+            // Ignore a failure. Without this option, the connection is only slower.
             let _ = stream.set_nodelay(true);
             let failed = |error: io::Error| PeerError::new(ErrorKind::Tls(error.to_string()));
             let begun = LazyConfigAcceptor::new(Acceptor::default(), stream).await.map_err(failed)?;

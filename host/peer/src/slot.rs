@@ -1,4 +1,4 @@
-//! One connection that is made when it is needed, by one attempt at a time.
+//! One connection that is opened on demand, with only one connection attempt at a time.
 
 use std::mem::discriminant;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ type Attempt = Shared<BoxFuture<'static, Result<Connection, PeerError>>>;
 enum State {
     /// Never connected, or not any more.
     Idle,
-    /// All who need the connection wait for the same attempt.
+    /// An attempt is in progress. All requests that need the connection wait for it.
     Connecting(Attempt),
     Connected(Connection),
     /// The last `attempts` attempts failed; the next one is due at `next`.
@@ -38,8 +38,9 @@ impl Slot {
         Arc::new(Self { dialer, state: Mutex::new(State::Idle) })
     }
 
-    /// The connection, made if there is none. After a failure the next attempt is delayed, unless this request is urgent. If it
-    /// would begin after the request's `deadline`, the last failure is returned at once.
+    /// Returns the connection, and opens it if there is none. After a failure the next attempt is delayed,
+    /// unless this request is urgent. If that attempt would begin after the request's `deadline`, the last
+    /// failure is returned at once.
     pub(crate) async fn connection(
         self: &Arc<Self>,
         urgent: bool,
@@ -50,7 +51,8 @@ impl Slot {
                 let mut state = self.lock();
                 match &*state {
                     State::Connected(connection) if connection.is_usable() => return Ok(connection.clone()),
-                    // An attempt that is over but left this state was broken off, and is replaced below.
+                    // If a finished attempt left this state behind, the attempt was aborted. It is replaced
+                    // below.
                     State::Connecting(attempt) if attempt.peek().is_none() => Err(attempt.clone()),
                     State::Failed { next, error, .. } if !urgent && *next > Instant::now() => {
                         if *next >= deadline {
@@ -76,7 +78,7 @@ impl Slot {
         }
     }
 
-    /// No request shall use this connection any more.
+    /// Stops further requests from using this connection.
     pub(crate) fn discard(&self, connection: &Connection) {
         let mut state = self.lock();
         if matches!(&*state, State::Connected(current) if current.is_same(connection)) {

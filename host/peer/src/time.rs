@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Replaces longer times, which could overflow.
+/// The cap on durations, because longer ones could overflow.
 const NEVER: Duration = Duration::from_secs(30 * 365 * 24 * 3600);
 
-/// The moment when `time` is over, however long it is.
+/// Returns the instant `time` from now. Very long durations are capped and cannot overflow.
 pub(crate) fn after(time: Duration) -> Instant {
     Instant::now() + time.min(NEVER)
 }

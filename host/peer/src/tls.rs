@@ -1,4 +1,5 @@
-//! TLS 1.3, each connection on its own: no resumption, no early data, no name of a server in the clear.
+//! The TLS 1.3 configuration. Connections are independent of each other, with no resumption and no early
+//! data. No server name is sent in the clear.
 
 use std::sync::Arc;
 
@@ -13,18 +14,18 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 
 use crate::error::{PeerError, refused};
 
-/// Keeps connections of members from being mistaken for those of another protocol whose certificates come from the same
-/// authority.
+/// The ALPN protocol of members. It keeps their connections from being mistaken for those of another protocol
+/// whose certificates come from the same certificate authority.
 const ALPN: &[u8] = b"inquisitor-peer";
-/// A worker's requests about steps.
+/// The ALPN protocol for a worker's requests about steps.
 pub(crate) const WORKER_ALPN: &[u8] = b"inquisitor-worker";
-/// A worker's tunnel to the API.
+/// The ALPN protocol for a worker's tunnel to the API.
 pub(crate) const TUNNEL_ALPN: &[u8] = b"inquisitor-tunnel";
 
 /// The key of the proof that follows TLS.
 pub(crate) type Key = [u8; 32];
 
-/// Both roles of TLS, and the keys for the proof after it.
+/// The client and server TLS configurations, and the keys for the proof that follows the TLS handshake.
 #[derive(Clone)]
 pub(crate) struct Tls {
     pub(crate) client: Arc<ClientConfig>,
@@ -34,7 +35,8 @@ pub(crate) struct Tls {
 }
 
 impl Tls {
-    /// `clients` and `servers` decide whose certificates are accepted. `as_client` and `as_server` are this member's own.
+    /// Builds both configurations. The verifiers `clients` and `servers` decide which certificates are
+    /// accepted. `as_client` and `as_server` are this member's own certificate chains.
     pub(crate) fn new(
         clients: Arc<dyn ClientCertVerifier>,
         servers: Arc<dyn ServerCertVerifier>,
@@ -64,7 +66,7 @@ impl Tls {
         Ok(Self { client: Arc::new(client), server: Arc::new(server), keys })
     }
 
-    /// The same for connections from workers to members.
+    /// Adapts the configuration to connections from workers to members.
     pub(crate) fn for_workers(mut self) -> Self {
         Arc::make_mut(&mut self.client).alpn_protocols = vec![WORKER_ALPN.to_vec()];
         Arc::make_mut(&mut self.server).alpn_protocols = vec![WORKER_ALPN.to_vec(), TUNNEL_ALPN.to_vec()];
@@ -81,7 +83,8 @@ impl Tls {
     }
 }
 
-/// TLS that accepts anybody. Membership is proved after it, with one of `keys`.
+/// Builds a TLS configuration that accepts any peer. Membership is proved after the TLS handshake, with one
+/// of `keys`.
 pub(crate) fn anybody(
     certificate: CertificateDer<'static>,
     private: PrivateKeyDer<'static>,
@@ -96,12 +99,13 @@ pub(crate) fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// Only TLS 1.3 is offered, so this is never asked for.
+/// Refuses a TLS 1.2 signature. This is never called, because only TLS 1.3 is offered.
 pub(crate) fn refuse_tls12() -> Result<HandshakeSignatureValid, rustls::Error> {
     Err(rustls::Error::General("members speak TLS 1.3 only".into()))
 }
 
-/// Accepts any certificate whose owner has its key. Who that is, is proved after TLS, and bound to this connection.
+/// Accepts any certificate whose presenter has the private key. The peer's identity is proved after the TLS
+/// handshake, and that proof is bound to this connection.
 #[derive(Debug)]
 struct Anybody(WebPkiSupportedAlgorithms);
 

@@ -15,7 +15,7 @@ use crate::message::{Request, Response};
 
 /// Answers workers.
 pub trait WorkerHandler: Send + Sync + 'static {
-    /// What workers must prove, from [`Credentials::of_workers`].
+    /// The credentials that workers must authenticate with, from [`Credentials::of_workers`].
     fn credentials(&self) -> &Credentials;
 
     /// As [`crate::Handler::max_body_bytes`].
@@ -31,7 +31,7 @@ pub trait WorkerHandler: Send + Sync + 'static {
     fn serve_tunnel(&self, tunnel: Tunnel);
 }
 
-/// A stream from a worker that has proved itself. It carries the HTTP requests of the worker's clients.
+/// A stream from an authenticated worker. It carries the HTTP requests of the worker's clients.
 #[derive(Debug)]
 pub struct Tunnel {
     /// The stream.

@@ -25,7 +25,7 @@ pub enum Origin {
     },
 }
 
-/// A decision of gating, as the ledger keeps it.
+/// An access decision, as the ledger stores it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Access {
     /// What was asked for, as `inquiry.submit`.
@@ -44,8 +44,9 @@ pub struct Access {
     pub allowed: bool,
     /// Why it was refused.
     pub reason: Option<String>,
-    /// How many decisions this entry stands for: 1, except for refusals of callers without a key, which are counted together.
+    /// The number of decisions that this entry represents. It is 1, except that refusals of callers without a
+    /// key are counted together.
     pub count: u32,
-    /// Nanoseconds since the Unix epoch.
+    /// When the decision was made.
     pub at: Timestamp,
 }

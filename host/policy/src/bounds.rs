@@ -11,26 +11,27 @@ use crate::tenant::{DEFAULT_TENANT, Recordings};
 /// How the names of saved secrets begin.
 pub const SECRET_PREFIX: &str = "SAVED_";
 
-/// The tenant of an inquiry, and what that tenant allowed when it was submitted.
+/// The tenant of an inquiry, and the tenant's limits at the time of submission.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Bounds {
     /// The tenant's name.
     pub tenant: String,
     /// Secrets that the manifest may refer to. `None`: all that the host allows.
     pub secrets: Option<BTreeSet<String>>,
-    /// The saved ones among them. The conductor adds them when it reads the inquiry, and they are never written with it.
+    /// The saved secrets among `secrets`. The conductor adds them when it reads the inquiry. They are never
+    /// stored with the inquiry.
     #[serde(skip)]
     pub saved_secrets: SavedSecrets,
-    /// Authorities that the tenant's policy grants by their IP address. `None`: those that the manifest names by their address.
-    /// Only these can lead to the host itself and its cluster.
+    /// The network authorities that the tenant's policy grants by IP address. `None` means those that the
+    /// manifest names by IP address. Only these authorities may lead to the host itself or its cluster.
     #[serde(default)]
     pub addresses: Option<Vec<String>>,
     /// Folders and files of the substrate folder that may be read. `None`: all of it.
     #[serde(default)]
     pub substrate_files: Option<BTreeSet<String>>,
-    /// The most that a call may use.
+    /// The resource limits of a call.
     pub limits: Limits,
-    /// What is kept of what instruments saw.
+    /// How much of the instruments' input is recorded.
     #[serde(default, skip_serializing_if = "Recordings::is_whole")]
     pub recordings: Recordings,
 }

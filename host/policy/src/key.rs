@@ -43,7 +43,7 @@ impl Role {
     }
 }
 
-/// A key as it is kept. Its secret is shown once, to whoever created it.
+/// A key as it is stored. Its secret is shown only once, to the key's creator.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyRecord {
     /// Identifier, public.
@@ -54,9 +54,9 @@ pub struct KeyRecord {
     pub secret_hash: String,
     /// What it may do.
     pub role: Role,
-    /// Its tenant; `None` for a key that stands above tenants.
+    /// The key's tenant, or `None` for a key that is not limited to one tenant.
     pub tenant: Option<String>,
-    /// When it was created, in nanoseconds since the Unix epoch.
+    /// When it was created.
     pub created: Timestamp,
     /// When it stops working by itself.
     pub expires: Option<Timestamp>,

@@ -17,13 +17,14 @@ pub struct PluginRecord {
     pub version: String,
     /// Bytes of the component.
     pub size: u64,
-    /// The tenant that it belongs to; `None` if everybody has it.
+    /// The tenant that owns the plugin, or `None` if all tenants share it.
     pub tenant: Option<String>,
     /// Id of the key that uploaded it.
     pub uploaded_by: String,
-    /// When, in nanoseconds since the Unix epoch.
+    /// When it happened.
     pub uploaded: Timestamp,
-    /// Since data format 9. The log and the state store it after their older fields.
+    /// The registry that the plugin was pulled from, if any. This needs data format 9. The log and the state
+    /// store it after the older fields.
     #[serde(skip)]
     pub pulled: Option<Pulled>,
 }
@@ -35,9 +36,10 @@ pub struct Pulled {
     pub reference: String,
     /// The digest of its OCI manifest, as `sha256:…`.
     pub manifest: String,
-    /// The signatures that speak of this manifest. They are kept, because a policy may get its keys later.
+    /// The signatures that refer to this manifest. They are kept because the signers' keys may be added to a
+    /// policy later.
     pub signatures: Vec<PluginSignature>,
-    /// The signers that a policy knew at that time, for the ledger.
+    /// The signers that a policy recognized when the plugin was pulled. They are written to the ledger.
     pub signers: Vec<String>,
 }
 

@@ -7,8 +7,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// The tenant that always exists: inquiries of keys without a tenant, of `inquisitor run` and of declared manifests that name
-/// none belong to it.
+/// The tenant that always exists. It owns the inquiries from keys without a tenant, from `inquisitor run`,
+/// and from declared manifests that name no tenant.
 pub const DEFAULT_TENANT: &str = "default";
 
 /// The maximum number of tenants.
@@ -23,12 +23,12 @@ pub struct Tenant {
     pub description: String,
     /// What it may do.
     pub policy: Policy,
-    /// When it was created, in nanoseconds since the Unix epoch.
+    /// When it was created.
     pub created: Timestamp,
 }
 
-/// What the inquiries of a tenant may do. The default allows what harms nobody: every kind of inquiry with every plugin that
-/// the tenant can see, and no network, files or secrets.
+/// The permissions of a tenant's inquiries. The default is harmless: it allows every kind of inquiry with
+/// every plugin that the tenant can see, but no network, files or secrets.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Policy {
@@ -39,7 +39,8 @@ pub struct Policy {
     /// Public keys in PEM, by the name of their owner. If there is any, uploaded plugins must be signed with one, and scripts are refused.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub signers: BTreeMap<String, String>,
-    /// What manifests may grant to instruments. A host of `*` is any host, a port of `*` any port; a folder stands for all in it.
+    /// The capabilities that manifests may grant to instruments. `*` matches any host or any port. A folder
+    /// includes everything in it.
     pub capabilities: Capabilities,
     /// Folders and files of the host's substrate folder that file substrates may read, relative to it; `.` is all of it.
     pub substrate_files: BTreeSet<String>,
@@ -55,7 +56,7 @@ pub struct Policy {
     pub retention: Retention,
     /// How much may be stored.
     pub quota: Quota,
-    /// What is kept of what instruments saw.
+    /// How much of the instruments' input is recorded.
     #[serde(skip_serializing_if = "Recordings::is_whole")]
     pub recordings: Recordings,
 }
@@ -72,13 +73,13 @@ pub enum Recordings {
 }
 
 impl Recordings {
-    /// Whether this is the default, which stored forms leave out.
+    /// Returns whether this is the default, which is omitted when serializing.
     pub fn is_whole(&self) -> bool {
         *self == Self::Whole
     }
 }
 
-/// How much a tenant may store. `None`: as much as there is room.
+/// The storage limits of a tenant. `None` means that only the available space limits it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Quota {
@@ -96,7 +97,7 @@ pub struct Retention {
     pub inquiries: Option<TimeSpan>,
     /// How long their readings and logs are kept after their end.
     pub readings: Option<TimeSpan>,
-    /// How many are kept: the newest.
+    /// How many of the newest ended inquiries are kept.
     pub keep: Option<u64>,
 }
 

@@ -29,13 +29,13 @@ pub enum ArchiveError {
     /// A member is a link, a device or the like, or its path is too long.
     #[error("the member {0:?} is not a plain file with a path of at most {MAX_PATH_BYTES} bytes")]
     NotPlain(String),
-    /// Programs would disagree on which of the two counts.
+    /// A member appears twice. Programs would disagree on which of the two counts.
     #[error("it has the member {0:?} twice")]
     Twice(String),
     /// Its first header is not that of a tar file.
     #[error("it is not a tar file; if it is compressed, decompress it first")]
     NotTar,
-    /// It is a tar file of something else.
+    /// The file is a tar file, but not a bundle.
     #[error("it has no {CONTENTS}")]
     NoContents,
     /// The file is damaged, or the disk has failed.
@@ -60,10 +60,11 @@ pub(crate) struct Carrier {
 }
 
 impl Bundle {
-    /// Reads a tar file from anybody, or a PDF with one attached. Each may have `limit` bytes. Nothing is unpacked to the disk.
+    /// Reads an untrusted tar file, or a PDF with one attached. The PDF and the tar file may each have
+    /// `limit` bytes. Nothing is unpacked to the disk.
     ///
     /// # Errors
-    /// If it is neither, exceeds a limit, or has a member that no bundle has.
+    /// Fails if the input is neither, exceeds a limit, or has a kind of member that bundles never contain.
     pub fn read(mut input: impl BufRead, limit: u64) -> Result<Self, ArchiveError> {
         if !input.fill_buf()?.starts_with(b"%PDF") {
             return Ok(Self { members: unpack(input, limit)?, carrier: None });
@@ -83,7 +84,7 @@ impl Bundle {
         })
     }
 
-    /// Whether a file begins as the bundles of this program do.
+    /// Returns whether a file begins like a bundle written by this program.
     pub fn begins(mut file: impl Read) -> bool {
         let mut start = [0; README.len() + 1];
         file.read_exact(&mut start).is_ok() && start.strip_suffix(&[0]) == Some(README.as_bytes())
@@ -99,7 +100,8 @@ fn unpack(tar: impl Read, limit: u64) -> Result<BTreeMap<String, Bytes>, Archive
     without_folder(members?)
 }
 
-/// Somebody may have unpacked the bundle into a folder, and packed that folder.
+/// Strips the enclosing folder from the members' paths. Somebody may have unpacked the bundle into a folder
+/// and then packed that folder.
 fn without_folder(members: BTreeMap<String, Bytes>) -> Result<BTreeMap<String, Bytes>, ArchiveError> {
     let folders = members.keys().filter_map(|path| path.strip_suffix(CONTENTS));
     let folder = folders.min_by_key(|folder| folder.len()).ok_or(ArchiveError::NoContents)?.to_owned();
@@ -110,7 +112,7 @@ fn without_folder(members: BTreeMap<String, Bytes>) -> Result<BTreeMap<String, B
 
 fn members(archive: &mut tar::Archive<impl Read>) -> Result<BTreeMap<String, Bytes>, ArchiveError> {
     let mut members = BTreeMap::new();
-    // Otherwise members could hide behind the end of the archive.
+    // Read past the end-of-archive marker, so that no members can hide behind it.
     archive.set_ignore_zeros(true);
     for entry in archive.entries()? {
         let mut entry = match entry {

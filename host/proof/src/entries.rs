@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::layout::Attempt;
 
-/// What an entry says.
+/// The content of a ledger entry.
 #[derive(Debug, Deserialize)]
 #[serde(tag = "kind", content = "body", rename_all = "kebab-case")]
 pub(crate) enum Said {
@@ -47,10 +47,10 @@ pub(crate) struct Recorded {
     pub(crate) is_final: bool,
 }
 
-/// The readings that came with some rounds of an inquiry with periods.
+/// The commitments to the readings of some rounds, in an inquiry with periods.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Committed {
-    /// Each inquiry counts from 0.
+    /// The number of the batch. Each inquiry counts from 0.
     pub(crate) batch: u64,
     /// The first time, the last time and the digest, for each period.
     pub(crate) commitments: Vec<(String, String, String)>,
@@ -79,7 +79,7 @@ pub(crate) struct Artifact {
     pub(crate) digest: Digest,
 }
 
-/// When an entry was made, in nanoseconds since the Unix epoch.
+/// When an entry was made.
 pub(crate) fn time(entry: &Entry) -> Timestamp {
     parse_time(&entry.time)
 }

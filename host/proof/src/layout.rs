@@ -4,7 +4,7 @@ use inquisitor_journal::recording::Recording;
 use inquisitor_journal::{Attached, BASIS, StepRecord, StepResult};
 use inquisitor_values::InquiryId;
 
-/// The first line of [`CONTENTS`]. It has spaces, so that this note cannot pass for a checkpoint.
+/// The first line of [`CONTENTS`]. It contains spaces, so that this note cannot be mistaken for a checkpoint.
 pub(crate) const HEADER: &str = "inquisitor bundle 1";
 
 /// A signed note with the SHA-256 of every other member.
@@ -19,7 +19,7 @@ pub(crate) const MANIFEST: &str = "manifest.yaml";
 pub(crate) const PLAN: &str = "plan.json";
 pub(crate) const FINDING: &str = "finding.json";
 
-/// The most characters of a name that a user chose.
+/// The maximum length of a user-chosen name, in characters.
 const MAX_NAME: usize = 100;
 
 /// The index of the ledger entry that is at this path.
@@ -35,7 +35,7 @@ pub(crate) fn proof(index: u64) -> String {
     format!("ledger/{index}.tlog-proof")
 }
 
-/// The entries that an entry `rounds-recorded` stands for.
+/// Returns the path of the per-round entries that a `rounds-recorded` entry summarizes.
 pub(crate) fn rounds(index: u64) -> String {
     format!("ledger/{index}.rounds.jsonl")
 }
@@ -53,7 +53,7 @@ pub(crate) fn input(sha256: &str, path: &str) -> String {
     format!("inputs/{sha256}/{}", plain(inquisitor_manifest::pattern::name_of(path)))
 }
 
-/// An attempt at a step. They sort in the order in which each step made them.
+/// An attempt at a step. Attempts sort by step, and then in the order in which they were made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Deserialize)]
 pub(crate) struct Attempt {
     /// Position in the plan.
@@ -87,8 +87,8 @@ pub(crate) fn readings(digest: &str) -> String {
     format!("readings/{digest}")
 }
 
-/// The paths and the digests of the blobs of a record that a bundle holds as they are. The state that an instrument left is not among
-/// them, because it was not searched for secrets.
+/// Returns the paths and digests of those blobs of a record that a bundle holds unchanged. The instrument's
+/// saved state is not among them, because it was not searched for secrets.
 pub(crate) fn blobs(record: &StepRecord) -> Vec<(String, &str)> {
     let mut blobs = Vec::new();
     if let StepResult::Blob { digest, .. } = &record.result {
@@ -107,7 +107,7 @@ pub(crate) fn tape(digest: &str) -> String {
     format!("tapes/{digest}.zst")
 }
 
-/// A file name that is safe to unpack anywhere. It keeps the end of the name, which tells the type.
+/// Returns a file name that is safe to unpack anywhere. A long name keeps its end, which has the extension.
 fn plain(name: &str) -> String {
     let end = name.chars().skip(name.chars().count().saturating_sub(MAX_NAME));
     let end: String =

@@ -35,7 +35,7 @@ const SET: u8 = 0x31;
 pub struct Authority<'a> {
     /// Its address, which may contain a login.
     pub url: Url,
-    /// The way to it.
+    /// The transport that sends the requests.
     pub transport: &'a dyn Transport,
 }
 
@@ -49,7 +49,7 @@ impl Authority<'_> {
                 .map(|part| percent_decode_str(part).decode_utf8_lossy());
             request = request.header(AUTHORIZATION, basic(&user, &password));
         }
-        // An error message may repeat the address.
+        // Remove the login from the URL, because an error message may repeat the URL.
         let _ = (url.set_username(""), url.set_password(None));
         let request = request.uri(url.as_str()).body(query.into()).map_err(|error| error.to_string())?;
         let to = Destination { authority: authority(&url), certificates: None };
@@ -64,7 +64,8 @@ impl Authority<'_> {
     }
 }
 
-/// The certificates that an auditor trusts: the authority's own, or one that it leads to.
+/// The certificates that an auditor trusts. Each is the time-stamping authority's own certificate, or one
+/// that its chain leads to.
 #[derive(Debug, Clone)]
 pub struct Certificates(Vec<CertificateDer<'static>>);
 
@@ -77,7 +78,8 @@ impl Certificates {
     }
 }
 
-/// The answer of the authority about these bytes. It needs no nonce, because an earlier stamp of the same bytes proves more.
+/// Requests a time stamp for these bytes, and returns the authority's response. No nonce is needed, because a
+/// replayed earlier stamp of the same bytes proves even more.
 pub(crate) async fn obtain(authority: &Authority<'_>, bytes: &[u8]) -> Result<Vec<u8>, String> {
     let (version, wants_certificate) = (1_u32, true);
     let imprint = ((ObjectIdentifier::from_slice(&SHA_256), ()), digest(&SHA256, bytes).as_ref().to_vec());
@@ -97,7 +99,7 @@ pub(crate) struct Stamp {
 }
 
 impl Stamp {
-    /// `None` unless the answer is a time stamp of these bytes.
+    /// Parses an authority's response. Returns `None` unless it is a time stamp of `bytes`.
     pub(crate) fn about(bytes: &[u8], answer: &[u8]) -> Option<Self> {
         // TimeStampResp → ContentInfo → [0] → SignedData, whose last field has the signers.
         let message = items(&at(Some(answer).filter(|answer| answer.len() <= MAX_ANSWER)?, &[1, 1, 0])?);
@@ -169,12 +171,12 @@ fn items(value: &[u8]) -> Vec<Vec<u8>> {
         .unwrap_or_default()
 }
 
-/// The part that these positions lead to.
+/// Returns the nested value at this path of indexes.
 fn at(value: &[u8], path: &[usize]) -> Option<Vec<u8>> {
     path.iter().try_fold(value.to_vec(), |value, position| items(&value).into_iter().nth(*position))
 }
 
-/// The same without its tag and its length.
+/// Like `at`, but returns only the value's content, without its tag and length.
 fn content(value: &[u8], path: &[usize]) -> Option<Vec<u8>> {
     yasna::parse_der(&at(value, path)?, |reader| Ok(reader.read_tagged_der()?.value().to_vec())).ok()
 }

@@ -13,14 +13,14 @@ const CONFIG: &str = "application/vnd.wasm.config.v0+json";
 const LAYER: &str = "application/wasm";
 const BYTES: &str = "application/octet-stream";
 
-/// What a reference stands for at one moment.
+/// The artifact that a reference resolves to at one moment.
 pub struct Artifact {
     /// The digest of its OCI manifest, which is what cosign signs.
     pub digest: String,
     layer: Value,
 }
 
-/// A component, with what a registry shows of it.
+/// A component, with the metadata that a registry shows for it.
 pub struct Publication<'a> {
     /// Its bytes.
     pub component: Bytes,

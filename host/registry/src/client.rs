@@ -19,16 +19,16 @@ use crate::reference::{Reference, is_digest, is_loopback};
 pub(crate) const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
 const ACCEPTED: &str = "application/vnd.oci.image.manifest.v1+json, application/vnd.oci.image.index.v1+json, \
                         application/vnd.docker.distribution.manifest.v2+json, */*";
-/// The bytes of any answer that is not a component.
+/// The maximum size in bytes of any response that is not a component.
 pub(crate) const MAX_DOCUMENT: usize = 1 << 20;
 const MAX_REDIRECTS: usize = 5;
 
-/// The way to the repository of a reference.
+/// A client for the repository of a reference.
 pub struct Client<'t> {
     transport: &'t dyn Transport,
     pub(crate) reference: Reference,
     login: Option<Login>,
-    /// The header that the registry's last challenge has led to.
+    /// The `Authorization` header that resulted from the registry's last challenge.
     authorization: Option<String>,
 }
 
@@ -53,7 +53,7 @@ fn join(base: &Url, address: &str) -> Result<Url> {
 }
 
 impl<'t> Client<'t> {
-    /// A registry on loopback is spoken to in plain HTTP if it does not speak HTTPS.
+    /// Creates a client. It falls back to plain HTTP for a registry on loopback that does not support HTTPS.
     pub async fn open(transport: &'t dyn Transport, reference: Reference, login: Option<Login>) -> Self {
         let mut client = Self { transport, reference, login, authorization: None };
         if let Ok(root) = client.reference.base.join("/v2/")
@@ -99,7 +99,8 @@ impl<'t> Client<'t> {
         }
     }
 
-    /// A successful response. `address` is relative to the repository. Only the registry itself gets the login, and no store of blobs.
+    /// Sends a request, and returns the response if it is successful. `address` is relative to the
+    /// repository. The login is sent only to the registry itself, never to a blob store that it redirects to.
     pub(crate) async fn send(
         &mut self,
         method: Method,
@@ -221,7 +222,8 @@ mod tests {
 
     use super::*;
 
-    /// A registry as the large ones are: tokens come from a second server, and blobs from a third.
+    /// A fake registry that works like the large public ones: tokens come from a second server, and blobs
+    /// from a third.
     struct Hosted(&'static str);
 
     impl Transport for Hosted {

@@ -1,7 +1,8 @@
 //! Plugins in OCI registries: the distribution protocol, CNCF's layout for WebAssembly, and cosign's signatures.
 //!
-//! The crate opens no connection. Its caller gives it a [`Transport`](inquisitor_net::http::Transport), so a host applies its address rules to every redirect.
-//! Nothing that a registry says is believed without a digest or a signature.
+//! The crate opens no connection. Its caller gives it a [`Transport`](inquisitor_net::http::Transport), so a
+//! host applies its address rules to every redirect. No data from a registry is trusted without a digest or a
+//! signature.
 
 mod artifact;
 mod client;

@@ -83,7 +83,8 @@ impl Login {
     }
 }
 
-/// A key of the file may be a whole URL. That of Docker Hub has a prefix.
+/// Returns whether a key of Docker's configuration refers to this registry. A key may be a whole URL. Docker
+/// Hub's key has the prefix `index.`.
 fn is_of(key: &str, registry: &str) -> bool {
     let host = key.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or(key);
     host == registry || (registry == "docker.io" && host.strip_prefix("index.") == Some(registry))

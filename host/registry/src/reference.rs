@@ -15,11 +15,11 @@ const SCHEME: &str = "oci://";
 pub struct Reference {
     pub(crate) registry: String,
     pub(crate) repository: String,
-    /// The name of a release, which can be moved.
+    /// The name of a release. A tag can be moved to another artifact.
     pub tag: Option<String>,
-    /// The digest of the OCI manifest, as `sha256:…`. It decides, whatever the tag points to.
+    /// The digest of the OCI manifest, as `sha256:…`. If present, it takes precedence over the tag.
     pub digest: Option<String>,
-    /// The address below which the repository's API lies.
+    /// The base URL of the repository's API.
     pub(crate) base: Url,
 }
 
@@ -75,7 +75,7 @@ impl FromStr for Reference {
                 && repository.split('/').chain(tag).all(is_word)
                 && !repository.contains(char::is_uppercase)
                 && digest.map_or(tag.is_some(), is_digest);
-            // Docker Hub has its API under another name.
+            // Docker Hub serves its API under a different host name.
             let server =
                 if registry == "docker.io" { format!("registry-1.{registry}") } else { registry.to_owned() };
             let base = Url::parse(&format!("https://{server}/v2/{repository}/")).ok().filter(|_| is_valid)?;

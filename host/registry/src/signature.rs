@@ -1,7 +1,8 @@
-//! Cosign's signatures with a key, as Sigstore bundles and in the older "simple signing" format.
+//! Cosign's key-based signatures, as Sigstore bundles and in the older "simple signing" format.
 //!
-//! A signature counts if its message names the digest of the artifact, and a key verifies it. The first is checked when it is
-//! downloaded, and the second whenever a policy is applied. The repository's name does not count, so a mirror works.
+//! A signature is valid if its message names the digest of the artifact and a key verifies it. The digest is
+//! checked when the signature is downloaded. The key is checked whenever a policy is applied. The
+//! repository's name is not checked, so a mirror works.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -15,11 +16,13 @@ use crate::artifact::Artifact;
 use crate::client::{Client, MAX_DOCUMENT, digest, json};
 use crate::error::{Error, Result};
 
-/// The signatures of each format that are read, and the bytes of one with its message.
+/// The maximum number of signatures that are read in each format, and the maximum size of one signature with
+/// its message.
 const MAX_SIGNATURES: usize = 16;
 const MAX_BYTES: usize = 4 << 10;
 const STATEMENT: &str = "application/vnd.in-toto+json";
-/// Other predicates are attestations, such as the report of a failed scan. They approve nothing.
+/// The predicate type of a signature that approves an artifact. Other predicates are attestations, such as
+/// the report of a failed scan, and approve nothing.
 const APPROVAL: &str = "https://sigstore.dev/cosign/sign/v1";
 /// The DER before the point of a P-256 key (RFC 5480), and the length of that point.
 const P256: &[u8] = b"\x30\x59\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07\x03\x42\x00";
@@ -43,7 +46,8 @@ impl FromStr for PublicKey {
     }
 }
 
-/// The first of a policy's signers whose key has made one of the signatures: its name, and the digest of that key.
+/// Finds the first of a policy's signers whose key made one of the signatures. Returns the signer's name and
+/// the digest of that key.
 pub fn signer(signers: &BTreeMap<String, String>, signatures: &[PluginSignature]) -> Option<String> {
     signers.iter().find_map(|(name, pem)| {
         let PublicKey(der) = pem.parse().ok()?;
@@ -64,7 +68,7 @@ fn decoded(text: &Value) -> Option<Vec<u8>> {
 }
 
 impl Client<'_> {
-    /// The signatures that speak of this artifact.
+    /// Downloads the signatures that refer to this artifact.
     ///
     /// # Errors
     /// If the registry fails.
@@ -104,7 +108,8 @@ impl Client<'_> {
     }
 }
 
-/// DSSE signs the type and the length of a payload with it.
+/// Extracts the signature from a DSSE envelope, if it approves this digest. DSSE signs the payload together
+/// with its type and length.
 fn of_envelope(envelope: &Value, digest: &str) -> Option<PluginSignature> {
     let (payload, signature) = (decoded(&envelope["payload"])?, decoded(&envelope["signatures"][0]["sig"])?);
     let statement = json(&payload);

@@ -1,6 +1,9 @@
-//! Attaches a bundle to a finished report, as an incremental update (ISO 32000-1, 7.5.6). The report's own bytes stay as they are.
+//! Attaches a bundle to a finished report, as an incremental update (ISO 32000-1, 7.5.6). The report's own
+//! bytes stay as they are.
 //!
-//! An update could also replace pages. So a reader parses nothing of it, but writes it again and compares. These bytes must never change.
+//! A malicious update could also replace pages. The reader therefore does not parse the update, but
+//! regenerates it and compares the bytes. For that reason, the bytes that this module writes must never
+//! change.
 
 use std::io::{self, Read, Write};
 
@@ -13,14 +16,14 @@ const MARK: &str = "\n% The bundle of this report follows.\n";
 pub(crate) const DESCRIPTION: &str =
     "(All that this report rests on. Check it with: inquisitor verify FILE.pdf)";
 
-/// What an update repeats of a report.
+/// The parts of a report that an update must repeat.
 struct Update<'a> {
     start: usize,
     /// The number of the first new object.
     next: u64,
     /// The position of the report's cross-reference table.
     previous: u64,
-    /// Object 1, before and after the place of the first attachment.
+    /// The text of object 1, split at the position where the first attachment is inserted.
     catalog: (&'a str, &'a str),
 }
 
@@ -46,7 +49,7 @@ impl<'a> Update<'a> {
         )
     }
 
-    /// All that follows a stream of this length.
+    /// Returns everything that follows an attached stream of this length.
     fn tail(&self, length: usize) -> String {
         let Self { start, next, previous, catalog: (before, after) } = *self;
         let (end, mut text) = (start + self.head().len() + length, "\nendstream\nendobj\n".to_owned());
@@ -87,11 +90,11 @@ pub fn attach(report: &[u8], bundle: impl Read, mut output: impl Write) -> io::R
     output.flush()
 }
 
-/// A PDF from anybody that has a bundle.
+/// An untrusted PDF with an attached bundle.
 pub struct Attached<'a> {
     /// The PDF before the attachment.
     pub report: &'a [u8],
-    /// Gives the tar file, which may have any size.
+    /// A reader of the tar file, whose size is not limited.
     pub bundle: ZlibDecoder<&'a [u8]>,
     update: Update<'a>,
 }
@@ -104,7 +107,7 @@ impl<'a> Attached<'a> {
         Some(Self { report, bundle: ZlibDecoder::new(rest.strip_prefix(update.head().as_bytes())?), update })
     }
 
-    /// Whether nothing but the bundle was appended. Ask after reading the bundle to its end.
+    /// Returns whether nothing but the bundle was appended. Call this after reading the bundle to its end.
     pub fn is_all(&self) -> bool {
         *self.bundle.get_ref() == self.update.tail(self.bundle.total_in() as usize).as_bytes()
     }

@@ -20,13 +20,15 @@ use crate::text::printable;
 use crate::times::Times;
 use crate::wording::Scale;
 
-/// Readings that are attached. A spreadsheet holds about half as many.
+/// The maximum number of readings that are attached. A spreadsheet holds about half as many.
 const MAX_READINGS: usize = 2_000_000;
-/// More readings are compressed less, because that is several times quicker.
+/// Above this number of readings, a lower compression level is used, which is several times faster.
 const FEW_READINGS: usize = 200_000;
-/// Bytes of the readings before compression. With the rest of the report, they stay below the 256 MiB of an artifact.
+/// The maximum size of the readings before compression. Together with the rest of the report, they stay below
+/// the 256 MiB limit of an artifact.
 const MAX_BYTES: u64 = 200 << 20;
-/// Digits of a converted value. More would only show the rounding of the conversion.
+/// The significant digits of a converted value. More digits would only show the rounding error of the
+/// conversion.
 const CONVERTED_DIGITS: u8 = 12;
 
 /// The attachments, and the sentences with which the report describes them.
@@ -123,7 +125,7 @@ fn write_readings(
     numbers: &Numbers<'_>,
     times: &Times,
 ) -> io::Result<()> {
-    // Spreadsheets read a time with a space, and without a zone.
+    // Spreadsheets can parse a time that has a space as its separator and no zone.
     const PRINTER: DateTimePrinter = DateTimePrinter::new().separator(b' ');
     let is_local = times.is_local();
     let local_time = if is_local { ",local_time" } else { "" };
@@ -139,7 +141,7 @@ fn write_readings(
         let (unit, converter) =
             written.and_then(|unit| Some((unit, Converter::between(own, unit).ok()?))).unzip();
         let unit = cell(unit.unwrap_or(own));
-        // The instrument, the beginning of its rows, and whether they have times.
+        // The current instrument, the prefix of its rows, and whether its rows have times.
         let mut current = (None, String::new(), true);
         for number in numbers.of(quantity) {
             if current.0 != Some(number.instrument) {
@@ -174,7 +176,7 @@ fn write_readings(
     Ok(())
 }
 
-/// An unknown number is an empty cell.
+/// Formats a number, or returns an empty cell if it is not finite.
 fn finite(number: f64, write: impl Fn(f64) -> String) -> String {
     if number.is_finite() { write(number) } else { String::new() }
 }

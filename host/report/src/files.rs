@@ -1,4 +1,5 @@
-//! What was read from each file, in sentences. Several instruments may read one file; their accounts are merged.
+//! Describes in sentences what was read from each file. If several instruments read one file, their
+//! descriptions are merged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +10,7 @@ use inquisitor_findings::format;
 use crate::StepOutcome;
 use crate::times::Times;
 
-/// Columns, labels or line numbers that a sentence lists. The others are counted.
+/// The maximum number of columns, labels or line numbers that a sentence lists. The others are only counted.
 const MAX_LISTED: usize = 5;
 
 /// What was read from one file.
@@ -98,7 +99,8 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
     }
 }
 
-/// What a file says about its logger, and the roles of its columns. Each text has a name. `reads` are those of all its instruments.
+/// Returns what a file states about its logger, and the roles of its columns, each as a label with a text.
+/// `reads` has the reads of all instruments that use the file.
 pub fn about_file(reads: &[&FileRead]) -> Vec<(&'static str, String)> {
     let Some(first) = reads.first() else { return Vec::new() };
     let facts = [("Logger", logger(&first.logger)), ("Columns", roles(reads))];

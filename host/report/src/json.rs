@@ -16,7 +16,7 @@ use crate::times::Times;
 use crate::wording::{Reader, answer, rule};
 use crate::{AlarmLog, ReportError, ReportInput, SOFTWARE, StepOutcome, kind_name};
 
-/// What every report begins with, and the parts that its kind adds.
+/// The fields that every report has, followed by those that depend on its kind.
 #[derive(Serialize)]
 struct Report<'a> {
     report: &'static str,
@@ -29,7 +29,7 @@ struct Report<'a> {
     #[serde(skip_serializing_if = "lacks_remarks")]
     remarks_details: &'a [Remark],
     answers: Vec<RequirementAnswer<'a>>,
-    /// Of every mean kinetic temperature.
+    /// The activation energy that is used for every mean kinetic temperature.
     activation_energy_kj_per_mol: f64,
     requirements: &'a [RequirementFinding],
     estimates: &'a [Estimate],

@@ -1,6 +1,7 @@
-//! The figures of a requirement in words. The terminal and all reports take them from here, so that they show the same.
+//! The figures of a requirement as text. The terminal and all reports take them from here, so that they show
+//! the same figures.
 //!
-//! A finding of an older version lacks some fields. Its figures are then `None`.
+//! A finding from an older version lacks some fields. The corresponding figures are then `None`.
 
 use std::cmp::Reverse;
 
@@ -21,7 +22,7 @@ pub(crate) fn period(asked: &RequirementFinding, times: &Times) -> Option<String
     (asked.until != Timestamp::EPOCH && has_times(asked)).then(|| times.span(asked.from, asked.until))
 }
 
-/// What is to be said about the means of these subjects: their method, and the time that they cover.
+/// Returns notes about the means of a requirement's subjects: their method, and the time that they cover.
 pub(crate) fn about_means(asked: &RequirementFinding, times: &Times) -> Vec<String> {
     let means = || asked.subjects.iter().filter_map(|subject| subject.mean);
     let kinetic = means().any(|mean| mean.kinetic_temperature.is_some());
@@ -51,7 +52,7 @@ impl<'a> KeyFigures<'a> {
         all
     }
 
-    /// `2.9 to 6.0 °C`.
+    /// Returns the range of values, such as `2.9 to 6.0 °C`.
     pub(crate) fn range(&self) -> Option<String> {
         Some(self.scale.range(self.subject.least?.value, self.subject.greatest?.value))
     }
@@ -67,7 +68,8 @@ impl<'a> KeyFigures<'a> {
         Some(self.like_mean(self.subject.mean?.kinetic_temperature?)?.0)
     }
 
-    /// A value with the digits that the uncertainty of the mean allows, and this uncertainty.
+    /// Rounds a value to the digits that the uncertainty of the mean allows. Returns the value and that
+    /// uncertainty.
     fn like_mean(&self, value: f64) -> Option<(String, Option<String>)> {
         let Some(expanded) = self.subject.mean?.expanded_uncertainty.filter(|expanded| *expanded > 0.0)
         else {
@@ -80,7 +82,8 @@ impl<'a> KeyFigures<'a> {
         Some((value, Some(expanded)))
     }
 
-    /// The time beyond the limits, or the readings there if they have no duration. `None` if there are none.
+    /// Returns the time spent beyond the limits. If that time is zero, returns the number of readings beyond
+    /// the limits instead. Returns `None` if there are no such readings.
     pub(crate) fn out_of_range(&self) -> Option<String> {
         let SubjectFinding { out_of_range, readings_out_of_range, excursion_count, .. } = *self.subject;
         match (out_of_range, readings_out_of_range.unwrap_or(0).max(excursion_count as u64)) {

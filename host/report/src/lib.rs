@@ -68,10 +68,10 @@ pub use crate::wording::word;
 /// The software and its version, as reports name it.
 pub const SOFTWARE: &str = concat!("Inquisitor ", env!("CARGO_PKG_VERSION"));
 
-/// Why there is no report or chart.
+/// The reason why a report or chart could not be written.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReportError {
-    /// A parameter of the artifact or the chart is wrong; all problems at once, at least one.
+    /// Parameters of the artifact or the chart are wrong. The list has all problems, and is never empty.
     #[error("wrong parameters: {}", ParameterProblem::list(.0))]
     Parameters(Vec<ParameterProblem>),
     /// The finding cannot be written as JSON.
@@ -82,7 +82,7 @@ pub enum ReportError {
     Pdf(String),
 }
 
-/// What a report is made of.
+/// The input of a report.
 #[derive(Debug, Clone, Copy)]
 pub struct ReportInput<'a> {
     /// Id of the inquiry.
@@ -93,7 +93,7 @@ pub struct ReportInput<'a> {
     pub edits: &'a Edits,
     /// The answer.
     pub finding: &'a Finding,
-    /// When the inquiry was submitted, nanoseconds since the Unix epoch.
+    /// When the inquiry was submitted.
     pub submitted: Timestamp,
     /// Number of entries and root (lower-case hex) of the ledger, if there is one.
     pub checkpoint: Option<(u64, &'a str)>,
@@ -117,7 +117,7 @@ pub struct AlarmLog {
     pub pauses: Vec<Pause>,
 }
 
-/// What the summary for a terminal is made of.
+/// The input of the summary for a terminal.
 #[derive(Debug, Clone, Copy)]
 pub struct Summary<'a> {
     /// Id of the inquiry.
@@ -135,7 +135,7 @@ pub struct Summary<'a> {
 }
 
 impl<'a> ReportInput<'a> {
-    /// What the summary for a terminal needs of it.
+    /// Returns the part of this input that the summary for a terminal needs.
     pub fn summary(&self) -> Summary<'a> {
         Summary {
             inquiry: self.inquiry,
@@ -176,7 +176,7 @@ pub fn render(
     }
 }
 
-/// The bytes at the end of a file that [`is_report`] needs.
+/// The number of bytes from the end of a file that [`is_report`] needs.
 pub const REPORT_TAIL: usize = 1 << 20;
 
 /// Whether a file that ends with these bytes is a report of any release. Each format names the software near its end.

@@ -10,7 +10,7 @@ use crate::times::Times;
 use crate::wording::{self, Reader, Scale, answer};
 use crate::{Audience, Summary, files, verdict};
 
-/// The columns of [`Overview::text`].
+/// The width of [`Overview::text`], in columns.
 const TEXT_WIDTH: usize = 110;
 
 /// A finding for a page. It has the same words and figures as the terminal and the reports.
@@ -122,7 +122,7 @@ impl Overview {
     }
 }
 
-/// A reading without its unit, with the digits in which the readings of its quantity differ.
+/// Formats a reading without its unit, with enough digits to tell the readings of its quantity apart.
 pub fn reading_in_words(finding: &Finding, quantity: &str, value: f64) -> String {
     let estimate = finding.estimates.iter().find(|estimate| estimate.quantity == quantity);
     estimate.map_or_else(|| format::between(value, value, value), |estimate| reading_of(estimate, value))

@@ -13,9 +13,9 @@ pub(crate) struct ArtifactOptions {
     pub(crate) title: Option<String>,
     /// Zone of the times, in place of that of the input files.
     pub(crate) time_zone: Option<TimeZone>,
-    /// The terms of its advice.
+    /// The audience for which the advice is worded.
     pub(crate) audience: Audience,
-    /// What was checked: names with their texts.
+    /// Facts about what was checked, each as a label and a text.
     pub(crate) facts: Vec<(&'static str, String)>,
 }
 
@@ -73,7 +73,7 @@ impl<'a> Reader<'a> {
         self.problems.push(ParameterProblem { pointer, message: message.into() });
     }
 
-    /// A member; null counts as not given.
+    /// Returns a parameter's value. A null counts as not given.
     fn value(&self, name: &str) -> Option<&'a Value> {
         self.parameters.get(name).filter(|value| !value.is_null())
     }

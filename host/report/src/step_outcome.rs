@@ -33,7 +33,7 @@ impl StepOutcome {
         self.outcome == StepStatus::Completed
     }
 
-    /// Whether the step has ended without success, as far as anybody knows.
+    /// Returns whether the step is known to have ended without success.
     pub fn has_failed(&self) -> bool {
         match self.outcome {
             StepStatus::Completed | StepStatus::Running | StepStatus::Waiting | StepStatus::Removed => false,

@@ -5,9 +5,9 @@ use std::borrow::Cow;
 use inquisitor_findings::finding::{Estimate, Finding};
 use inquisitor_findings::format;
 
-/// Replaces characters that a terminal or a reader could take for something else than text: control characters,
-/// including the escape of terminal sequences, and marks that change the direction of writing. Line ends and tabs
-/// become spaces.
+/// Replaces characters that a terminal or a reader could take for something other than text. These are
+/// control characters, including the escape that starts terminal sequences, and marks that change the
+/// direction of writing. Line ends and tabs become spaces.
 pub fn printable(text: &str) -> Cow<'_, str> {
     if !text.chars().any(is_unprintable) {
         return Cow::Borrowed(text);
@@ -43,7 +43,8 @@ pub(crate) fn escape_html(text: &str) -> String {
     escaped
 }
 
-/// A text with a capital letter. A name that is no plain word, such as `pH`, gets none.
+/// Capitalizes the first letter of a text, unless the first word is a name such as `pH` and not a plain
+/// lower-case word.
 pub(crate) fn capitalized(text: &str) -> String {
     let first = text.split(' ').next().unwrap_or_default();
     let is_word = first.chars().all(|c| c.is_ascii_lowercase());
@@ -56,21 +57,22 @@ pub(crate) fn sentence(text: &str) -> String {
     capitalized(text) + if text.ends_with('.') { "" } else { "." }
 }
 
-/// The interval of a method that gives one.
+/// Formats the interval of an estimate, if its method gives one.
 pub(crate) fn interval(estimate: &Estimate) -> Option<String> {
     let (low, high) = estimate.interval?;
     let ends = format!("[{}, {}]", format::significant(low, 6), format::significant(high, 6));
     Some(format::with_unit(&ends, &estimate.unit))
 }
 
-/// Whether a requirement asks for a quantity at each of several instruments. These then stand at different places, and
-/// need not agree.
+/// Returns whether a requirement applies to a quantity at each of several instruments. Those instruments are
+/// then at different locations, and need not agree.
 pub(crate) fn is_of_places(finding: &Finding, quantity: &str) -> bool {
     let mut asked = finding.requirements.iter().filter(|asked| asked.quantity == quantity);
     asked.any(|asked| asked.subjects.len() > 1)
 }
 
-/// Whether a requirement speaks of a quantity. Its figures are then those of the requirement, not those of its estimate.
+/// Returns whether a requirement applies to a quantity. If so, reports show the requirement's figures and not
+/// those of the estimate.
 pub(crate) fn is_required(finding: &Finding, quantity: &str) -> bool {
     finding.requirements.iter().any(|asked| asked.quantity == quantity)
 }
@@ -83,7 +85,7 @@ pub(crate) fn estimated(estimate: &Estimate) -> String {
     }
 }
 
-/// A value with the digits in which the readings of an estimate differ.
+/// Formats a value with enough digits to tell the readings of an estimate apart.
 pub(crate) fn reading_of(estimate: &Estimate, value: f64) -> String {
     format::between(value, estimate.least.value, estimate.greatest.value)
 }

@@ -41,8 +41,8 @@ impl Times {
         Self::of(input.steps, wanted.or_else(|| time_zone_named(&input.plan.calendar()?.time_zone)))
     }
 
-    /// The zone is `wanted`, or else the only one that the files have, or else UTC. If no file has a zone, the times stay as
-    /// written: nobody knows by how much to move them.
+    /// Chooses the zone for showing times. It is `wanted`, or else the only zone that the files have, or else
+    /// UTC. If no file has a zone, the times stay as written, because their offset is unknown.
     pub fn of(steps: &[StepOutcome], wanted: Option<TimeZone>) -> Self {
         let zones = || steps.iter().flat_map(|step| &step.files).map(|file| &file.zone);
         let has_other = zones().any(|zone| !matches!(zone, Zone::AsWritten | Zone::NoTimes))
@@ -67,7 +67,7 @@ impl Times {
         self.written == Written::All
     }
 
-    /// Whether the clock shows something else than UTC.
+    /// Returns whether times are shown in a zone other than UTC.
     pub(crate) fn is_local(&self) -> bool {
         self.name() != "UTC" && !self.is_as_written()
     }
@@ -99,8 +99,9 @@ impl Times {
         self.to_step(time, step_of(time))
     }
 
-    /// The beginning and the end of each stretch, all with the same precision. The moment at which a line between two
-    /// readings crosses a limit has meaningless digits, so the precision is a tenth of the shortest stretch or better.
+    /// Formats the start and end of each interval, all with the same precision. The precision is a tenth of
+    /// the shortest interval or better. Further digits are dropped because they are meaningless for a limit
+    /// crossing that is interpolated between two readings.
     pub(crate) fn ends(&self, stretches: &[(Timestamp, Timestamp)]) -> Vec<(String, String)> {
         let step = stretches
             .iter()
@@ -160,7 +161,7 @@ fn abbreviation(zoned: &ZonedDateTime) -> String {
     }
 }
 
-/// The largest unit that shows a time to the millisecond.
+/// Returns the largest unit (minute, second or millisecond) that represents a time to within a millisecond.
 fn step_of(time: Timestamp) -> TimeSpan {
     [TimeSpan::MINUTE, TimeSpan::SECOND]
         .into_iter()

@@ -16,14 +16,15 @@ pub(crate) fn worst_first(finding: &Finding) -> Vec<&RequirementFinding> {
     all
 }
 
-/// The short verdict of each requirement, the worst first. Of several, each begins with its id.
+/// Returns the short verdict of each requirement, the worst first. If there are several requirements, each
+/// verdict begins with the requirement's id.
 pub(crate) fn headlines(finding: &Finding, reader: Reader<'_>) -> Vec<(Decision, String)> {
     let headline =
         |asked: &RequirementFinding| (asked.decision, prefix(finding, asked) + &answer::short(asked, reader));
     worst_first(finding).into_iter().map(headline).collect()
 }
 
-/// What tells a requirement from the others, if there are others.
+/// Returns the requirement's id as a prefix, or an empty text if it is the only requirement.
 pub(crate) fn prefix(finding: &Finding, asked: &RequirementFinding) -> String {
     if finding.requirements.len() > 1 { format!("{}: ", asked.id) } else { String::new() }
 }

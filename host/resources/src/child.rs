@@ -24,7 +24,7 @@ pub fn limit_child(cpu_seconds: u64, memory_bytes: u64, open_files: u64) -> rust
     setrlimit(Resource::As, both(memory_bytes))?;
     // The soft limit sends SIGXCPU, which tells the parent why the child ended; the hard limit kills.
     setrlimit(Resource::Cpu, Rlimit { current: Some(cpu_seconds), maximum: Some(cpu_seconds + 1) })?;
-    // Only a courtesy to other processes, so a failure does not matter.
+    // Lowering the priority is only a courtesy to other processes, so a failure does not matter.
     let _ = rustix::process::nice(NICENESS);
     Ok(())
 }

@@ -7,7 +7,7 @@ use crate::shares::{Share, Shares};
 
 /// Requests of up to this many MiB are small.
 pub const LITTLE: usize = 12;
-/// Most MiB that are kept for small requests: room for more calls than run at once.
+/// The maximum reserve for small requests, in MiB. It is enough for more calls than ever run at once.
 const MOST_KEPT: usize = 1024;
 
 /// Clones share the same memory.
@@ -24,13 +24,14 @@ impl MemoryPool {
         Self { usual: Shares::new(whole - little), little: Shares::with_least(little, LITTLE) }
     }
 
-    /// Wait for `amount` MiB. A larger amount than there is counts as all of it.
+    /// Waits for `amount` MiB. A request for more than the whole pool gets the whole pool.
     pub async fn wait(&self, tenant: Option<&str>, amount: usize) -> Share {
         let shares = if amount <= LITTLE { &self.little } else { &self.usual };
         shares.wait(tenant, amount).await
     }
 
-    /// Whether a tenant would get `amount` MiB at once, and that is at most an eighth of the whole.
+    /// Returns whether a tenant would get `amount` MiB without waiting, and `amount` is at most an eighth of
+    /// the pool.
     pub fn has_plenty(&self, tenant: &str, amount: usize) -> bool {
         amount.saturating_mul(8) <= self.whole() && self.usual.has_room(Some(tenant), amount)
     }

@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 use lru::LruCache;
 use parking_lot::Mutex;
 
-/// How long a note counts. Below the age at which a journal may delete a blob that nothing names.
+/// How long a noted digest stays valid. This is less than the age at which a journal may delete an
+/// unreferenced blob.
 pub const COUNTS_FOR: Duration = Duration::from_secs(300);
 /// The most digests that are remembered.
 const MAX_REMEMBERED: NonZeroUsize = NonZeroUsize::new(65_536).unwrap();
@@ -32,12 +33,12 @@ impl<D: Eq + Hash> RecentDigests<D> {
         self.has_at(digest, Instant::now())
     }
 
-    /// Notes that it is true for this digest.
+    /// Notes that the fact is true for this digest.
     pub fn note(&self, digest: D) {
         self.0.lock().put(digest, Instant::now());
     }
 
-    /// Forgets the digest: it may no longer be true.
+    /// Forgets the digest, because the fact may no longer be true for it.
     pub fn forget<Q: Eq + Hash + ?Sized>(&self, digest: &Q)
     where
         D: Borrow<Q>,

@@ -78,8 +78,8 @@ impl Shares {
         Self::with_least(whole, 0)
     }
 
-    /// `whole` units, at least one. Each tenant can always hold `least`, even if all are taken. For units that may be
-    /// held for ever.
+    /// Creates `whole` units, at least one. Each tenant can always hold `least` units, even if all are taken.
+    /// Use this for units that may be held indefinitely.
     pub fn with_least(whole: usize, least: usize) -> Self {
         Self(Arc::new(Shared { whole: whole.max(1), least, state: Mutex::default() }))
     }
@@ -98,34 +98,34 @@ impl Shares {
         }
     }
 
-    /// Wait for `amount` units. More than there are counts as all of them.
+    /// Waits for `amount` units. A request for more units than exist gets all of them.
     pub async fn wait(&self, tenant: Option<&str>, amount: usize) -> Share {
         let amount = amount.clamp(1, self.0.whole);
         loop {
-            // If the caller gives up, `_next` serves the requests behind. It is dropped after `given`, which marks this
-            // one as given up.
+            // If the caller gives up, dropping `_next` serves the requests behind this one. `_next` is
+            // dropped after `given`, whose drop marks this request as abandoned.
             let _next = Next(self);
             let (ready, given) = oneshot::channel();
             self.state().push(tenant, Waiting { amount, ready });
             self.serve();
-            // This fails only if the queue is dropped, which lives as long as `self`.
+            // This fails only if the queue is dropped, but the queue lives as long as `self`.
             if let Ok(share) = given.await {
                 return share;
             }
         }
     }
 
-    /// How much is taken.
+    /// Returns the number of units that are taken.
     pub fn taken(&self) -> usize {
         self.state().taken
     }
 
-    /// How much there is.
+    /// Returns the total number of units.
     pub fn whole(&self) -> usize {
         self.0.whole
     }
 
-    /// Whether the tenant would get this at once.
+    /// Returns whether the tenant would get `amount` units without waiting.
     pub fn has_room(&self, tenant: Option<&str>, amount: usize) -> bool {
         self.state().refuses(tenant, amount.clamp(1, self.0.whole), &self.0).is_none()
     }
@@ -153,7 +153,8 @@ impl Shares {
 
     /// Serve the waiting requests for which enough is free.
     fn serve(&self) {
-        // Shares of requests that were given up just now. Dropping one takes the lock, so that comes last.
+        // Collects the shares of requests that were just abandoned. Dropping a share takes the lock, so they
+        // are dropped last.
         let mut returned = Vec::new();
         let mut state = self.state();
         while let Some((tenant, waiting)) = state.next(&self.0) {
@@ -204,7 +205,7 @@ impl State {
             };
             let tenant = tenant.clone();
             match self.refuses(tenant.as_deref(), amount, of) {
-                // This tenant is at its own limit. That holds back nobody else.
+                // This tenant is at its own limit, which does not hold up other tenants.
                 Some(Refusal::Tenant) => at += 1,
                 // A tenant behind this one may still be below its guaranteed minimum.
                 Some(Refusal::Whole) if of.least > 0 => at += 1,

@@ -44,7 +44,7 @@ mod tests {
 
     use super::*;
 
-    /// Waits as a call does that computes and was interrupted: it could go on at once.
+    /// Yields once, like a computing call that was interrupted and could continue at once.
     async fn interrupted() {
         let mut is_first = true;
         let once = std::future::poll_fn(|context| match std::mem::take(&mut is_first) {

@@ -1,10 +1,12 @@
-//! Compiled code on disk. A file's name has a digest of what the code was made from (the component, wasmtime's version,
-//! the settings) and a keyed digest of the file's own bytes, so that one rename makes it complete.
+//! The cache of compiled code on disk. A file's name contains two digests. One covers the compiler's inputs:
+//! the component, wasmtime's version and the settings. The other is a keyed digest of the file's own bytes.
+//! Because both are in the name, a single rename completes a file.
 //!
-//! Compiled code is machine code: whoever makes the host load a forged file gets out of the sandbox. So a file is
-//! loaded only if its digest is right under the host's secret key. This key is random, lies in the same folder, and
-//! only the host's user can read it. The digest reveals a damaged file, one of another host, and one by somebody who
-//! cannot read the key. (Whoever can read it is the host's own user and needs no forged file.)
+//! Compiled code is machine code, so anyone who makes the host load a forged file escapes the sandbox. A file
+//! is therefore loaded only if its keyed digest is valid under the host's secret key. This key is random and
+//! stored in the same folder, and only the host's user can read it. The digest detects a damaged file, a file
+//! from another host, and a file written by somebody who cannot read the key. Anyone who can read the key is
+//! the host's own user and needs no forged file.
 
 use std::ffi::OsStr;
 use std::fs::{self, DirBuilder, File, OpenOptions};
@@ -23,9 +25,9 @@ use crate::error::RuntimeError;
 
 const KEY_FILE: &str = "key";
 const TEMPORARY: &str = "tmp-";
-/// Older temporary files are those of hosts that died.
+/// Temporary files older than this were left by hosts that crashed.
 const MAX_AGE: Duration = Duration::from_secs(3600);
-/// Ending of compiled code.
+/// The file extension of compiled code.
 pub(crate) const EXTENSION: &str = "cwasm";
 
 /// Digest of what compiled code was made from, in lower-case hex.
@@ -89,8 +91,8 @@ impl Cache {
         for path in self.files_of(key) {
             match self.load_file(engine, key, &path) {
                 Ok(component) => {
-                    // Files are evicted by the time of their last use. If that cannot be written, this one may go too
-                    // early.
+                    // Files are evicted by the time of their last use. If that time cannot be updated, this
+                    // file may be evicted too early.
                     if let Ok(file) = File::open(&path) {
                         let _ = file.set_modified(SystemTime::now());
                     }
@@ -124,7 +126,7 @@ impl Cache {
         tempfile::Builder::new().prefix(TEMPORARY).tempfile_in(&self.folder)
     }
 
-    /// Keep what the compiler wrote, and make room for it.
+    /// Stores the compiler's output in the cache, and evicts old files to make room.
     ///
     /// # Errors
     /// When the file cannot be read or renamed.
@@ -196,7 +198,7 @@ impl Cache {
     }
 }
 
-/// Remove what hosts left that were killed while they compiled.
+/// Removes the temporary files of hosts that were killed while compiling.
 fn remove_leftovers(folder: &Path) {
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let written = entry.metadata().and_then(|about| about.modified());
@@ -223,7 +225,8 @@ pub(crate) fn settings_digest(engine: &Engine) -> [u8; 32] {
     feed.0.finalize().into()
 }
 
-/// The host's key: read, or drawn and written. Two hosts that start at once in one folder use the same key.
+/// Reads the host's key, or generates and writes one if there is none. Two hosts that start at once in one
+/// folder get the same key.
 fn secret(folder: &Path) -> io::Result<[u8; 32]> {
     let path = folder.join(KEY_FILE);
     let read = || -> io::Result<[u8; 32]> {

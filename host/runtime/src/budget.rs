@@ -28,8 +28,8 @@ pub fn open_files() -> usize {
     files.and_then(|files| usize::try_from(files).ok()).unwrap_or(usize::MAX)
 }
 
-/// The part of `budget` that the host keeps for itself: for consensus, its state, requests, large answers and compiled
-/// code. Under all attacks at once, the host takes some 200 MiB.
+/// Returns the part of `budget` that the host reserves for itself: for consensus, its state, requests, large
+/// responses and compiled code. With all attacks running at once, the host uses about 200 MiB.
 pub(crate) fn reserve(budget: u64) -> u64 {
     ((192 << 20) + budget / 8).min(budget / 2)
 }
@@ -50,8 +50,8 @@ fn container_limit(root: &Path, membership: &str) -> Option<u64> {
         } else {
             continue;
         };
-        // A parent's limit binds its children too. In a container the path may be the host's and not exist; then the
-        // root is the container's own group.
+        // Walk up the tree, because a parent's limit also applies to its children. Inside a container, the
+        // path may be the outer machine's and not exist. The root is then the container's own group.
         let mut group = base.join(path.trim_start_matches('/'));
         loop {
             if let Some(limit) = fs::read_to_string(group.join(file)).ok().and_then(|text| limit_value(&text))

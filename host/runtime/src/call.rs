@@ -15,10 +15,11 @@ use crate::guest::Guest;
 use crate::handles::MAX_RESOURCES;
 use crate::ticker::{Running, Ticker};
 
-/// How long a guest may go on after cancellation, so that one which asks `cancelled` can return by itself.
+/// How long a guest may continue after cancellation, so that a guest that checks `cancelled` can return by
+/// itself.
 pub(crate) const CANCEL_GRACE: Duration = Duration::from_millis(500);
 
-/// Frames of the guest's stack that a trap names, from the top.
+/// The number of frames from the top of the guest's stack that a trap message lists.
 const TRAP_FRAMES: usize = 8;
 /// Bytes of a trap's text that are kept.
 const MAX_TRAP_TEXT: usize = 2 << 10;
@@ -65,8 +66,8 @@ pub(crate) fn begin(store: &mut Store<Guest>, ticker: &Ticker) -> wasmtime::Resu
 }
 
 impl Call {
-    /// Wait for the guest, no longer than allowed. The epoch interrupts a guest that computes. One that waits for a
-    /// host function is dropped, and the function with it.
+    /// Waits for the guest, up to the deadline. A guest that is computing is interrupted by the epoch. A
+    /// guest that is waiting for a host function is dropped together with that function.
     pub(crate) async fn drive<T>(&self, guest: impl Future<Output = wasmtime::Result<T>>) -> CallEnd<T> {
         // The timers are set up only if the guest waits for something.
         let expiry = async {
@@ -98,7 +99,7 @@ impl Call {
     }
 }
 
-/// Why a call ended that did not return.
+/// Returns the failure of a call that did not return.
 pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::Infallible>) -> Failure {
     let guest = store.data_mut();
     let limits = &guest.limits;
@@ -137,7 +138,8 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
     if text.contains("resource limit exceeded") {
         return Failure::InstanceLimit { message: text };
     }
-    // A refusal that the guest did not handle. Memory first: without it nothing works.
+    // The trap may come from a refusal that the guest did not handle. Check for refused memory first, because
+    // nothing works without memory.
     if let Some(refused) = guest.limiter.take_refused() {
         return refused;
     }
@@ -151,13 +153,14 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
     Failure::Trap { message }
 }
 
-/// The real reason for an error that the guest returned: a cancellation or a refusal in this call, if there was one.
+/// Returns the real cause of an error that the guest returned. If this call was cancelled or had a request
+/// refused, that is the cause.
 pub(crate) fn returned(store: &mut Store<Guest>, mut failure: Failure) -> Failure {
     let guest = store.data_mut();
     if guest.cancel.is_cancelled() {
         return Failure::Cancelled;
     }
-    // A wrong parameter is wrong whatever was refused.
+    // An invalid parameter remains the cause, regardless of any refusal.
     if matches!(failure, Failure::InvalidParameters { .. }) {
         return failure;
     }
@@ -167,7 +170,7 @@ pub(crate) fn returned(store: &mut Store<Guest>, mut failure: Failure) -> Failur
     if let Failure::Unavailable { message, .. } | Failure::Failed { message } = &mut failure
         && let Some(why) = guest.wasi.connection_failure()
     {
-        // The guest knows only that there is no connection.
+        // Add the host's reason, because the guest knows only that there is no connection.
         message.push_str("; ");
         message.push_str(&why);
     }

@@ -1,4 +1,4 @@
-//! What `plugin check` prints: everything that can be said of a component, problems first.
+//! The report that `plugin check` prints. It has everything that is known about a component, problems first.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,7 +6,7 @@ use crate::description::Description;
 use crate::error::LoadError;
 use crate::inspect::Inspection;
 
-/// A report on a component. Never an error itself.
+/// A report on a component. Creating it never fails, because problems are listed in it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CheckReport {
     /// SHA-256 of the bytes, lower-case hex.

@@ -1,6 +1,6 @@
-//! The child process that compiles: a hostile component can harm only this process. It sets its own limits before it
-//! reads a byte of the component, compiles, writes the result and ends. Its settings are environment variables, so that
-//! any program, even a test program, can serve as the child.
+//! The child process that compiles, so that a hostile component can harm only this process. The child sets
+//! its own limits before it reads the component. It then compiles, writes the result and exits. Its settings
+//! are environment variables, so that any program, even a test program, can serve as the child.
 
 use std::fs;
 use std::process::ExitCode;
@@ -32,21 +32,23 @@ pub(crate) const BROKEN: u8 = 67;
 /// Files that the child may have open: its three streams, the component, the result and what the system library needs.
 const OPEN_FILES: u64 = 32;
 
-/// Serve as the compiling child and end the process, if it was started as one; else do nothing. For test programs, which
-/// have no subcommands: call it in a test of its own and name that test as the compiler's argument.
+/// If this process was started as the compiling child, compiles and exits. Otherwise does nothing. This is
+/// for test programs, which have no subcommands. Call it in a test of its own, and pass that test's name as
+/// the compiler's argument.
 pub fn compile_child_if_requested() {
     if std::env::var_os(OUTPUT).is_some() {
         std::process::exit(i32::from(compile_and_tell()));
     }
 }
 
-/// Compile one component as a child process; what the hidden subcommand `__compile` does. The program must exit with
-/// the returned code at once.
+/// Compiles one component as a child process. This implements the hidden subcommand `__compile`. The program
+/// must exit with the returned code at once.
 pub fn compile_child_main() -> ExitCode {
     ExitCode::from(compile_and_tell())
 }
 
-/// The exit code; the parent reads on the standard error output why it is not zero.
+/// Compiles and returns the exit code. If the code is not zero, the reason is written to standard error for
+/// the parent.
 fn compile_and_tell() -> u8 {
     match compile() {
         Ok(()) => 0,

@@ -4,11 +4,12 @@ use crate::error::{LoadError, UnknownImport};
 use crate::inspect::Inspection;
 use crate::{wasi, world_v1};
 
-/// Most unknown imports that are reported, each with the similar name that was probably meant.
+/// The maximum number of unknown imports that are reported. Each is reported with the similar name that was
+/// probably meant.
 const MAX_UNKNOWN: usize = 20;
 
 impl Inspection {
-    /// All that keeps the component from being loaded, the most telling first.
+    /// Returns all problems that keep the component from being loaded, the most informative first.
     pub(crate) fn problems(&self, max_memory: u64, max_table_elements: u64) -> Vec<LoadError> {
         let mut problems = Vec::new();
         if let Some(import) = self.imports.iter().find(|name| wasi::is_wasi_03(name)) {

@@ -1,4 +1,5 @@
-//! The host's end of compiling: starts the child, waits for it no longer than allowed, and says why it ended.
+//! The host's side of compiling. It starts the child, waits for it up to the time limit, and reports why it
+//! ended.
 
 use std::os::unix::process::ExitStatusExt;
 use std::process::{ExitStatus, Stdio};
@@ -15,7 +16,7 @@ use crate::error::LoadError;
 /// Bytes of the child's messages that are kept.
 const MAX_MESSAGE: u64 = 16 << 10;
 
-/// Threads of the child's compiler at most, so that it shares the machine with the steps that run.
+/// The maximum number of compiler threads in the child, so that it shares the machine with running steps.
 const MAX_THREADS: usize = 4;
 
 /// Compile a component. Returns a file in the cache's folder with the code.
@@ -48,7 +49,7 @@ pub(crate) async fn compile(
     let threads = cores.saturating_sub(limits.spare_cores).clamp(1, MAX_THREADS);
     let mut child = Command::new(&program)
         .args(&command.arguments)
-        // Nothing of the host's environment: it holds secrets.
+        // Clear the environment, because the host's environment holds secrets.
         .env_clear()
         .env(child::INPUT, input.path())
         .env(child::OUTPUT, output.path())
@@ -115,8 +116,8 @@ fn outcome(status: ExitStatus, said: &str, limits: CompileLimits) -> Result<(), 
         (_, Some(SIGXCPU)) => {
             LoadError::CompileTime { limit: format!("{} s of CPU time", limits.cpu_seconds) }
         }
-        // Out of memory shows in three ways: Rust's allocator says so and aborts; a thread that gets no stack panics;
-        // the kernel's OOM killer kills without a message.
+        // Running out of memory shows in three ways. Rust's allocator prints a message and aborts, a thread
+        // that gets no stack panics, or the kernel's OOM killer kills the child without a message.
         (_, Some(SIGABRT)) if said.contains("memory allocation") => memory,
         (Some(_), _)
             if said.contains("Resource temporarily unavailable")

@@ -8,7 +8,8 @@ use std::time::Duration;
 /// changed before the runtime is made.
 #[derive(Debug, Clone)]
 pub struct RuntimeConfig {
-    /// Folder for compiled code. Made with mode 0700 if absent, else set to it; refused if it belongs to another user.
+    /// The folder for compiled code. It is created if absent, and its mode is set to 0700. A folder that
+    /// belongs to another user is refused.
     pub cache_dir: PathBuf,
     /// Folder of compiled code that came with the host, if there is one. Used only if nobody but root can write to it.
     pub shipped_code: Option<PathBuf>,
@@ -19,7 +20,7 @@ pub struct RuntimeConfig {
     pub compiler: CompilerCommand,
     /// Limits of one compilation.
     pub compile_limits: CompileLimits,
-    /// Compilations at once. With one, the other cores stay free for steps that run.
+    /// The maximum number of concurrent compilations. With one, the other cores stay free for running steps.
     pub concurrent_compilations: usize,
     /// Bytes that compiled code may take on disk; the least recently used goes first.
     pub disk_cache_bytes: u64,
@@ -31,7 +32,8 @@ pub struct RuntimeConfig {
     pub max_memory: u64,
     /// Most table elements of one session, whatever the request says.
     pub max_table_elements: u64,
-    /// Sessions open at once; more wait. `None` derives the number from the memory budget.
+    /// The maximum number of open sessions. Further sessions wait. `None` derives the number from the memory
+    /// budget.
     pub max_sessions: Option<u32>,
     /// Whether instances come from a pool of preallocated slots. If there is too little address space for it (`ulimit
     /// -v`), memory is taken on demand instead.
@@ -48,7 +50,7 @@ impl RuntimeConfig {
             compiler: CompilerCommand::this_program(),
             compile_limits: CompileLimits::default(),
             concurrent_compilations: 1,
-            // Some thirty Python components of 34 MB, or thousands written in Rust.
+            // Enough for about thirty Python components of 34 MB, or thousands written in Rust.
             disk_cache_bytes: 1 << 30,
             loaded_plugins: 64,
             // Interpreters of Python take some 40 MiB.
@@ -83,9 +85,11 @@ impl CompilerCommand {
 pub struct CompileLimits {
     /// Seconds of CPU time, all threads together.
     pub cpu_seconds: u64,
-    /// Bytes of address space; lowered to half of the memory that calls may use, but not below 512 MiB.
+    /// The limit on address space, in bytes. It is lowered to half of the memory that calls may use, but not
+    /// below 512 MiB.
     pub memory_bytes: u64,
-    /// Bytes of memory that the child may write to. For a tenant's upload this is what the compilation counts as.
+    /// The limit on writable memory, in bytes. Compiling a tenant's upload is charged as this amount of
+    /// memory.
     pub data_bytes: u64,
     /// Time until the child is killed.
     pub wall: Duration,

@@ -1,5 +1,5 @@
-//! Whether readings and metadata are what the plugin contract allows. Judges form, not truth: a reading of a thousand
-//! degrees is well-formed, and findings decide what it is worth.
+//! Checks that readings and metadata follow the plugin contract. It checks form and not plausibility: a
+//! reading of a thousand degrees is well-formed, and findings decide what it is worth.
 
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
 use inquisitor_values::Failure;
@@ -7,25 +7,27 @@ use serde_json::Map;
 
 use crate::description::{ANY_QUANTITY, Capability, Description};
 
-/// Attributes of one reading, series or calibration.
+/// The maximum number of attributes of one reading, series or calibration.
 pub(crate) const MAX_ATTRIBUTES: usize = 32;
-/// Characters of an attribute's name.
+/// The maximum length of an attribute's name, in characters.
 const MAX_ATTRIBUTE_NAME: usize = 64;
-/// Bytes of a unit. UCUM codes are far shorter; their validity is the findings' business.
+/// The maximum length of a unit, in bytes. UCUM codes are far shorter. Their validity is checked when
+/// findings are computed.
 const MAX_UNIT: usize = 128;
-/// Bytes of a text or a blob in a reading. Images are megabytes; a reading is no file store.
+/// The maximum size of a text or a blob in a reading, in bytes. It allows an image of several megabytes, but
+/// not the use of readings as file storage.
 const MAX_VALUE: usize = 16 << 20;
-/// Characters of names in metadata.
+/// The maximum length of a name in metadata, in characters.
 const MAX_NAME: usize = 64;
-/// Bytes of a JSON Schema.
+/// The maximum size of a JSON Schema, in bytes.
 const MAX_SCHEMA: usize = 256 << 10;
-/// Bytes of a summary or of a quantity's description.
+/// The maximum length of a summary or of a quantity's description, in bytes.
 const MAX_PROSE: usize = 2 << 10;
-/// Quantities, aliases and capabilities of one instrument.
+/// The maximum numbers of quantities, aliases and capabilities of one instrument.
 const MAX_QUANTITIES: usize = 1_000;
 const MAX_ALIASES: usize = 32;
 const MAX_CAPABILITIES: usize = 64;
-/// Bytes of what a capability names.
+/// The maximum length of a capability's target, in bytes.
 const MAX_TARGET: usize = 1 << 10;
 
 /// Refuses a result that has more of something than its limit allows.
@@ -169,10 +171,10 @@ pub(crate) fn schema(field: &str, text: &str) -> Result<Map<String, serde_json::
     }
 }
 
-/// Check a description.
+/// Checks a description.
 ///
 /// # Errors
-/// The first thing that is wrong, and what would be right.
+/// Returns the first problem, with a hint on how to fix it.
 pub(crate) fn check_description(description: &Description) -> Result<(), String> {
     check_name("name", &description.name)?;
     semver::Version::parse(&description.version).map_err(|error| {
@@ -237,7 +239,7 @@ fn check_name(field: &str, name: &str) -> Result<(), String> {
     ))
 }
 
-/// Like a name, but with underscores too: manifests of other systems have them.
+/// Checks an alias like a name, but also allows underscores, because manifests of other systems have them.
 fn check_alias(alias: &str) -> Result<(), String> {
     check_name("aliases", &alias.replace('_', "-")).map_err(|_| {
         let alias = inquisitor_values::text::escape(alias, 2 * MAX_NAME);

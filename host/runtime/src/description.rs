@@ -17,15 +17,15 @@ pub struct Description {
     pub summary: String,
     /// Other names under which manifests may ask for it.
     pub aliases: Vec<String>,
-    /// What it may give readings of.
+    /// The quantities that it may measure.
     pub quantities: Vec<Quantity>,
     /// JSON Schema of the parameters of a session.
     pub parameters_schema: Map<String, serde_json::Value>,
     /// JSON Schema of the parameters of a step.
     pub step_parameters_schema: Map<String, serde_json::Value>,
-    /// The access that it would like.
+    /// The capabilities that it requests.
     pub capabilities: Vec<Capability>,
-    /// The optional parts of a session's life that it has.
+    /// The optional lifecycle functions that it implements.
     pub lifecycle: Lifecycle,
     /// Bytes of linear memory with which a session starts, all memories together.
     pub minimum_memory: u64,
@@ -56,13 +56,13 @@ pub struct Quantity {
     pub description: String,
 }
 
-/// Access that an instrument would like.
+/// A capability that an instrument requests.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "capability", content = "target", rename_all = "kebab-case")]
 pub enum Capability {
-    /// Outgoing HTTP to an authority; `*` where the parameters decide.
+    /// Outgoing HTTP to an authority, or `*` if the parameters determine the authority.
     Http(String),
-    /// Outgoing TCP to an address; `*` where the parameters decide.
+    /// Outgoing TCP to an address, or `*` if the parameters determine the address.
     Tcp(String),
     /// A directory to read.
     ReadFiles(String),
@@ -70,7 +70,7 @@ pub enum Capability {
     WriteFiles(String),
 }
 
-/// The optional parts of a session's life.
+/// The optional lifecycle functions of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Lifecycle {
     /// `calibrate` does something.
@@ -82,7 +82,7 @@ pub struct Lifecycle {
 /// The result of a calibration.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Calibration {
-    /// Until when it holds, nanoseconds since the Unix epoch, where that is known.
+    /// The end of the calibration's validity in nanoseconds since the Unix epoch, if it is known.
     pub valid_until: Option<i64>,
     /// Figures for the record.
     pub attributes: BTreeMap<String, Value>,

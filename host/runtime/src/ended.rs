@@ -2,7 +2,7 @@
 
 use inquisitor_values::Failure;
 
-/// A failure on its way through wasmtime's error type.
+/// A failure, wrapped so that it can pass through wasmtime's error type.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct Ended(pub(crate) Failure);

@@ -1,5 +1,5 @@
-//! wasmtime's settings: those that shape the compiled code, the same in the host and in the compiling child, and those of
-//! the pool of instances, derived from the memory there is.
+//! The settings of wasmtime. Those that affect compiled code are the same in the host and in the compiling
+//! child. Those of the instance pool are derived from the available memory.
 
 use wasmtime::{
     Config, Enabled, Engine, InstanceAllocationStrategy, PoolingAllocationConfig, RegallocAlgorithm,
@@ -12,8 +12,9 @@ use crate::config::RuntimeConfig;
 /// ordinary recursion; 1 MiB serves all toolchains that were tried.
 pub(crate) const GUEST_STACK: usize = 1 << 20;
 
-/// Bytes of stack of the fibre on which a call runs: the guest's frames and on top of them the host functions that it
-/// calls. Only address space; pages are taken when touched.
+/// The stack size of the fibre on which a call runs, in bytes. It holds the guest's frames and the host
+/// functions that the guest calls. Only address space is reserved, and pages are allocated when they are
+/// touched.
 const FIBRE_STACK: usize = 2 << 20;
 
 /// Core instances that one component may have. Python components have about a dozen, one for each shared library.
@@ -22,24 +23,24 @@ pub(crate) const MAX_CORE_INSTANCES: u32 = 200;
 const MAX_MEMORIES: u32 = 8;
 /// Tables that one component may have: one for each core module at most.
 const MAX_TABLES: u32 = 64;
-/// Bytes of one core instance's bookkeeping (globals, imports, one entry for each function). wasmtime's default, 1 MiB, holds
-/// some 30,000 functions; interpreters come near.
+/// The maximum size of one core instance's metadata (globals, imports, one entry for each function), in
+/// bytes. wasmtime's default of 1 MiB holds about 30,000 functions, and interpreters come close to that.
 const MAX_CORE_INSTANCE_BYTES: usize = 4 << 20;
-/// The same for a component's own bookkeeping.
+/// The maximum size of a component instance's own metadata, in bytes.
 const MAX_COMPONENT_INSTANCE_BYTES: usize = 4 << 20;
 
 /// Memory assumed for each open session, to derive the number of slots. Components in Rust take 1 to 2 MiB, Python some
 /// 40 MiB.
 const BYTES_PER_SESSION: u64 = 32 << 20;
-/// Slots at most: each reserves some 10 GiB of address space, of which there are 128 TiB.
+/// The maximum number of slots. Each reserves about 10 GiB of the 128 TiB of address space.
 const MOST_SESSIONS: u64 = 1_000;
-/// Slots at least, so that a small container still runs steps side by side.
+/// The minimum number of slots, so that a small container still runs steps concurrently.
 const FEWEST_SESSIONS: u64 = 16;
 
 /// The memory budget divided by this may stay resident in free slots.
 const RESIDENT_SHARE: u64 = 16;
-/// Bytes of a linear memory that stay resident in a free slot at most. Measured best among 0, 256 KiB and 2 MiB: a fresh
-/// instance finds its pages mapped and takes no page faults.
+/// The maximum number of bytes of a linear memory that stay resident in a free slot. 2 MiB measured better
+/// than 0 and 256 KiB, because a fresh instance finds its pages mapped and takes no page faults.
 const MOST_RESIDENT: u64 = 2 << 20;
 
 /// The size of the pool of instances.
@@ -49,19 +50,20 @@ pub(crate) struct PoolSize {
     pub(crate) sessions: u32,
     /// Free slots that keep pages resident.
     pub(crate) warm: u32,
-    /// Bytes that each of those keeps.
+    /// The bytes that each warm slot keeps resident.
     pub(crate) resident: usize,
 }
 
 impl PoolSize {
-    /// From the bytes of memory that the host may use, its cores, and the sessions that the operator `asked` for.
+    /// Derives the pool size from the bytes of memory that the host may use, its cores, and the number of
+    /// sessions that the operator `asked` for.
     pub(crate) fn derive(budget: u64, cores: u32, asked: Option<u32>) -> Self {
         let derived = (budget / BYTES_PER_SESSION).clamp(FEWEST_SESSIONS, MOST_SESSIONS);
         let sessions = asked.map_or(derived, u64::from).clamp(1, MOST_SESSIONS);
-        // More free slots than calls that can run at once bring nothing.
+        // There is no benefit in more warm slots than calls that can run at once.
         let warm = (u64::from(cores) * 4).clamp(1, sessions);
         let resident = (budget / RESIDENT_SHARE / warm).min(MOST_RESIDENT);
-        // Whole wasm pages; a tiny budget keeps nothing.
+        // Round down to whole wasm pages. With a tiny budget, nothing stays resident.
         let resident = resident & !0xffff;
         #[allow(clippy::cast_possible_truncation)]
         Self { sessions: sessions as u32, warm: warm as u32, resident: resident as usize }
@@ -89,7 +91,8 @@ pub(crate) fn code_settings() -> Config {
     // host functions work without it: they need only fibres.
     config.concurrency_support(false);
     config.epoch_interruption(true);
-    // Compiled code counts fuel always or never, and it costs nothing measurable. Without a limit the fuel is endless.
+    // Fuel counting is compiled into the code, so it is always on. It has no measurable cost. A call without
+    // a fuel limit gets unlimited fuel.
     config.consume_fuel(true);
     // A NaN has the same bits on every machine, so that a replay compares equal.
     config.cranelift_nan_canonicalization(true);
@@ -107,7 +110,8 @@ pub(crate) fn for_compiling() -> wasmtime::Result<Engine> {
     Engine::new(&config)
 }
 
-/// The same for code that runs on every processor of this architecture, not only on one like this.
+/// Like `for_compiling`, but the code runs on every processor of this architecture, not only on processors
+/// like this one.
 pub(crate) fn for_any_processor() -> wasmtime::Result<Engine> {
     let mut config = code_settings();
     config.allocation_strategy(InstanceAllocationStrategy::OnDemand);
@@ -151,7 +155,7 @@ fn pool(settings: &RuntimeConfig, size: PoolSize) -> PoolingAllocationConfig {
     pool.max_tables_per_module(16);
     pool.max_core_instance_size(MAX_CORE_INSTANCE_BYTES);
     pool.max_component_instance_size(MAX_COMPONENT_INSTANCE_BYTES);
-    // How far a slot can grow at all; the limits of a session are checked at each growth.
+    // The hard cap on a slot's size. The limits of a session are checked separately at each growth.
     pool.max_memory_size(usize::try_from(settings.max_memory).unwrap_or(usize::MAX));
     pool.table_elements(usize::try_from(settings.max_table_elements).unwrap_or(usize::MAX));
     pool.max_unused_warm_slots(size.warm);

@@ -49,7 +49,7 @@ pub enum LoadError {
         /// What is wrong and at which offset.
         message: String,
     },
-    /// The component imports what no host of this contract has.
+    /// The component imports an interface that no host of this contract provides.
     #[error("the component imports what this host does not have: {}", list_unknown(.imports))]
     UnknownImport {
         /// Every such import, with the nearest name that the host has.
@@ -118,7 +118,7 @@ pub enum LoadError {
     /// The component's description of itself is not valid.
     #[error("the component's metadata are not valid: {message}")]
     BadMetadata {
-        /// Which field, what is wrong, what would be right.
+        /// The field, its problem, and a suggested fix.
         message: String,
     },
     /// The host could not read or write a file, or start the compiler.

@@ -1,4 +1,4 @@
-//! What one session owns on the host's side while its component runs: the data of its wasmtime store.
+//! The data of a session's wasmtime store, which is everything that the session owns on the host's side.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -18,10 +18,12 @@ use crate::request::{Facts, Limits, Listener, SessionRequest};
 use crate::tape::Tape;
 use crate::wasi::state::Wasi;
 
-/// Handles that the guest's own resource tables may hold at once; they are memory of the host.
+/// The maximum number of handles in the guest's own resource tables. The limit is needed because handles use
+/// the host's memory.
 const MAX_HANDLES: usize = 10_000;
 
-/// Bytes of all arguments of one call to the host: a chunk of a file or a request body, a kept state.
+/// The maximum total size of the arguments of one host call, such as a chunk of a file, a request body or a
+/// saved state.
 pub(crate) const MAX_ARGUMENT_BYTES: u64 = 4 << 20;
 
 pub(crate) struct Guest {
@@ -30,7 +32,7 @@ pub(crate) struct Guest {
     pub(crate) limiter: Limiter,
     pub(crate) meter: Meter,
     pub(crate) tape: Tape,
-    /// The same tape if it holds the rows too, and otherwise one that records nothing.
+    /// The tape for rows. It is `tape` if rows are recorded, and otherwise a tape that records nothing.
     pub(crate) rows_tape: Tape,
     /// The zero of the monotonic clock.
     pub(crate) opened: Instant,
@@ -53,7 +55,7 @@ pub(crate) struct Guest {
     pub(crate) stored: bool,
     /// The checkpoint that is kept beside `state`.
     pub(crate) checkpoint: Option<Vec<u8>>,
-    /// If this is set, an observation leaves the times and the values of each series here.
+    /// If this is set, an observation stores the packed times and values of each series here.
     pub(crate) packed: Option<Vec<[Vec<u8>; 2]>>,
 }
 
@@ -61,7 +63,7 @@ pub(crate) struct Guest {
 pub(crate) struct Meter {
     /// Calls to the host so far, all calls of the guest together.
     pub(crate) host_calls: u64,
-    /// Count at which the running call reaches its limit.
+    /// The value of `host_calls` at which the running call reaches its limit.
     host_calls_end: u64,
     /// Rows pulled from the substrate.
     pub(crate) rows: u64,
@@ -99,7 +101,7 @@ impl Guest {
         }
     }
 
-    /// The session goes on for another step, whose facts, data and tape are its own.
+    /// Continues the session for another step, which has its own facts, data and tape.
     pub(crate) fn resume(&mut self, request: SessionRequest) {
         self.wasi.forget_denials();
         self.rows_tape = request.rows_tape();
@@ -136,8 +138,8 @@ pub(crate) fn store(engine: &wasmtime::Engine, guest: Guest) -> Store<Guest> {
     store.call_hook(move |mut context, hook| {
         match hook {
             CallHook::CallingHost => {
-                // Bounds what wasmtime copies out of the guest, before it is copied: here the arguments of a call to
-                // the host, below again the guest's results.
+                // Limit how much wasmtime copies out of the guest, before it copies. During a host call, the
+                // limit for arguments applies. The limit for the guest's results is restored below.
                 context.set_hostcall_fuel(argument_bytes);
                 count_host_call(&mut context)?;
             }
@@ -164,7 +166,7 @@ fn count_host_call(context: &mut StoreContextMut<'_, Guest>) -> wasmtime::Result
         return Err(Ended(Failure::HostCallLimit { limit: guest.limits.host_calls }).into());
     }
     guest.meter.host_calls += 1;
-    // Enough to check it here: one call writes some megabytes at most.
+    // Checking at each host call is enough, because one call writes a few megabytes at most.
     if let Some(folder) = guest.wasi.full_disk(guest.limits.free_disk) {
         let message = format!("the disk of `{folder}` is full: the rest is kept for others");
         return Err(Ended(Failure::Unavailable { message, retry_after: None }).into());

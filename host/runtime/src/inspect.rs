@@ -5,11 +5,11 @@ use wasmparser::{Encoding, Parser, Payload};
 
 use crate::error::LoadError;
 
-/// Bytes of a component at most. Python components have 18 MB, JavaScript ones 12.
+/// The maximum size of a component in bytes. Python components have 18 MB, and JavaScript components 12 MB.
 pub(crate) const MAX_COMPONENT_BYTES: usize = 64 << 20;
 
-/// Imports, exports, memories and tables that are looked at; a component with more is refused as malformed. Real ones have
-/// a few dozen.
+/// The maximum total number of imports, exports, memories and tables. A component with more is refused as
+/// malformed. Real components have a few dozen.
 const MAX_ITEMS: usize = 10_000;
 
 /// The size of a page of linear memory.
@@ -27,10 +27,10 @@ pub(crate) struct Inspection {
     pub(crate) minimum_table_elements: u64,
 }
 
-/// Look at the bytes.
+/// Inspects the bytes of a component.
 ///
 /// # Errors
-/// When they are too many, not WebAssembly, a core module, or cannot be read as a component.
+/// Fails if the bytes are too many, are not WebAssembly, are a core module, or cannot be read as a component.
 pub(crate) fn inspect(bytes: &[u8]) -> Result<Inspection, LoadError> {
     if bytes.len() > MAX_COMPONENT_BYTES {
         return Err(LoadError::TooLarge { bytes: bytes.len() as u64, allowed: MAX_COMPONENT_BYTES as u64 });
@@ -66,7 +66,8 @@ pub(crate) fn inspect(bytes: &[u8]) -> Result<Inspection, LoadError> {
                     count(&mut items)?;
                 }
             }
-            // The feature is on only for the adapters between components, which define no memory.
+            // Multiple memories are enabled only for the adapters between components, which define no memory
+            // themselves.
             Payload::MemorySection(section) if section.count() > 1 => {
                 return Err(LoadError::CompileFailed {
                     message: "a core module defines several memories, and may have only one".to_owned(),

@@ -1,8 +1,9 @@
-//! What is kept of an instrument between two steps: the state that it stored, and the checkpoint of its session.
+//! The data of an instrument that are kept between two steps: the state that it stored, and the checkpoint of
+//! its session.
 //!
-//! To everybody else both are one run of bytes.
+//! Outside this module, the two are one opaque byte string.
 
-/// Begins what holds a checkpoint. Before there were checkpoints, only the state was kept.
+/// The prefix of kept bytes that include a checkpoint. Bytes without this prefix hold only a state.
 const MARK: &[u8; 8] = b"\0inq-cp1";
 
 /// State and checkpoint, each if there is one.

@@ -6,7 +6,7 @@ use wasmparser::{Parser, Payload};
 
 const SECTION: &str = "inquisitor-label";
 
-/// Adds the label to a component, unless it is too long for a length of one byte.
+/// Appends the label to a component, unless the section's length would not fit in one byte.
 pub fn append(component: &mut Vec<u8>, name: &str, version: &str) {
     let text = format!("{SECTION}{name}@{version}");
     if let Ok(length @ ..0x80) = u8::try_from(text.len() + 1) {
@@ -14,7 +14,7 @@ pub fn append(component: &mut Vec<u8>, name: &str, version: &str) {
     }
 }
 
-/// The name and the version in the section that ends a component.
+/// Returns the name and the version from a label that is the last section of a component.
 pub fn read(component: &[u8]) -> Option<(&str, &str)> {
     Parser::new(0).parse_all(component).map_while(Result::ok).find_map(|payload| match payload {
         Payload::CustomSection(section)

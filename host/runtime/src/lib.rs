@@ -1,8 +1,8 @@
-//! The sandbox: loads one component that somebody else wrote, grants it what it may use, limits and meters what it does,
-//! calls it, and records what it could observe.
+//! The sandbox. It loads one untrusted component, grants its capabilities, limits and meters it, calls it,
+//! and records everything that the component could observe.
 //!
-//! What it is not: it schedules nothing, retries nothing and judges no reading beyond the plugin contract. It knows no
-//! manifest file, no network peer and no ledger. Only this crate knows wasmtime.
+//! The sandbox schedules nothing, retries nothing and judges no reading beyond the plugin contract. It knows
+//! no manifest file, no network peer and no ledger. Only this crate knows wasmtime.
 //!
 //! Where to start reading: [`Runtime::load`] (`runtime.rs`) turns bytes into a [`Plugin`]; [`Plugin::run`] (`plugin.rs`)
 //! is one step of an inquiry; [`Session`] (`session.rs`) is an open instrument. Under them:

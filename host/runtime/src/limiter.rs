@@ -5,13 +5,14 @@ use wasmtime::ResourceLimiter;
 
 use crate::request::Limits;
 
-/// Most linear memories and tables of a session, by number and not by size. The pool of instances allows fewer for each
-/// component, see `engine`.
+/// The maximum numbers of linear memories and of tables in a session. These limit their count and not their
+/// size. The instance pool allows fewer for each component; see `engine`.
 const MOST_MEMORIES: usize = 32;
 const MOST_TABLES: usize = 256;
 
-/// Counts memory and tables, and refuses what is over a limit. The guest then gets -1, as WebAssembly says, and may go
-/// on. The refusal is remembered: if the guest traps instead, the failure names the limit and not only a trap.
+/// Counts memory and tables, and refuses growth beyond a limit. The guest then gets -1, as WebAssembly
+/// specifies, and may continue. The refusal is remembered, so that if the guest traps, the failure names the
+/// limit and not just the trap.
 #[derive(Debug)]
 pub(crate) struct Limiter {
     memory_limit: u64,
@@ -67,7 +68,8 @@ impl ResourceLimiter for Limiter {
             self.outgrew_memory = true;
             return Ok(false);
         }
-        // Over the memory's own maximum, which is not our limit: the growth fails, and nothing is counted.
+        // The request exceeds the memory's own declared maximum, which is not one of our limits. The growth
+        // fails, and nothing is counted.
         if maximum.is_some_and(|maximum| desired > maximum) {
             return Ok(false);
         }

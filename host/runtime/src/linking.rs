@@ -129,7 +129,8 @@ async fn await_answer<P, R: Returned>(
     live(guest, parameters).await.value(guest).inspect(|value| tape(guest).record(call, value))
 }
 
-/// A constructor has no name of its own in WIT.
+/// Returns the WIT name of a function. For a constructor this is only the prefix, because a constructor has
+/// no name of its own in WIT.
 fn wit_name(prefix: &str, call: &str) -> String {
     if call == "new" { prefix.to_owned() } else { format!("{prefix}{}", call.replace('_', "-")) }
 }

@@ -18,7 +18,7 @@ pub(crate) struct Loaded {
     pub(crate) engine: Engine,
     pub(crate) ticker: Ticker,
     pub(crate) slots: Arc<Semaphore>,
-    /// The most that any session gets, whatever it asks for.
+    /// The upper bounds on every session's limits.
     pub(crate) caps: Caps,
 }
 

@@ -1,4 +1,4 @@
-//! What a guest says: log lines and its standard streams, cut, escaped, counted and bounded.
+//! A guest's log lines and standard streams. They are truncated, escaped, counted and limited in size.
 
 use std::sync::Arc;
 
@@ -14,7 +14,8 @@ pub(crate) const MAX_LINE: usize = 8 << 10;
 pub(crate) const MAX_ATTRIBUTES: usize = 32;
 /// Bytes of one attribute's name or value that are kept.
 const MAX_ATTRIBUTE: usize = 1 << 10;
-/// Bytes that each line counts beside its text, so that empty lines are bounded too.
+/// The bytes that are charged for each line in addition to its text, so that the number of empty lines is
+/// limited too.
 const LINE_OVERHEAD: u64 = 64;
 
 /// The lines of one session. Shared with the guest's standard streams.
@@ -39,7 +40,7 @@ impl Logs {
         (book.listener, book.dropped) = (listener, 0);
     }
 
-    /// A call begins: it may say this many bytes.
+    /// Starts a call, which may log this many bytes.
     pub(crate) fn begin(&self, bytes: u64) {
         self.book().left = bytes;
     }
@@ -72,7 +73,7 @@ impl Logs {
         self.book().left == 0
     }
 
-    /// The last line, if its level is error: what an instrument says before it traps.
+    /// Returns the last line if its level is error. An instrument logs such a line before it traps.
     pub(crate) fn last_words(&self) -> Option<String> {
         self.book().lines.last().filter(|line| line.level == LogLevel::Error).map(|line| line.message.clone())
     }
@@ -81,7 +82,7 @@ impl Logs {
         self.book().dropped
     }
 
-    /// The lines, leaving none.
+    /// Removes and returns all lines.
     pub(crate) fn take(&self) -> Vec<LogLine> {
         std::mem::take(&mut self.book().lines)
     }

@@ -16,8 +16,9 @@ use crate::loaded::Loaded;
 use crate::request::{Report, SessionRequest};
 use crate::session::{Session, SessionEnd};
 
-/// Connections of a session that is left open. One with more is closed and opened anew for the next step: some guests
-/// make a connection for each observation and close none.
+/// The maximum number of connections of a session that is left open. A session with more is closed and
+/// reopened for the next step, because some guests open a connection for each observation and never close
+/// one.
 const MAX_CONNECTIONS: u64 = 8;
 
 /// A loaded plugin; clones share it.
@@ -42,10 +43,10 @@ impl Plugin {
         &self.0.description
     }
 
-    /// Open the instrument in a fresh instance. Waits while the host has as many sessions open as it allows.
+    /// Opens the instrument in a fresh instance. Waits while the host is at its limit of open sessions.
     ///
     /// # Errors
-    /// A report whose result is the failure, with all that the guest said until then.
+    /// Returns a report whose result is the failure, with everything that the guest logged until then.
     #[allow(clippy::result_large_err)] // The failure is a whole report; it is rare and moved once.
     pub fn open(&self, mut request: SessionRequest) -> BoxFuture<'_, Result<Session, Report>> {
         Box::pin(async move {
@@ -57,7 +58,8 @@ impl Plugin {
         })
     }
 
-    /// Open, calibrate where the lifecycle names it, observe once, close: one step of an inquiry.
+    /// Runs one step of an inquiry: opens the instrument, calibrates it if it supports that, observes once,
+    /// and closes it.
     pub fn run<'a>(
         &'a self,
         request: SessionRequest,
@@ -74,9 +76,10 @@ impl Plugin {
         })
     }
 
-    /// Run one of many steps of the same instrument with the same parameters. `open` is the session that the step
-    /// before left open, if any. Leaves the session open again if the observation succeeded and the instrument holds
-    /// connections. If the instrument has checkpoints, one is kept with its state, and a fresh session goes on from it.
+    /// Runs one of many steps of the same instrument with the same parameters. `open` is the session that the
+    /// previous step left open, if any. The session is left open again if the observation succeeded and the
+    /// instrument holds connections. If the instrument supports checkpoints, one is saved with its state, and
+    /// a fresh session resumes from it.
     pub fn run_again<'a>(
         &'a self,
         open: Option<Session>,
@@ -134,8 +137,8 @@ impl Plugin {
         Ok((result, session))
     }
 
-    /// A session that goes on from the checkpoint, or is calibrated if there is none that the instrument takes. Beside it,
-    /// whether it can observe.
+    /// Opens a session and restores the checkpoint. If there is no checkpoint or the instrument refuses it,
+    /// the session is calibrated instead. The second value tells whether the session is ready to observe.
     #[allow(clippy::result_large_err)] // As for `open`.
     async fn begin(
         &self,
@@ -158,7 +161,8 @@ impl Plugin {
         Ok((session, ready))
     }
 
-    /// Open, calibrate where the lifecycle names it, close: can the instrument measure? The observation is empty.
+    /// Tests whether the instrument can measure: opens it, calibrates it if it supports that, and closes it.
+    /// The report's observation is empty.
     pub fn self_test(&self, mut request: SessionRequest) -> BoxFuture<'_, Report> {
         Box::pin(async move {
             request.facts.step.clear();
@@ -185,7 +189,7 @@ impl Loaded {
         let limits = &mut request.limits;
         self.caps.lower(limits);
         limits.through(&request.tape).map_err(|Ended(failure)| none(failure))?;
-        // Again, because the limits of a replay come from a stranger.
+        // Lower the limits again, because in a replay they come from an untrusted tape.
         self.caps.lower(limits);
         // Checked before an instance is made, so that the failure has both numbers.
         if self.description.minimum_memory > limits.memory {
@@ -213,7 +217,7 @@ impl Loaded {
     }
 }
 
-/// The state that an earlier step has kept goes through the tape.
+/// Passes the state that an earlier step saved through the tape.
 #[allow(clippy::result_large_err)] // As for `open`.
 fn restore_state(request: &mut SessionRequest) -> Result<(), Report> {
     let state = request.tape.answer("state", || request.state.take());

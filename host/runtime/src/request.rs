@@ -31,11 +31,12 @@ pub struct SessionRequest {
     pub substrate: Option<Arc<dyn Source>>,
     /// Bytes kept from an earlier step.
     pub state: Option<Vec<u8>>,
-    /// The seed of all random bytes; `None` draws one.
+    /// The seed of all random bytes. With `None`, a random seed is generated.
     pub seed: Option<[u8; 32]>,
-    /// Records the answers of the host, or gives them in a replay.
+    /// The tape, which records the host's responses or supplies them in a replay.
     pub tape: Tape,
-    /// Whether the rows go through the tape too. If not, a replay needs the same `substrate`. One that has it always reads it.
+    /// Whether the rows are recorded on the tape too. If not, a replay needs the same `substrate`. A replay
+    /// that has a substrate always reads from it.
     pub tapes_rows: bool,
     /// Ends the session's calls early.
     pub cancel: CancellationToken,
@@ -77,14 +78,15 @@ pub struct Facts {
     pub started: Timestamp,
 }
 
-/// Bytes that every guest may return.
+/// The result size in bytes that every guest is allowed, however little memory it has.
 const LEAST_RESULT: u64 = 1 << 20;
 
-/// Most readings of one observation, however large its data are. With their times they fill the default memory.
+/// The maximum number of readings in one observation, however large its data are. This many readings with
+/// their times fill the default memory.
 pub const MAX_READINGS: u64 = 15_000_000;
-/// Fewest bytes of a file that hold a reading: a digit and a delimiter.
+/// The fewest bytes that a reading takes in a file: a digit and a delimiter.
 const LEAST_CELL: u64 = 2;
-/// Most bytes that a reading of a series takes: time, value and uncertainty.
+/// The most bytes that a reading of a series takes, with its time, value and uncertainty.
 const MOST_READING: u64 = 24;
 /// Bytes of data for which a call gets one more second. Files are read some ten times as fast.
 const BYTES_PER_SECOND: u64 = 4 << 20;
@@ -118,8 +120,9 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// The same with at most this much memory, and a quarter of it for results. A guest can return one text of its
-    /// memory many times, and the host holds each copy.
+    /// Lowers the memory limit to at most `memory`, and the result limit to a quarter of the memory limit.
+    /// Results need a limit because a guest can return the same text from its memory many times, and the host
+    /// holds each copy.
     #[must_use]
     pub fn within(mut self, memory: u64) -> Self {
         self.memory = self.memory.min(memory);
@@ -127,8 +130,9 @@ impl Limits {
         self
     }
 
-    /// The same with room for as many readings as a file of this size can hold, up to [`MAX_READINGS`]. The result
-    /// stays within the limit on memory, and within `spare`, the bytes that the host has beside that memory.
+    /// Raises the limits to allow as many readings as a file of this size can hold, up to [`MAX_READINGS`].
+    /// The raised result limit stays within the memory limit and within `spare`, which is the host's memory
+    /// beyond that limit.
     #[must_use]
     pub fn with_result_of(mut self, file_bytes: u64, spare: u64) -> Self {
         let readings = (file_bytes / LEAST_CELL).min(MAX_READINGS);
@@ -137,7 +141,8 @@ impl Limits {
         self
     }
 
-    /// The limits that a component can notice go through the tape. A replay keeps its own limits on time and on the log.
+    /// Passes the limits that a component can observe through the tape. A replay keeps its own limits on time
+    /// and on the log.
     pub(crate) fn through(&mut self, tape: &Tape) -> Result<(), Ended> {
         let sizes = (self.memory, self.table_elements, self.result_bytes, self.state_bytes);
         let counts = (self.instances, self.fuel, self.host_calls, self.readings);
@@ -148,7 +153,7 @@ impl Limits {
         Ok(())
     }
 
-    /// The same with time to read a file of this size.
+    /// Extends the wall time by enough to read a file of this size.
     #[must_use]
     pub fn with_time_for(mut self, file_bytes: u64) -> Self {
         self.wall = self.wall.saturating_add(Duration::from_secs(file_bytes / BYTES_PER_SECOND));
@@ -174,7 +179,7 @@ impl Default for Limits {
     }
 }
 
-/// Gets what a session says while it runs. Must not block.
+/// Receives a session's log lines and progress while it runs. It must not block.
 pub trait Listener: Send + Sync {
     /// A log line within the limits.
     fn log(&self, line: &LogLine);
@@ -195,7 +200,7 @@ pub struct Report {
     pub transcript: Transcript,
     /// State to keep, if the guest stored any.
     pub state: Option<Vec<u8>>,
-    /// What was asked for and refused, as `tcp 10.0.0.5:502`; the guest may have gone on without it.
+    /// The requests that were denied, such as `tcp 10.0.0.5:502`. The guest may have continued without them.
     pub denials: Vec<String>,
     /// Whether the guest asked for more memory than it may have; it may have gone on without it.
     pub outgrew_memory: bool,

@@ -36,7 +36,8 @@ use crate::{budget, compile, shipped, wasi, world_v1};
 const DESCRIBE_WALL: Duration = Duration::from_secs(10);
 /// Bytes of the answer of `describe`: two schemas of 256 KiB and some prose.
 const DESCRIBE_BYTES: u64 = 4 << 20;
-/// Calls to the host in `describe`: interpreters look at their environment while they start.
+/// The limit on host calls in `describe`. It is high because interpreters inspect their environment at
+/// startup.
 const DESCRIBE_HOST_CALLS: u64 = 100_000;
 
 /// With less address space than this, the compiler fails on a component with an interpreter (360 MiB measured).
@@ -62,7 +63,7 @@ struct Shared {
     loaded: Mutex<LoadedPlugins>,
 }
 
-/// Plugins in memory, each with the number of its last use.
+/// The plugins in memory, each with the value of `uses` at its last use.
 #[derive(Default)]
 struct LoadedPlugins {
     uses: u64,
@@ -162,7 +163,7 @@ impl Runtime {
         Ok(plugin)
     }
 
-    /// All that can be said of a component: every problem, and its description where it can be loaded.
+    /// Returns a report on a component, with every problem and, if it can be loaded, its description.
     pub fn check<'a>(&'a self, component: &'a [u8]) -> BoxFuture<'a, CheckReport> {
         Box::pin(self.check_for(None, component))
     }
@@ -188,8 +189,9 @@ impl Runtime {
         }
     }
 
-    /// Like [`Runtime::check`], but always takes as long as for an unknown component. Otherwise a quick answer would
-    /// tell this tenant that somebody else has the component. The compilation's memory counts as the tenant's.
+    /// Like [`Runtime::check`], but always takes as long as for an unknown component. Otherwise a quick
+    /// response would reveal to this tenant that another tenant has the component. The compilation's memory
+    /// is charged to the tenant.
     pub fn check_anew<'a>(&'a self, tenant: &'a str, component: &'a [u8]) -> BoxFuture<'a, CheckReport> {
         Box::pin(async move {
             let key = self.0.cache.key(&Sha256::digest(component).into());
@@ -203,8 +205,9 @@ impl Runtime {
         })
     }
 
-    /// The memory in MiB that sessions, compilations and other large tasks share, without what the host keeps for
-    /// itself. A [`Plugin`] does not take its share: the caller that runs its sessions does.
+    /// Returns the memory pool, in MiB, that sessions, compilations and other large tasks share. It excludes
+    /// the host's own reserve. A [`Plugin`] takes nothing from the pool itself. The caller that runs its
+    /// sessions must do that.
     pub fn memory(&self) -> &MemoryPool {
         &self.0.memory
     }
@@ -327,8 +330,9 @@ impl Shared {
         let config = &self.config;
         let mut limits = config.compile_limits;
         if tenant.is_some() {
-            // Components exist for which the compiler takes all that it may. Those of the operator may need more than the share:
-            // a Python component takes 450 MiB.
+            // Limit a tenant's compilation to its share, because some components make the compiler use all
+            // the memory it is allowed. The operator's components may need more than the share: a Python
+            // component takes 450 MiB.
             limits.data_bytes = limits.data_bytes.min((share as u64) << 20);
         }
         let code = compile::compile(&self.cache, component, &config.compiler, limits).await?;
@@ -417,7 +421,8 @@ impl Shared {
     }
 }
 
-/// Adds the guest's last log line to a trap, usually the panic message: nobody sees the log of `describe`.
+/// Adds the guest's last log line, usually the panic message, to a trap. The log of `describe` is not shown
+/// anywhere else.
 fn with_last_words(failure: Failure, store: &wasmtime::Store<Guest>) -> Failure {
     match (failure, store.data().logs.take().pop()) {
         (Failure::Trap { message }, Some(line)) => {

@@ -33,16 +33,17 @@ pub struct SessionEnd {
     pub transcript: Transcript,
     /// State to keep, if the guest stored any.
     pub state: Option<Vec<u8>>,
-    /// What was asked for and refused.
+    /// The requests that were denied.
     pub denials: Vec<String>,
     /// Whether the guest asked for more memory than it may have.
     pub outgrew_memory: bool,
 }
 
-/// An open instrument. Calls come one after another; a call that traps or meets a limit ends the session, and every call
-/// after it gives the same failure. The instrument's own errors (`invalid-parameters`, `unavailable`, `failed`) do not.
+/// An open instrument. Its calls run one after another. A call that traps or hits a limit ends the session,
+/// and every later call returns the same failure. The instrument's own errors (`invalid-parameters`,
+/// `unavailable`, `failed`) do not end the session.
 ///
-/// Futures of a session need tokio with its timer. One that is dropped before it is done ends the session too.
+/// The futures of a session need tokio with its timer. Dropping an unfinished future also ends the session.
 pub struct Session {
     store: Store<Guest>,
     instance: Option<world_v1::Instance>,
@@ -99,11 +100,11 @@ impl Session {
         Ok(())
     }
 
-    /// Bring the instrument into a known state. Does nothing where the instrument does not name calibration among its
-    /// lifecycle.
+    /// Brings the instrument into a known state. Does nothing if the instrument's lifecycle does not include
+    /// calibration.
     ///
     /// # Errors
-    /// When the instrument fails or a limit is met.
+    /// Fails if the instrument fails or hits a limit.
     pub async fn calibrate(&mut self) -> Result<Calibration, Failure> {
         if !self.plugin.description.lifecycle.calibrate {
             return Ok(Calibration::default());
@@ -135,10 +136,11 @@ impl Session {
         self.end(call, observed)
     }
 
-    /// The session's state, to be restored in a fresh one.
+    /// Returns the session's state, which can be restored in a fresh session.
     ///
     /// # Errors
-    /// When the instrument cannot, its answer is larger than the limit on state, or a limit is met.
+    /// Fails if the instrument cannot take a checkpoint, if the checkpoint exceeds the limit on state, or if
+    /// the call hits a limit.
     pub async fn checkpoint(&mut self) -> Result<Vec<u8>, Failure> {
         let call = self.begin()?;
         let (Some(instance), Some(session)) = (&self.instance, self.session) else { return Err(not_open()) };
@@ -152,7 +154,7 @@ impl Session {
         Ok(state)
     }
 
-    /// Take a checkpoint, to be kept with the instrument's state. If it cannot be had, the log says why.
+    /// Takes a checkpoint, to be saved with the instrument's state. If that fails, the reason is logged.
     pub(crate) async fn keep_checkpoint(&mut self) {
         match self.checkpoint().await {
             Ok(checkpoint) => self.store.data_mut().checkpoint = Some(checkpoint),
@@ -160,7 +162,8 @@ impl Session {
         }
     }
 
-    /// Saves memory if the next observation may be very large. Its series are then empty until [`Self::finish_with`].
+    /// Makes the next observation pack its series to save memory, if that observation may be very large. The
+    /// series are then empty until [`Self::finish_with`].
     pub(crate) fn pack_result(&mut self) {
         let guest = self.store.data_mut();
         guest.packed = (guest.limits.readings > Limits::default().readings).then(Vec::new);
@@ -194,10 +197,10 @@ impl Session {
         self.store.data().logs.line(LogLevel::Warn, message, Vec::new());
     }
 
-    /// Go on from a checkpoint of the same version of the instrument with the same parameters.
+    /// Resumes from a checkpoint of the same version of the instrument with the same parameters.
     ///
     /// # Errors
-    /// When the instrument cannot, or a limit is met.
+    /// Fails if the instrument cannot restore the checkpoint, or if the call hits a limit.
     pub async fn restore(&mut self, checkpoint: &[u8]) -> Result<(), Failure> {
         let call = self.begin()?;
         let (Some(instance), Some(session)) = (&self.instance, self.session) else { return Err(not_open()) };
@@ -210,7 +213,8 @@ impl Session {
         self.store.data_mut().table.iter_mut().filter(|entry| entry.is::<TcpSocket>()).count()
     }
 
-    /// Like [`Self::connections`]. A replay has none, so it takes their number from the tape.
+    /// Like [`Self::connections`], but a replay takes the number from the tape, because it has no real
+    /// connections.
     pub(crate) fn taped_connections(&mut self) -> u64 {
         let connections = self.connections() as u64;
         self.store.data().tape.answer("connections", || connections).unwrap_or(0)
@@ -226,7 +230,8 @@ impl Session {
         self.store.data_mut().facts.attempt = 0;
     }
 
-    /// Take what the session gives back, and leave it open. It goes on with [`Session::resume`].
+    /// Takes the session's logs, usage and state, and leaves the session open. [`Session::resume`] continues
+    /// it.
     pub(crate) fn pause(&mut self) -> SessionEnd {
         let end = brought(self.store.data_mut(), self.wall, self.fuel);
         self.wall = TimeSpan::ZERO;
@@ -239,8 +244,8 @@ impl Session {
         self.store.data_mut().resume(request);
     }
 
-    /// Close the instrument and take what the session gives back. If the guest fails while it is being closed, the log
-    /// says so, and its readings stand.
+    /// Closes the instrument, and returns the session's logs, usage and state. If the guest fails while
+    /// closing, the failure is logged and its readings remain valid.
     pub async fn finish(mut self) -> SessionEnd {
         if self.dead.is_none()
             && !self.in_call
@@ -348,7 +353,8 @@ fn value_text(value: &Value) -> String {
     }
 }
 
-/// Never happens: callers get a session only when it is open.
+/// Returns the failure for a session that is not open. This never happens, because callers get a session only
+/// after it has opened.
 fn not_open() -> Failure {
     Failure::Host { message: "the session is not open".to_owned() }
 }

@@ -1,9 +1,9 @@
-//! Compiled code that came with the host. It is made when the host's image is built, so that no host has to compile an
-//! interpreter.
+//! Compiled code that ships with the host. It is generated when the host's image is built, so that no host
+//! has to compile an interpreter.
 //!
-//! Compiled code is machine code, and otherwise a host runs only what it compiled itself (`aot`). This folder is
-//! trusted like the host's own binary, for the same reason: root put both there, and the host can write to neither.
-//! That is checked each time.
+//! Compiled code is machine code, so a host otherwise runs only code that it compiled itself (`aot`). This
+//! folder is trusted like the host's own binary, for the same reason: root put both there, and the host can
+//! write to neither. The permissions are checked at each load.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -18,7 +18,7 @@ use crate::aot::EXTENSION;
 use crate::deserialize::{self, Verified};
 use crate::engine;
 
-/// Bits of a mode by which others than the owner may write.
+/// The mode bits that let users other than the owner write.
 const OTHERS_WRITE: u32 = 0o022;
 
 /// The folder's code for the component with this digest. `None` if there is none, or if it cannot be trusted or used:
@@ -77,7 +77,8 @@ fn is_roots_alone(file: &Path) -> Result<(), &'static str> {
             return Err("others than root may write to it or to a folder above it");
         }
     }
-    // Root itself may write, unless the file system is read-only.
+    // Also check write access, because a process that runs as root can write unless the file system is
+    // read-only.
     let folder = file.parent().unwrap_or(&file);
     if [file.as_path(), folder].into_iter().any(|path| access(path, Access::WRITE_OK).is_ok()) {
         return Err("this process may write to it");
@@ -108,7 +109,7 @@ mod tests {
             compile_ahead(&wat::parse_str("(component (core module (func)))").unwrap()).unwrap();
         let path = folder.path().join(name);
         fs::write(&path, code).unwrap();
-        // Here the test vouches for the file in root's place.
+        // The test vouches for the file itself, because root does not own it.
         deserialize::map(&engine::for_compiling().unwrap(), &Verified::by_owner(&path)).unwrap();
     }
 }

@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 
 use wasmtime::{Engine, EngineWeak};
 
-/// How often a running guest is interrupted to check its deadline. A guest that only computes is stopped this
-/// precisely, and lets other tasks of its thread run this often. An interruption costs some microseconds.
+/// How often a running guest is interrupted to check its deadline. For a guest that only computes, this is
+/// the precision of its time limit, and the interval at which it lets other tasks on its thread run. An
+/// interruption costs a few microseconds.
 pub(crate) const TICK: Duration = Duration::from_millis(2);
 
 /// After this long without a call the thread sleeps until the next one, so that an idle host wakes no core.
@@ -27,7 +28,7 @@ struct Shared {
     parked: AtomicBool,
 }
 
-/// A call is running as long as this lives.
+/// A guard that counts a call as running until it is dropped.
 pub(crate) struct Running(Arc<Shared>);
 
 impl Drop for Running {

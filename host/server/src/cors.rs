@@ -7,8 +7,8 @@ use http::{HeaderValue, header};
 use inquisitor_app::origin::Origin;
 use tower_http::cors::{AllowHeaders, AllowMethods, AllowOrigin, CorsLayer};
 
-/// Tells browsers that pages of these origins may call this host. They send a key in a header, and never the cookie. `None`
-/// if there are no origins.
+/// Returns the layer that lets pages of these origins call this host from a browser, or `None` if there are
+/// no origins. Such pages send a key in a header, and never the cookie.
 pub(crate) fn cross_origin(origins: &[Origin]) -> Option<CorsLayer> {
     if origins.is_empty() {
         return None;

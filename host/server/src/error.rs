@@ -26,7 +26,7 @@ pub enum ServerError {
         /// The address.
         address: SocketAddr,
     },
-    /// Workers would open a member without a key to everybody.
+    /// The member accepts workers but has no API key, so anybody could use it through a worker.
     #[error(
         "a member that accepts workers must ask for keys, or anybody could use it through a worker; set API_KEY"
     )]
@@ -42,7 +42,7 @@ pub enum ServerError {
     /// Consensus ended by itself: a file could not be written, or one is damaged.
     #[error("this member has stopped: {0}")]
     Stopped(String),
-    /// The system gives no threads.
+    /// The operating system could not create threads.
     #[error("no threads for instruments")]
     Threads(#[source] std::io::Error),
     /// The state of the host cannot be set up.

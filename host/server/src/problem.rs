@@ -132,7 +132,7 @@ fn status_code(status: u16) -> StatusCode {
 impl IntoResponse for HttpError {
     fn into_response(self) -> Response {
         let mut response = respond(&self.problem());
-        // `with_request` takes it from here and adds the id of the request.
+        // `with_request` takes the problem from the extensions and adds the request's id.
         response.extensions_mut().insert(self);
         response
     }
@@ -153,8 +153,8 @@ fn respond(problem: &Problem) -> Response {
     response
 }
 
-/// Add the id of its request to a problem. If the router or a library answered an error in its own words, it becomes a
-/// problem first.
+/// Adds the request's id to the problem in a response. An error response that the router or a library wrote
+/// in its own format is converted to a problem first.
 pub(crate) fn with_request(mut response: Response, request: &str) -> Response {
     let problem = match response.extensions_mut().remove::<HttpError>() {
         Some(error) => Some(error.problem()),

@@ -35,7 +35,7 @@ use crate::{api, listen};
 
 type Result<T, E = ServerError> = std::result::Result<T, E>;
 
-/// Tunnels of workers that may wait for the accept loop.
+/// The maximum number of workers' tunnels that may wait for the accept loop.
 const WAITING_TUNNELS: usize = 1024;
 
 /// The parts of a host. The server takes them over: it drives the inquiries, and closes the conductor when it stops.
@@ -44,7 +44,8 @@ pub struct Parts {
     pub conductor: Arc<Conductor>,
     /// The sandbox.
     pub runtime: Runtime,
-    /// The plugins that ship with the host. It already listens while they are loaded. Uploaded ones are added.
+    /// The plugins that ship with the host. The host is already listening while they load. Uploaded plugins
+    /// are added to them.
     pub plugins: PluginFiles,
     /// Settings of the executor. The server sets its folders, its storage and its threads.
     pub executor: ExecutorConfig,
@@ -118,7 +119,7 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
         () = shutdown => Ok(()),
     };
     let patience = match ended {
-        // Without consensus nothing can be recorded, so the host does not wait for what is under way.
+        // Without consensus nothing can be recorded, so the host stops without waiting for work in progress.
         Err(ServerError::Stopped(_)) => Duration::ZERO,
         _ => app.config.shutdown_timeout.saturating_sub(CLOSING),
     };

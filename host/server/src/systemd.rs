@@ -1,4 +1,4 @@
-//! Tells the service manager, if there is one, how the host is.
+//! Reports the host's state to the service manager, if there is one.
 
 use sd_notify::NotifyState;
 
@@ -8,7 +8,8 @@ pub(crate) fn notify(state: &[NotifyState<'_>]) {
     }
 }
 
-/// Gives signs of life for as long as it runs. Ends at once if the service manager wants none.
+/// Sends watchdog notifications in an endless loop. Returns at once if the service manager's watchdog is
+/// disabled.
 pub(crate) async fn feed_watchdog() {
     let Some(limit) = sd_notify::watchdog_enabled() else { return };
     loop {

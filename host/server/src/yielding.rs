@@ -1,12 +1,13 @@
-//! Threads of low priority for what may keep a processor busy: instruments and findings. They yield to consensus and
-//! requests, which run on the normal threads.
+//! Low-priority threads for CPU-heavy work: running instruments and computing findings. They yield to
+//! consensus and requests, which run on the normal threads.
 
 use tokio::runtime::{Builder, Handle, Runtime};
 
-/// How much they yield (`nice`): the others get three quarters of a processor that both want.
+/// The `nice` value of these threads. When they compete with a normal thread for a processor, the normal
+/// thread gets three quarters of it.
 const NICENESS: i32 = 5;
 
-/// The threads, until this is dropped.
+/// The low-priority threads. Dropping this value shuts them down.
 pub(crate) struct Yielding(Option<Runtime>);
 
 impl Yielding {
@@ -15,12 +16,12 @@ impl Yielding {
     pub(crate) fn start() -> std::io::Result<Self> {
         let threads = Builder::new_multi_thread()
             .thread_name("instruments")
-            // A call that computes keeps a thread for milliseconds. By default, new calls and ready sockets would wait for
-            // dozens of those.
+            // Poll for new work more often than by default. A CPU-bound call holds a thread for milliseconds,
+            // so with the defaults, new calls and ready sockets would wait behind dozens of such calls.
             .global_queue_interval(2)
             .event_interval(8)
             .on_thread_start(|| {
-                // This is for this thread alone. If it fails, the thread works all the same.
+                // This lowers the priority of this thread only. If it fails, the thread still works.
                 if let Err(error) = rustix::process::nice(NICENESS) {
                     tracing::debug!(%error, "a thread cannot yield to others");
                 }
@@ -38,7 +39,8 @@ impl Yielding {
 impl Drop for Yielding {
     fn drop(&mut self) {
         if let Some(threads) = self.0.take() {
-            // Waiting could block async code, and nobody needs what still runs.
+            // Do not wait for the threads: waiting could block async code, and the remaining work is not
+            // needed.
             threads.shutdown_background();
         }
     }

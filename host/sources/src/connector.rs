@@ -26,8 +26,8 @@ pub(crate) trait Connector: Send + Sync {
     where
         Self: Sized;
 
-    /// Gets the data for one attempt. For a source with a URL, the caller enforces the timeout. It also redacts the secrets of
-    /// `context` from a failure, and from the causes of losses.
+    /// Gets the data for one attempt. For a source with a URL, the caller enforces the timeout. The caller
+    /// also redacts the secrets of `context` from failures and from the causes of losses.
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, ReadError>;
 
     /// Whether [`Connector::read`] is known to write rows to the disk, so that the caller waits for room first.
@@ -38,7 +38,7 @@ pub(crate) trait Connector: Send + Sync {
     /// Frees the buffered rows of a round that is recorded and needs no retry.
     fn acknowledge(&self, _inquiry: &InquiryId, _step: usize) {}
 
-    /// The steps of an inquiry with rows that a round failed to read.
+    /// Returns the steps of an inquiry that still have rows which a round failed to read.
     fn behind(&self, _inquiry: &InquiryId) -> Vec<usize> {
         Vec::new()
     }
@@ -46,7 +46,8 @@ pub(crate) trait Connector: Send + Sync {
     /// Announces that the next round of each step is the last one on this host.
     fn leave(&self, _inquiry: &InquiryId, _leaving: Leaving) {}
 
-    /// Gives the subscription of a step to a step of the inquiry's successor. Each is named by its inquiry and its position.
+    /// Transfers a step's subscription to a step of the inquiry's successor. Each step is identified by its
+    /// inquiry and its position.
     fn pass_on(&self, _from: (&InquiryId, usize), _to: (&InquiryId, usize)) {}
 
     /// Drops everything that is kept for an inquiry.
@@ -58,7 +59,7 @@ pub(crate) enum Output {
     /// A temporary file that the caller parses.
     Spooled {
         file: File,
-        /// What messages call the rows, such as `the database's answer`.
+        /// The name of the rows in messages, such as `the database's answer`.
         name: &'static str,
         /// How to parse the file.
         parameters: Parameters,
@@ -101,7 +102,7 @@ impl Kind {
     }
 }
 
-/// The scheme of a source's URL, or nothing if it has no URL.
+/// Returns the scheme of a source's URL, or an empty string if the source has no URL.
 pub(crate) fn scheme(source: &Substrate) -> &str {
     source.url().and_then(|url| url.split_once("://")).map_or("", |(scheme, _)| scheme)
 }

@@ -1,4 +1,4 @@
-//! What a source is asked for, and what the host lends it for the job.
+//! The request that a source receives, and the host's resources that the source may use for it.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -25,9 +25,9 @@ pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The parts of the host that sources use.
 pub struct Host {
-    /// Has the files that came with a submission, and pushed rows.
+    /// The store with the files that came with a submission, and with pushed rows.
     pub store: Arc<dyn AttemptStore>,
-    /// The way to servers and secrets.
+    /// Access to servers and secrets.
     pub egress: Egress,
     /// The threads for parsing, and for anything that a server can keep busy.
     pub threads: Threads,
@@ -51,14 +51,15 @@ pub struct Request<'a> {
     pub step: &'a str,
     /// Whether rows are needed.
     pub wanted: Wanted,
-    /// How long a server may take for all rows.
+    /// The time limit for a server to deliver all rows.
     pub timeout: Duration,
-    /// The processor time for converting a table that is not text.
+    /// The limit on processor time for converting a table that is not text.
     pub convert_timeout: Duration,
 }
 
 impl Request<'_> {
-    /// Whether a server has the data. They are then fetched before the attempt takes a slot for its call, within `timeout`.
+    /// Returns whether the data come from a server. Such data are fetched within `timeout`, before the
+    /// attempt takes a slot for its call.
     pub fn is_remote(&self) -> bool {
         self.source.url().is_some()
     }
@@ -86,18 +87,18 @@ pub enum Leaving {
 pub(crate) struct Pools {
     /// Slots for writing rows to the disk.
     pub(crate) disk: Shares,
-    /// KiB for the messages of brokers between two rounds.
+    /// KiB for buffering brokers' messages between two rounds.
     pub(crate) messages: Shares,
 }
 
-/// One request while a source works on it.
+/// The state of one request while a source works on it.
 pub(crate) struct Context<'a> {
     pub(crate) host: &'a Host,
     pub(crate) pools: &'a Pools,
     pub(crate) request: Request<'a>,
     /// Remembers each secret that it resolves, for redaction.
     pub(crate) secrets: Resolver<'a>,
-    /// Held as long as anybody reads the rows, because they take room on the disk.
+    /// The disk slot. It is held for as long as the rows are being read, because they occupy disk space.
     pub(crate) disk_slot: Option<Share>,
     /// See [`Context::answer_begins`].
     pub(crate) has_begun: AtomicBool,
@@ -118,7 +119,7 @@ impl<'a> Context<'a> {
         self.request.source.authority().unwrap_or_default()
     }
 
-    /// The source's parameters with their secrets.
+    /// Returns the source's parameters with their secrets resolved.
     pub(crate) fn parameters(&mut self) -> Result<Parameters, Failure> {
         self.secrets.parameters(self.request.source.parameters()).map_err(invalid)
     }
@@ -128,7 +129,8 @@ impl<'a> Context<'a> {
         self.has_begun.store(true, Ordering::Relaxed);
     }
 
-    /// Adds the loss if the answer had begun, and redacts secrets.
+    /// Redacts secrets from the error. If the server had begun to send rows, also records the missing rest as
+    /// a loss.
     pub(crate) fn explain(&self, mut error: ReadError) -> ReadError {
         let redactor = self.secrets.redactor();
         redactor.redact_failure(&mut error.failure);
@@ -204,7 +206,8 @@ impl Host {
             _ => substrate_file(path, base, allowed).map_err(|refusal| file_failure("substrate", refusal)),
         };
         let file = open(path, inquiry.bounds.substrate_files.as_ref())?;
-        // Looked for without the tenant's restrictions: whether there is a log is no secret.
+        // Look for SQLite's log file without the tenant's restrictions. Whether such a file exists is not
+        // confidential.
         if format == Some(Format::Sqlite)
             && let Some(why) = unfinished(path, |log| open(log, None).ok())
         {

@@ -9,17 +9,20 @@ use inquisitor_manifest::ParameterProblem;
 use inquisitor_net::redact::Redactor;
 use inquisitor_values::{Denial, Failure, Timestamp};
 
-/// Why a source gave no rows, with the data that it knows to exist and could not read.
+/// The reason why a source returned no rows, together with the data that it knows to exist but could not
+/// read.
 #[derive(Debug)]
 pub struct ReadError {
     /// The failure that the step records.
     pub failure: Failure,
-    /// Empty if the source did not answer at all. That is a missing reading, which `max_gap` judges.
+    /// The losses. The list is empty if the source did not answer at all, because that counts as a missing
+    /// reading, which `max_gap` covers.
     pub losses: Vec<Loss>,
 }
 
 impl ReadError {
-    /// The answer had begun, and its rest did not arrive. A retry or the next round asks for all of it again.
+    /// Builds the error for an answer that began but did not arrive completely. A retry or the next round
+    /// requests the whole answer again.
     pub(crate) fn cut_short(failure: Failure) -> Self {
         let loss = Loss::new(Part::Page, Timestamp::now(), Timestamp::now(), of_failure(&failure));
         Self { failure, losses: vec![Loss { is_recoverable: true, ..loss }] }
@@ -65,7 +68,7 @@ pub(crate) fn invalid_at(field: &str, error: impl Display) -> Failure {
     Failure::InvalidParameters { pointer: format!("/substrate/source/{field}"), message: error.to_string() }
 }
 
-/// Another attempt would fail in the same way.
+/// Builds a permanent failure: another attempt would fail in the same way.
 pub(crate) fn failed(error: impl Display) -> Failure {
     Failure::Failed { message: format!("{SOURCE_FAILED}{error}") }
 }
@@ -75,7 +78,7 @@ pub(crate) fn permanent(failure: &Failure) -> Failure {
     failed(sentence(&of_failure(failure)))
 }
 
-/// Another attempt may succeed.
+/// Builds a transient failure: another attempt may succeed.
 pub(crate) fn unavailable(error: impl Display) -> Failure {
     Failure::Unavailable { message: format!("{SOURCE_FAILED}{error}"), retry_after: None }
 }

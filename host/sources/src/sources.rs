@@ -19,8 +19,8 @@ use crate::failure::{ReadError, invalid, invalid_at, unavailable};
 use crate::shared::broker::MIN_MESSAGE_KIB;
 use crate::shared::parse::{Input, parse, table_problems};
 
-/// The most requests that write rows to the disk at once, and how many each tenant may always have. Each may write
-/// [`DISK_PER_SLOT`] bytes, so a host with a small disk has fewer slots.
+/// The maximum number of requests that write rows to the disk at once, and the number that each tenant is
+/// guaranteed. Each request may write [`DISK_PER_SLOT`] bytes, so a host with a small disk has fewer slots.
 const MAX_DISK_SLOTS: usize = 64;
 const MIN_DISK_SLOTS: usize = 4;
 const DISK_PER_SLOT: u64 = 1 << 30;
@@ -99,7 +99,7 @@ impl Sources {
         self.connectors.iter().for_each(|(_, connector)| connector.acknowledge(inquiry, step));
     }
 
-    /// The steps of an inquiry with rows that a round failed to read.
+    /// Returns the steps of an inquiry that still have rows which a round failed to read.
     pub fn behind(&self, inquiry: &InquiryId) -> Vec<usize> {
         self.connectors.iter().flat_map(|(_, connector)| connector.behind(inquiry)).collect()
     }
@@ -109,7 +109,8 @@ impl Sources {
         self.connectors.iter().for_each(|(_, connector)| connector.leave(inquiry, leaving));
     }
 
-    /// Gives the subscription of a step to a step of the inquiry's successor. Each is named by its inquiry and its position.
+    /// Transfers a step's subscription to a step of the inquiry's successor. Each step is identified by its
+    /// inquiry and its position.
     pub fn pass_on(&self, from: (&InquiryId, usize), to: (&InquiryId, usize)) {
         self.connectors.iter().for_each(|(_, connector)| connector.pass_on(from, to));
     }
@@ -135,10 +136,10 @@ impl Opening<'_> {
         Ok(())
     }
 
-    /// Opens the data. `secrets` takes over the source's secrets, because the rows may repeat them.
+    /// Opens the data. The source's secrets are merged into `secrets`, because the rows may contain them.
     ///
     /// # Errors
-    /// If the data cannot be had or parsed.
+    /// If the data cannot be fetched or parsed.
     pub async fn open(mut self, secrets: &mut Resolver<'_>) -> Result<Data, ReadError> {
         let mut data = self.parse().await.map_err(|error| self.context.explain(error))?;
         secrets.merge(self.context.secrets).map_err(invalid)?;

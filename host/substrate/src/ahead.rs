@@ -8,26 +8,27 @@ use std::time::Duration;
 
 use crate::batch::{Batch, Column, ColumnValues, Rows, SourceError};
 
-/// A reader that has taken this many rows probably takes all. If it stops, the batch after its last one counts as read too.
+/// The number of rows after which reading ahead begins. A reader that has taken this many rows will probably
+/// take all of them. If it stops earlier, the batch after its last one also counts as read.
 const AFTER_ROWS: usize = 100_000;
 
 type Next = Result<Option<Batch>, SourceError>;
 
 /// Rows that are read one batch ahead.
 pub(crate) struct ReadAhead {
-    /// `None` once the thread has them.
+    /// The underlying rows. `None` once they have moved to the thread.
     rows: Option<Box<dyn Rows>>,
     taken: usize,
     /// Whether a reader of the source has started a thread. Only one may.
     has_thread: Arc<AtomicBool>,
     /// The batches, and a channel that closes when the thread has dropped the rows.
     thread: Option<(Receiver<Next>, Receiver<()>)>,
-    /// What is left of a batch that was larger than the reader then wanted.
+    /// The remainder of a batch that had more rows than the reader asked for.
     rest: Option<Batch>,
 }
 
 impl ReadAhead {
-    /// The rows must have no conditions, so that those of a batch are consecutive.
+    /// Wraps `rows`, which must have no filter conditions, so that the rows of a batch are consecutive.
     pub(crate) fn new(rows: Box<dyn Rows>, has_thread: Arc<AtomicBool>) -> Self {
         Self { rows: Some(rows), has_thread, taken: 0, thread: None, rest: None }
     }
@@ -66,8 +67,9 @@ impl Rows for ReadAhead {
 }
 
 impl Drop for ReadAhead {
-    /// Waits for the batch under way, because the losses of a source are complete only when its reader is gone. A thread that
-    /// takes much longer than a batch ends with its source.
+    /// Waits for the batch that is being read, because a source's losses are complete only once its reader is
+    /// dropped. If the thread takes much longer than a batch should, the wait is abandoned, and the thread
+    /// ends together with its source.
     fn drop(&mut self) {
         if let Some((batches, ended)) = self.thread.take() {
             drop(batches);

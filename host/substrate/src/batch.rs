@@ -1,4 +1,4 @@
-//! Typed columnar batches and the trait of what yields them.
+//! Typed columnar batches, and the traits for the sources that yield them.
 
 use inquisitor_findings::explanation::Explanation;
 
@@ -8,7 +8,8 @@ use crate::lost::Marker;
 
 /// Rows a batch may have at most.
 pub const MAX_BATCH_ROWS: usize = 65_536;
-/// Bytes a batch may have at most (values, not overhead). A batch of one row may have more.
+/// The maximum size of a batch's values in bytes, not counting overhead. A batch with a single row may be
+/// larger.
 pub const MAX_BATCH_BYTES: usize = 8 << 20;
 
 const MALFORMED: &str = "the source is malformed: ";
@@ -116,14 +117,15 @@ pub trait Source: Send + Sync {
     /// When a column does not exist or the source cannot be read.
     fn open(&self, selection: &Selection) -> Result<Box<dyn Rows>, SourceError>;
 
-    /// Whether `columns`, `open` or the readers may wait for a disk or a network. If not, as for rows in memory, a
-    /// change of threads is saved, which costs more than a small batch.
+    /// Returns whether `columns`, `open` or the readers may block on a disk or a network. If they cannot, as
+    /// with rows in memory, the caller can avoid switching threads, which costs more than reading a small
+    /// batch.
     fn may_block(&self) -> bool {
         true
     }
 
-    /// The cells and rows that the readers so far would have got, and that could not be read. If the rows have no times, they are
-    /// marked at the time `written`.
+    /// Returns markers for the unreadable cells and rows that the readers so far would have received. If the
+    /// rows have no times, the markers get the time `written`.
     fn lost(&self, _written: i64) -> Vec<Marker> {
         Vec::new()
     }
@@ -146,9 +148,11 @@ pub trait Source: Send + Sync {
 
 /// A reader at a position. Blocking: callers on an async runtime give it a thread that may block.
 pub trait Rows: Send {
-    /// The next rows, at most `max_rows` (at least 1, capped by [`MAX_BATCH_ROWS`] and [`MAX_BATCH_BYTES`]); `None` at
-    /// the end. A batch without rows is not the end: the call has skipped many rows that are not wanted. The next call,
-    /// with the same `max_rows`, goes on behind them.
+    /// Returns the next rows, or `None` at the end. A batch has at most `max_rows` rows. That limit is at
+    /// least 1, and is capped by [`MAX_BATCH_ROWS`] and [`MAX_BATCH_BYTES`].
+    ///
+    /// An empty batch does not mean the end. It means that the call skipped many unwanted rows. The next
+    /// call, with the same `max_rows`, continues after them.
     ///
     /// # Errors
     /// When the source cannot be read further or is malformed.

@@ -1,4 +1,4 @@
-//! Single values on their way from a record into a batch: how they are compared with filters and gathered in columns.
+//! Single cell values, their comparison with filters, and their collection into the columns of a batch.
 
 use std::borrow::Cow;
 
@@ -43,8 +43,8 @@ impl Numeric {
             (Self::Integer(left), Self::Integer(right)) => left == right,
             (Self::Float(left), Self::Float(right)) => left == right,
             (Self::Integer(integer), Self::Float(float)) | (Self::Float(float), Self::Integer(integer)) => {
-                // Compared as integers, since a large integer may have no float of its own. 2^63 is the first float
-                // beyond the range.
+                // Compare as integers, because a large integer may not be exactly representable as a float.
+                // 2^63 is the first float outside the range of `i64`.
                 #[allow(clippy::cast_possible_truncation)]
                 let exact = (-9_223_372_036_854_775_808.0..9_223_372_036_854_775_808.0).contains(&float)
                     && float.fract() == 0.0
@@ -78,8 +78,8 @@ impl Wanted {
         Self { scalar: scalar.clone(), numeric, moment }
     }
 
-    /// Whether a field of a file, without its surrounding space, spells the value. Case always counts in a label of one or
-    /// two characters, which is more often a code or a unit than a word.
+    /// Returns whether a trimmed field of a file matches the value. A label of one or two characters is
+    /// always compared case-sensitively, because it is more often a code or a unit than a word.
     pub(crate) fn is_label(&self, text: &str, ignores_case: bool) -> bool {
         let is_spelled = |own: &str| {
             own == text
@@ -107,7 +107,7 @@ impl Wanted {
     }
 }
 
-/// Bytes that a text takes beside its letters.
+/// The overhead of a text in bytes, in addition to its characters.
 const TEXT: usize = size_of::<String>();
 
 /// A column of a batch while rows are added.
@@ -115,7 +115,7 @@ const TEXT: usize = size_of::<String>();
 pub struct Gathering {
     values: ColumnValues,
     rows: usize,
-    /// Presence bitmap, from the first absent value on.
+    /// The presence bitmap. It is `None` until the first absent value is added.
     present: Option<Vec<u8>>,
 }
 
@@ -132,8 +132,8 @@ impl Gathering {
         Self { values, rows: 0, present: None }
     }
 
-    /// Adds a row and returns the bytes that its value takes, even if it is absent. A cell of another type than the
-    /// column's counts as absent; `Records` never give one.
+    /// Adds a row, and returns the number of bytes that its value occupies, even if the value is absent. A
+    /// cell whose type differs from the column's counts as absent. `Records` never produce such a cell.
     pub(crate) fn push(&mut self, cell: Cell<'_>) -> usize {
         let (bytes, is_present) = match (&mut self.values, cell) {
             (ColumnValues::Number(values), Cell::Number(number)) => (push_to(values, number, 8), true),
@@ -278,7 +278,8 @@ mod tests {
 
     #[test]
     fn large_integers_are_compared_exactly() {
-        // 2^53 + 1 has no float; 2^63 is beyond the range of the integers but would saturate to the largest.
+        // 2^53 + 1 is not representable as a float. 2^63 is outside the range of `i64`, but a cast would
+        // saturate it to the maximum.
         let wanted = Wanted::new(&Scalar::Number(9_007_199_254_740_992.0));
         assert!(wanted.equals(&Cell::Integer(9_007_199_254_740_992)));
         assert!(!wanted.equals(&Cell::Integer(9_007_199_254_740_993)));

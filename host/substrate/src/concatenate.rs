@@ -1,4 +1,4 @@
-//! Several files as one record, one after the other.
+//! Concatenates several files into one record.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::lost::{Marker, Markers};
 use crate::parameters::{position_of, shown};
 use crate::units::Conversion;
 
-/// One source with the rows of all `parts`, each of which has a name for messages.
+/// Returns one source with the rows of all `parts`. Each part has a name, which is used in messages.
 ///
 /// Columns match by name, regardless of case. The time columns match whatever their names are. Values are converted to
 /// the unit of the first part that states one. Reading a column fails if a part lacks it, or has it in a type or unit that
@@ -47,7 +47,7 @@ pub fn concatenate(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn Sour
                 true => time.get_or_insert_with(|| column.name.clone()),
                 false => &column.name,
             };
-            // Two columns of one part stay apart, even if their names differ only in case.
+            // Two columns of the same part stay separate, even if their names differ only in case.
             let known = position_of(name, columns.iter().map(|column| column.name.as_str()))
                 .filter(|known| !names.contains(&columns[*known].name));
             names.push(known.map_or(name, |known| &columns[known].name).clone());
@@ -68,7 +68,8 @@ pub fn concatenate(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn Sour
     Ok(Arc::new(Concatenated { parts: all.into(), columns }))
 }
 
-/// Makes a column fit another part's too. An empty column is text, so text gives way to every other type.
+/// Widens a column's type so that it also fits the same column of another part. An empty column is detected
+/// as text, so any other type replaces text.
 fn widen(column: &mut ColumnInfo, other: &ColumnInfo) {
     use ColumnType::{Integer, Number, Text};
     match (column.kind, other.kind) {
@@ -189,7 +190,7 @@ fn in_file(name: &str, cause: Cause) -> Cause {
     }
 }
 
-/// A part's description whose assumptions name the part.
+/// Returns a part's description, with the part's name in front of each assumption.
 fn named((name, mut description): (String, Description)) -> Description {
     for assumption in &mut description.assumptions {
         *assumption = std::mem::take(assumption).after(format!("{name}: "));
@@ -243,11 +244,11 @@ struct Chain {
     selection: Selection,
     part: usize,
     rows: Option<Box<dyn Rows>>,
-    /// Rows of the parts before this one.
+    /// The number of rows in the parts before the current one.
     before: u64,
     /// Rows of this part up to the end of its last batch.
     seen: u64,
-    /// Given again by every further call.
+    /// The first error. Every further call returns it again.
     error: Option<SourceError>,
 }
 
@@ -304,7 +305,7 @@ impl Rows for Chain {
     }
 }
 
-/// Gives a part's column the type and the unit of the whole record.
+/// Converts a part's column to the type and the unit that it has in the whole record.
 fn adapt(column: &mut Column, rows: usize, own: &ColumnInfo, wanted: &ColumnInfo) -> Result<(), SourceError> {
     let refuse =
         |why: Explanation| Err(SourceError::Malformed(why.after(format!("column {} ", shown(&own.name)))));

@@ -11,7 +11,7 @@ use crate::roles::Role;
 pub struct Description {
     /// The given and the detected options. As a manifest's `parameters` they read the file in the same way.
     pub parameters: Parameters,
-    /// How the times were placed.
+    /// How the time zone of the times was determined.
     pub zone: Zone,
     /// The column with the time of each row.
     pub time_column: Option<String>,
@@ -23,7 +23,7 @@ pub struct Description {
     pub given_units: Vec<String>,
     /// What the file says about its logger.
     pub logger: Logger,
-    /// Short sentences about what the file did not settle.
+    /// Short sentences about the assumptions that were made where the file was ambiguous.
     pub assumptions: Vec<Explanation>,
     /// The header and the first rows as the file has them, without control characters. Long lines are cut.
     pub first_lines: Vec<String>,
@@ -35,8 +35,8 @@ pub struct Description {
     pub columns_read: Vec<ColumnRead>,
     /// The earliest and the latest time of that reader's rows that have a value, in nanoseconds since the Unix epoch.
     pub period: Option<(i64, i64)>,
-    /// The values in each column that a reader filtered on. At most [`MAX_LABELS`] of a column are listed, beside those
-    /// that were selected.
+    /// The distinct values in each column that a reader filtered on. At most [`MAX_LABELS`] values are listed
+    /// for a column, in addition to the selected ones.
     pub labels: Vec<Label>,
 }
 
@@ -53,12 +53,12 @@ pub struct Logger {
     pub due: Option<String>,
 }
 
-/// Labels of one column that a description lists.
+/// The maximum number of labels that a description lists for one column.
 pub const MAX_LABELS: usize = 256;
-/// Lines with a placeholder that a description lists for one column.
+/// The maximum number of lines with a placeholder that a description lists for one column.
 pub const MAX_PLACEHOLDER_LINES: usize = 5;
 
-/// How the times of a source were placed.
+/// How the time zone of a source's times was determined.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Zone {
@@ -117,7 +117,8 @@ impl Skipped {
 pub struct ColumnRead {
     /// The column's name.
     pub name: String,
-    /// UCUM code of the values. If a column of units has different kinds of units, this is that of the selected rows.
+    /// The UCUM code of the values. If the file's unit column has units of different kinds, this is the unit
+    /// of the selected rows.
     pub unit: Option<String>,
     /// Cells with an ordinary number.
     pub values: u64,

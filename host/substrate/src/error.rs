@@ -49,7 +49,7 @@ pub enum OpenError {
         path: String,
         /// Where and why.
         message: Explanation,
-        /// Whether the fault is in a row. Otherwise the file is no table of the declared form at all.
+        /// Whether the fault is in a row. If not, the file as a whole is not a table of the declared form.
         is_row: bool,
     },
     /// The file can be read in several ways, and a parameter has to choose one.

@@ -3,9 +3,10 @@
 //! A [`batch::Source`] is opened once and can be read many times. Each reader has its own position, and its memory does not grow with
 //! the data. This crate has no network access and does not decide who may read a path.
 //!
-//! Start with [`batch`], then [`read`]. [`reader`] turns any sequence of records into batches, with selection and filters.
-//! A [`message`] from a client or a broker is read by the same parsers. What they cannot read is [`lost`], and fails nothing.
-//! `docs/reference/files.md` has the parameters of files.
+//! Start with [`batch`], then [`read`]. [`reader`] turns any sequence of records into batches, with selection
+//! and filters. A [`message`] from a client or a broker is read by the same parsers. Data that they cannot
+//! read are reported as [`lost`] and do not cause an error. `docs/reference/files.md` has the parameters of
+//! files.
 
 mod ahead;
 pub mod batch;
@@ -78,8 +79,9 @@ pub fn find(path: &str, base_dir: Option<&Path>) -> Result<(File, String), OpenE
     }
 }
 
-/// Parses a file that is already open. It reads the head of the file, and reads on only while the order of dates, a type or a unit
-/// is still open. If `format` is given, the file has the rows that were taken out of such a [`Table`].
+/// Parses a file that is already open. It reads the start of the file, and continues only while the date
+/// order, a type or a unit is still undecided. If `format` is given, the file contains rows that were
+/// extracted from a [`Table`] of that format.
 ///
 /// # Errors
 /// When the parameters are wrong or the file does not match them.

@@ -12,7 +12,8 @@ use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-/// The markers that are kept apart, for one message and for one source. Each further marker is merged with the most similar one.
+/// The maximum number of separate markers for one message or one source. Each further marker is merged with
+/// the most similar one.
 pub const MAX_MARKERS: usize = 64;
 
 /// The member that makes a stored JSON object a marker.
@@ -32,7 +33,7 @@ pub struct Marker {
     pub labels: BTreeMap<String, String>,
     /// Whether the rows certainly had no other text column.
     pub has_all_labels: bool,
-    /// The columns whose values are lost. `None` means that they may be any.
+    /// The columns whose values are lost. `None` means that any column may be affected.
     pub columns: Option<BTreeSet<String>>,
 }
 
@@ -54,13 +55,14 @@ impl Marker {
         }
     }
 
-    /// The greater this is, the less is blurred by merging the two markers.
+    /// Returns a score for merging two markers. The higher the score, the less detail the merge loses.
     fn similarity(&self, other: &Self) -> (usize, bool, Reverse<u64>) {
         let shared = other.labels.iter().filter(|(name, label)| self.labels.get(*name) == Some(*label));
         (shared.count(), self.columns == other.columns, Reverse(self.until.abs_diff(other.from)))
     }
 
-    /// Hosts of earlier releases tell a marker from a row by the space before it.
+    /// Returns the marker as a stored line. The line begins with a space, which hosts of earlier releases use
+    /// to distinguish a marker from a row.
     fn line(&self) -> String {
         format!(" {}\n", json!({ MEMBER: self }))
     }
@@ -93,7 +95,8 @@ impl Markers {
         self.0
     }
 
-    /// The lines to store. If they take more than `room` bytes, the result is one short line that stands for any row.
+    /// Returns the lines to store. If they would take more than `room` bytes, returns one short marker that
+    /// covers any row instead.
     pub(crate) fn into_lines(self, room: usize) -> String {
         let lines: String = self.0.iter().map(Marker::line).collect();
         if lines.len() <= room {
@@ -116,14 +119,15 @@ pub(crate) struct Lost {
 }
 
 impl Lost {
-    /// All markers. Those among rows without times get the time `written`.
+    /// Returns all markers. Markers from rows without times get the time `written`.
     pub(crate) fn at(mut self, written: i64) -> Markers {
         self.untimed.place((written, written), &mut self.placed);
         self.placed
     }
 }
 
-/// Gives markers their time during one pass over some rows. A row without a readable time lies between the rows before and after it.
+/// Assigns times to markers during one pass over rows. A row without a readable time is assumed to lie
+/// between the rows before and after it.
 #[derive(Debug, Default)]
 pub(crate) struct Timeline {
     lost: Arc<Mutex<Lost>>,

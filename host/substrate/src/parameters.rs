@@ -1,4 +1,4 @@
-//! Reading a source's parameters: every problem is collected, and none is silently passed over.
+//! Reads a source's parameters and collects every problem, so that none is silently ignored.
 
 use std::ops::RangeInclusive;
 
@@ -19,12 +19,12 @@ pub fn one_of(names: &[&str]) -> String {
     }
 }
 
-/// The known name nearest to a wrong one, where it is near enough to be what was meant.
+/// Returns the known name that is most similar to `wrong`, if it is close enough for `wrong` to be a typo.
 pub fn nearest<'a>(wrong: &str, known: &[&'a str]) -> Option<&'a str> {
     known
         .iter()
         .map(|name| (strsim::damerau_levenshtein(wrong, name), *name))
-        // More than a third of the letters wrong is another word, not a slip.
+        // If more than a third of the letters differ, it is a different word and not a typo.
         .filter(|(distance, name)| distance * 3 <= name.len().max(wrong.len()))
         .min()
         .map(|(_, name)| name)
@@ -39,7 +39,8 @@ pub(crate) fn position_of<'a>(name: &str, names: impl Iterator<Item = &'a str> +
     })
 }
 
-/// A value for a message: quoted, control characters escaped, cut where it is long.
+/// Formats a value for a message. The value is quoted, control characters are escaped, and a long value is
+/// truncated.
 pub fn shown(value: &str) -> String {
     Excerpt::of(value).to_string()
 }
@@ -102,7 +103,8 @@ pub struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// A reader of an object at a pointer, of which only these members may exist.
+    /// Creates a reader for the object at `pointer`. Each member that is not in `known` is noted as a
+    /// problem.
     pub fn new(object: &'a Parameters, pointer: &str, known: &[&str]) -> Self {
         let mut reader = Self { object, pointer: pointer.to_owned(), problems: Vec::new() };
         for name in object.keys().filter(|name| !known.contains(&name.as_str())) {
@@ -142,12 +144,12 @@ impl<'a> Reader<'a> {
         format!("{}/{}", self.pointer, name.replace('~', "~0").replace('/', "~1"))
     }
 
-    /// A member as it stands; null counts as not given.
+    /// Returns a member's raw value. Null counts as not given.
     pub fn value(&self, name: &str) -> Option<&'a Value> {
         self.object.get(name).filter(|value| !value.is_null())
     }
 
-    /// Of two names of the same parameter, the one that is given.
+    /// Returns whichever of a parameter's two names is given. Giving both is noted as a problem.
     pub fn alias(&mut self, name: &'static str, other: &'static str) -> &'static str {
         match (self.value(name), self.value(other)) {
             (Some(_), Some(_)) => {
@@ -313,7 +315,7 @@ fn nanoseconds(value: &Value) -> Option<i64> {
         Value::String(text) => return i64::try_from(inquisitor_manifest::duration(text)?.as_nanos()).ok(),
         _ => return None,
     };
-    // Below 2^63, where the cast is exact in range.
+    // The range check keeps the value below 2^63, so the cast is exact.
     #[allow(clippy::cast_possible_truncation)]
     (0.0..9_223_372_036_854_775_808.0).contains(&total).then_some(total as i64)
 }

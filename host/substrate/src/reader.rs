@@ -1,4 +1,5 @@
-//! From records to batches: selection, filters and the bounds of a batch, the same for every kind of source.
+//! Turns records into batches. It applies the selection, the filters and the batch size limits in the same
+//! way for every kind of source.
 
 use crate::batch::{
     Batch, ColumnInfo, MAX_BATCH_BYTES, MAX_BATCH_ROWS, Rows, Scalar, Selection, SourceError,
@@ -33,8 +34,8 @@ pub trait Records: Send {
     fn accept(&mut self) {}
 }
 
-/// Bytes that columns reserve for the first batch, all together; it grows as needed. Later batches reserve what the one
-/// before them had.
+/// The total bytes that the columns reserve for the first batch, which grows as needed. Each later batch
+/// reserves the size of the previous one.
 const FIRST_CAPACITY: usize = 64 << 10;
 
 /// Records that one call may skip. A call must return soon, however few records match the filters.
@@ -55,7 +56,7 @@ pub struct Reader<R> {
     /// Rows to reserve space for.
     capacity: usize,
     end: Option<Result<(), SourceError>>,
-    /// The batch that earlier calls have begun, before they had skipped too many records.
+    /// A partial batch from earlier calls, which returned early because they had skipped too many records.
     begun: Option<Gathered>,
 }
 
@@ -67,7 +68,7 @@ struct Gathered {
     first_row: u64,
 }
 
-/// Where a reader is after it went on.
+/// The position of a reader after it has advanced.
 enum Step {
     Record,
     End,
@@ -151,7 +152,8 @@ impl<R: Records> Reader<R> {
 }
 
 impl<R: Records> Rows for Reader<R> {
-    /// After an error every further call gives the same error: what follows malformed data means nothing.
+    /// After an error, every further call returns the same error, because anything that follows malformed
+    /// data is meaningless.
     fn next(&mut self, max_rows: usize) -> Result<Option<Batch>, SourceError> {
         if let Some(end) = &self.end {
             return end.clone().map(|()| None);

@@ -1,4 +1,4 @@
-//! What each column of a table is, by its name, its unit and its first values.
+//! Determines the role of each column of a table from its name, its unit and its first values.
 
 use inquisitor_columns::{is_calculated, is_counter, is_limit, quantity_in};
 use serde::Serialize;
@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::column::ColumnInfo;
 use crate::words::words;
 
-/// What a column is, whatever a reader asks of it.
+/// The role of a column. It does not depend on what a reader requests.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
@@ -22,11 +22,12 @@ pub enum Role {
     Limit,
     /// A calculated value, or a quantity that loggers record on the side.
     Other,
-    /// Numbers of which nothing tells what they are.
+    /// Numbers with no hint of what they measure.
     Unknown,
 }
 
-/// Words for further quantities. They count only whole, because `Window` and `Counter` are places.
+/// Words for other quantities. They match only as whole words, because `Window` and `Counter` are names of
+/// locations.
 #[rustfmt::skip]
 const OTHER_QUANTITIES: &[&str] = &[
     "dust", "particles", "co", "oxygen", "ozone", "voc", "tvoc", "radon", "aqi", "lux", "illuminance", "light", "brightness", "uv",
@@ -113,8 +114,8 @@ impl Parts {
     }
 }
 
-/// Gives the columns of minima, maxima and means to their sensors. If a sensor has no column of plain values, one of these stands
-/// for it.
+/// Assigns the columns of minima, maxima and means to their sensors. If a sensor has no column of plain
+/// values, one of these columns becomes its main column.
 pub(crate) fn find_extremes(columns: &mut [Sampled<'_>]) {
     let parts: Vec<Parts> = columns.iter().map(|column| Parts::of(&column.info.name)).collect();
     let may_be_read = |at: &usize| matches!(columns[*at].role, Role::Measurement | Role::Unknown);
@@ -204,7 +205,8 @@ mod tests {
     use super::*;
     use crate::batch::ColumnType;
 
-    /// The main column of each extreme. Each column has three values from the given one upwards, or the same thrice if it is whole.
+    /// Returns the main column of each extreme. Each column gets three values that rise from the given
+    /// number, or three equal values if that number is an integer.
     fn mains(columns: &[(&str, f64)]) -> Vec<String> {
         let info = |(name, _): &(&str, f64)| ColumnInfo {
             name: (*name).to_owned(),

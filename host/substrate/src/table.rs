@@ -1,6 +1,7 @@
-//! Tables that are not text: workbooks, attachments of PDF files, Parquet files and SQLite databases. Before they can be read here, the crate
-//! `inquisitor-sources` writes their rows as text: a sheet or an attachment below a [`SheetChoice`], the others as JSON lines.
-//! `docs/reference/files.md` has the parameters.
+//! Tables that are not text: workbooks, attachments of PDF files, Parquet files and SQLite databases. Before
+//! they can be read here, the crate `inquisitor-sources` converts their rows to text. A sheet or an
+//! attachment is written after a first line that holds a [`SheetChoice`]. The other formats become JSON
+//! lines. `docs/reference/files.md` describes the parameters.
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read as _};
@@ -44,7 +45,7 @@ pub struct SheetChoice {
 }
 
 impl SheetChoice {
-    /// The choice at the beginning of a file, and the byte after it.
+    /// Reads the choice from the first line of a file. Returns it with the offset of the next byte.
     fn read(file: &File) -> Option<(Self, u64)> {
         let mut line = String::new();
         BufReader::new(file.take(file::MAX_LINE_BYTES as u64)).read_line(&mut line).ok()?;
@@ -76,11 +77,12 @@ impl Table {
         format(path, parameters).map(|format| Self::new(format, path, parameters)).transpose()
     }
 
-    /// Like [`Self::of`], for an open file. Its first bytes tell a workbook from text, whatever its name or `format` says: loggers
-    /// write text into `.xls` files, and people rename workbooks.
+    /// Like [`Self::of`], for an open file. The file's first bytes decide whether it is a workbook or text,
+    /// regardless of its name or `format`. This is needed because loggers write text into `.xls` files, and
+    /// people rename workbooks.
     ///
     /// # Errors
-    /// All that is wrong with the parameters.
+    /// All problems of the parameters.
     pub fn of_content(
         path: &str,
         parameters: &Parameters,
@@ -122,7 +124,8 @@ impl Table {
     }
 }
 
-/// The source of the text that a table became. Its description has the parameters of the table, not those of that text.
+/// Opens the text that a table was converted to as a source. The source's description has the parameters of
+/// the table, not those of the text.
 pub(crate) fn read(
     mut opened: Opened<'_>,
     format: Format,
@@ -162,8 +165,8 @@ pub(crate) fn read(
     })
 }
 
-/// The problem if somebody is writing to a SQLite database: its latest changes are then in a log file beside it. `open`
-/// opens a file by its path.
+/// Returns an error message if a SQLite database is being written to. Its latest changes are then in a log
+/// file next to it. `open` opens a file by its path.
 pub fn unfinished(path: &str, open: impl Fn(&str) -> Option<File>) -> Option<String> {
     let mut logs = ["-wal", "-journal"].iter().filter_map(|end| open(&format!("{path}{end}")));
     logs.any(|log| log.metadata().is_ok_and(|log| log.len() > 0)).then(|| {
@@ -201,7 +204,7 @@ fn format(path: &str, parameters: &Parameters) -> Option<Format> {
         "parquet" => Some(Format::Parquet),
         "sqlite" | "sqlite3" | "db" => Some(Format::Sqlite),
         "xlsx" | "xlsm" | "xlsb" | "ods" => Some(Format::Workbook),
-        // Other names, `.xls` among them, leave it to the content.
+        // For other extensions, including `.xls`, the content decides.
         _ => parameters.contains_key("sheet").then_some(Format::Workbook),
     }
 }

@@ -2,7 +2,7 @@
 
 use inquisitor_units::{OVERLOAD, Place, code_of, is_temperature};
 
-/// What stands for a degree sign: its look-alikes, and what it becomes in a wrong encoding.
+/// Texts that count as a degree sign: similar characters, and what the sign turns into in a wrong encoding.
 const DEGREES: &[&str] =
     &["â°", "ï¿½", "°", "º", "˚", "\u{fffd}", "¡", "ø", "*", "?", "degrees", "degree", "deg", "grad"];
 
@@ -18,7 +18,7 @@ pub fn ucum_of(text: &str) -> Option<String> {
     temperature(text).or_else(valid).or_else(|| spelled(text)).map(str::to_owned)
 }
 
-/// The unit that a whole text spells, with or without brackets around it.
+/// Returns the unit that the whole text names. The text may be in brackets.
 pub(crate) fn spelled(text: &str) -> Option<&'static str> {
     const LONGEST: usize = 24;
     let text = text.trim().trim_start_matches(['(', '[']).trim_end_matches([')', ']']).trim();
@@ -33,7 +33,7 @@ pub(crate) fn spelled(text: &str) -> Option<&'static str> {
 }
 
 fn temperature(text: &str) -> Option<&'static str> {
-    // The letter is a degree sign only in this case: `OK` and `of` are words.
+    // The letter `o` is a degree sign only in exactly these two forms, because `OK` and `of` are words.
     let text = if matches!(text, "oC" | "oF") { &text[1..] } else { text };
     let text = text.to_lowercase().replace([' ', '_', '.'], "");
     let scale = DEGREES.iter().find_map(|degree| text.strip_prefix(degree)).unwrap_or(&text);
@@ -62,7 +62,8 @@ impl Conversion {
         is_linear.then_some(Self { factor: (end - offset) / SPAN, offset })
     }
 
-    /// An overload stays one. Temperatures are rounded to nine decimals, so that 46.4 °F is exactly 8 °C.
+    /// Converts a value. An overload is left unchanged. Temperatures are rounded to nine decimals, so that
+    /// 46.4 °F is exactly 8 °C.
     pub(crate) fn apply(self, value: f64) -> f64 {
         if self == Self::NONE || value.abs() == OVERLOAD {
             return value;

@@ -8,7 +8,8 @@ use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::{PluginInfo, PluginReference, ResolveError};
 use inquisitor_values::{Digest, InquiryId};
 
-/// The component `plain` of the tests' guests, with this mark, which changes its digest and nothing else.
+/// Returns the test component `plain` with `mark` appended. The mark changes the component's digest and
+/// nothing else.
 pub fn component(mark: u8) -> Vec<u8> {
     let target = std::env::var_os("CARGO_TARGET_DIR")
         .map_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target"), PathBuf::from);
@@ -20,7 +21,8 @@ pub fn component(mark: u8) -> Vec<u8> {
     bytes
 }
 
-/// A plan of one instrument with these fields, and more sections.
+/// Returns a plan with one instrument. `instrument` holds further fields of that instrument, and `more` holds
+/// further sections of the manifest.
 pub fn plan(instrument: &str, more: &str) -> Plan {
     struct Any;
     impl inquisitor_manifest::Catalogue for Any {

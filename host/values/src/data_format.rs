@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 pub struct DataFormat(pub u16);
 
 impl DataFormat {
-    /// The format in which a new cluster begins, and the one that a member reads if it announces none.
+    /// The format of a new cluster. A member that announces no format is assumed to read this one.
     pub const V2: Self = Self(2);
     /// Adds a source for each instrument, lists of files, and readings in columns.
     pub const V3: Self = Self(3);

@@ -17,10 +17,10 @@ pub enum Failure {
         /// What is wrong.
         message: String,
     },
-    /// What the instrument depends on is not there. Another attempt may succeed.
+    /// Something that the instrument depends on is unavailable. Another attempt may succeed.
     #[error("unavailable: {message}")]
     Unavailable {
-        /// What is not there.
+        /// A description of what is unavailable.
         message: String,
         /// How long to wait before it is worth another try.
         retry_after: Option<TimeSpan>,
@@ -93,7 +93,7 @@ pub enum Failure {
         /// Given.
         asked: u64,
     },
-    /// The guest asked for what was not granted, and could not go on without it.
+    /// The guest requested a capability that was not granted, and could not continue without it.
     #[error("capability denied: {asked}{}", asked.advice())]
     CapabilityDenied {
         /// What it asked for.
@@ -108,13 +108,13 @@ pub enum Failure {
     /// The instrument broke the contract: a reading that is not finite, an unknown quantity, a unit that is missing.
     #[error("contract violation: {message}")]
     ContractViolation {
-        /// What, in which reading.
+        /// The violation, and the reading that it occurred in.
         message: String,
     },
     /// The inquiry no longer wants the answer.
     #[error("cancelled")]
     Cancelled,
-    /// The host died again and again while this ran.
+    /// The host crashed repeatedly while running this step.
     #[error(
         "the host died {times} times while this ran, so it is not tried again; it may take more memory than its limits say"
     )]
@@ -179,7 +179,8 @@ impl Failure {
         }
     }
 
-    /// Whether another attempt may succeed: the instrument says so, the time ran out, or the host failed.
+    /// Returns whether another attempt may succeed. This is the case if the instrument reports
+    /// unavailability, the call timed out, or the host failed.
     pub fn is_transient(&self) -> bool {
         matches!(self, Self::Unavailable { .. } | Self::WallLimit { .. } | Self::Host { .. })
     }

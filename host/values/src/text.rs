@@ -3,7 +3,7 @@
 /// Longest message that is kept or shown, in bytes.
 pub const MAX_MESSAGE_BYTES: usize = 2 << 10;
 
-/// The text, cut after [`MAX_MESSAGE_BYTES`] with `…` where it is longer.
+/// Truncates a text that is longer than [`MAX_MESSAGE_BYTES`], and appends `…` to it.
 pub fn bounded(mut text: String) -> String {
     if text.len() > MAX_MESSAGE_BYTES {
         text.truncate(text.floor_char_boundary(MAX_MESSAGE_BYTES));
@@ -12,12 +12,12 @@ pub fn bounded(mut text: String) -> String {
     text
 }
 
-/// The text with control characters escaped (a line break in the middle, too: what is logged is one line), cut at a
-/// number of bytes, with a mark where it was cut.
+/// Escapes control characters and truncates the text to `bytes` bytes, with a mark at the cut. Line breaks
+/// inside the text are escaped too, so that a log entry is always one line.
 pub fn escape(text: &str, bytes: usize) -> String {
     let mut out = String::with_capacity(text.len().min(bytes));
     for character in text.trim_end_matches(['\n', '\r']).chars() {
-        // Bidirectional overrides make a terminal show another text than is there.
+        // Bidirectional overrides make a terminal display a text that differs from the real one.
         let hidden = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
         let start = out.len();
         if (character.is_control() && character != '\t') || hidden {

@@ -14,11 +14,11 @@ use crate::queries::plan::from_plan;
 use crate::queries::{alarms, inquiries};
 use crate::state::App;
 
-/// The most characters of a reason. It stays in the ledger for ever.
+/// The maximum number of characters in a reason. A reason stays in the ledger for ever.
 const MAX_REASON: usize = 1000;
 /// The most subjects that a pause lists.
 const MAX_SUBJECTS: usize = 100;
-/// A client's clock may be this far behind, in nanoseconds.
+/// A client's clock may be this far behind.
 const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;
 
 fn sign(app: &App, principal: &Principal, reason: &str) -> Result<Signature> {
@@ -104,7 +104,8 @@ fn instant(field: &str, text: &str) -> Result<Timestamp> {
     })
 }
 
-/// A pause of a misspelt instrument would silence nothing.
+/// Checks that the plan has alarms and knows each subject. A pause for a misspelt instrument would silence
+/// nothing.
 fn check_subjects(plan: &Plan, subjects: &[String]) -> Result<()> {
     if plan.monitoring.is_none() {
         return Err(AppError::conflict(

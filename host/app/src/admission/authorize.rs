@@ -65,12 +65,14 @@ pub async fn admit_bytes(
     Err(app.gate.refuse(principal, action, "", Some(tenant), detail, obstacles).await)
 }
 
-/// What [`admit`] would refuse in a plan, for clients that ask before they submit.
+/// Returns the obstacles for which [`admit`] would refuse a plan. This is for clients that validate before
+/// they submit.
 pub(super) async fn review(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<Obstacles> {
     Ok(examine(app, tenant, plan, bytes).await?.1)
 }
 
-/// The tenant, and all obstacles. Its policy also allows each saved secret of the plan, for the use that it was saved for.
+/// Returns the tenant and all obstacles to the plan. The returned tenant's policy also allows each saved
+/// secret that the plan uses, but only for the server or plugin that it was saved for.
 async fn examine(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<(Tenant, Obstacles)> {
     let mut found = find_tenant(&app.conductor.registry(), tenant)?.clone();
     let mut saved = Vec::new();
@@ -133,7 +135,8 @@ pub async fn admit_addresses(
     Ok(inquisitor_net::policy::bounds(tenant, &found.policy))
 }
 
-/// What the tenant's policy and the operator of this host do not allow. The `saved` secrets are not the operator's.
+/// Returns everything in the plan that the tenant's policy or the operator of this host does not allow. The
+/// `saved` secrets belong to the tenant, so they need no permission from the operator.
 fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[String]) -> Vec<Obstacle> {
     let mut found = policy::violations(plan, &tenant.policy);
     found.extend(signers::violations(
@@ -157,7 +160,7 @@ fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[Strin
         },
         |host| engine.executor().host().egress.networks().allow(host),
     ));
-    // With this origin, the engine takes `base_dir` as it is. It is the right folder for every plan.
+    // With this origin, the engine uses `base_dir` unchanged. That is the right folder for every plan.
     let origin = Origin::Declared { file: String::new() };
     let bounds = inquisitor_net::policy::bounds(&tenant.name, &tenant.policy);
     found.extend(
@@ -166,7 +169,8 @@ fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[Strin
     found
 }
 
-/// Whether an instrument uses a tenant's own plugin under a name or alias of one that all tenants have.
+/// Returns whether an instrument uses a tenant's own plugin under the name or alias of a plugin that is
+/// available to all tenants.
 fn is_borrowed(installed: &[Installed], instrument: &PlannedInstrument) -> bool {
     let of_all = |one: &&Installed| !matches!(one.source, Source::Uploaded { tenant: Some(_), .. });
     let mut by_name = false;

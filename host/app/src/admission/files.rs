@@ -27,8 +27,8 @@ impl SentFiles {
         self.0.keys().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
     }
 
-    /// Make the plan read these files instead of those on the host. Returns, for each file, the bytes to store before the
-    /// plan is submitted, and what to tell the client.
+    /// Makes the plan read these files instead of the files on the host. Returns, for each file, the bytes to
+    /// store before the plan is submitted, and the file's description for the client.
     pub(super) fn attach(self, plan: &mut Plan, tenant: &str) -> Result<Vec<(Vec<u8>, BroughtFile)>> {
         let named: BTreeSet<String> =
             plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();

@@ -1,4 +1,4 @@
-//! Creates and revokes keys, and the invitations that lead to one.
+//! Creates and revokes keys, and invitations to create a key.
 
 use inquisitor_api_types::keys::{CreatedKey, NewKey};
 use inquisitor_journal::saved::{Saved, SavedKind};
@@ -16,12 +16,13 @@ pub(crate) const INVITATION_LASTS: TimeSpan = TimeSpan::from_days(3);
 /// A tenant has at most this many keys, so that some are left for others.
 const MAX_OF_TENANT: usize = 25_000;
 
-/// Characters of `push_to`: as many as the id of a manifest can have.
+/// The maximum number of characters in `push_to`, which is that of a manifest id.
 const MAX_MANIFEST_ID: usize = 256;
 
-/// The record of a key that may be created. It has no secret yet.
+/// Checks that the principal may create the key, and returns the permit and the key's record. The record has
+/// no secret yet.
 async fn permitted(app: &App, principal: &Principal, new: NewKey) -> Result<(Permit, KeyRecord)> {
-    // Only a tenant makes the id of a manifest unique.
+    // A manifest id is unique only within a tenant, so a key with `push_to` always needs a tenant.
     let of_manifest = new.push_to.as_ref().map(|_| DEFAULT_TENANT.to_owned());
     let tenant = new.tenant.or_else(|| principal.tenant.clone()).or(of_manifest);
     if let Some(tenant) = &tenant {
@@ -88,7 +89,7 @@ pub async fn revoke(app: &App, principal: &Principal, id: String) -> Result<()> 
     app.gate.commit(permit, change).await.map(drop)
 }
 
-/// Returns the code for the link. It is kept nowhere.
+/// Creates an invitation, and returns the code for its link. Only the hash of the code is stored.
 pub async fn invite(app: &App, principal: &Principal, new: NewKey) -> Result<String> {
     let (permit, key) = permitted(app, principal, new).await?;
     let code = draw_secret();
@@ -111,7 +112,8 @@ pub fn invitation(app: &App, code: &str) -> Result<Saved<Invitation>> {
     keys::open_invitations(app)?.into_iter().find(|one| one.name == hash).ok_or_else(not_invited)
 }
 
-/// Creates the key of an invitation, and returns its secret. The log refuses a second key with that id, and one whose inviter was revoked.
+/// Creates the key of an invitation, and returns its secret. The command is refused if a key with that id
+/// already exists, or if the inviter's key was revoked.
 pub async fn accept(app: &App, code: &str) -> Result<String> {
     let Invitation { key, access, .. } = invitation(app, code)?.value;
     let secret = draw_secret();

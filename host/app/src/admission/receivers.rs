@@ -77,7 +77,7 @@ pub async fn test_named(app: &App, principal: &Principal, tenant: &str, name: &s
 pub async fn test_inquiry(app: &App, principal: &Principal, id: &InquiryId) -> Result<TestResults> {
     let (_, permit) = inquiries::look_up(app, principal, Action::ReceiverTest, id).await?;
     let inquiry = app.conductor.definition(&app.conductor.lineage(id).await?.1.newest).await?;
-    // The bounds of an inquiry end with it.
+    // Only a running inquiry can be tested, because its bounds apply only while it runs.
     let inquiry = inquiry
         .filter(|one| one.status == inquisitor_journal::Status::Running && !one.plan.receivers().is_empty());
     let inquiry = inquiry

@@ -27,7 +27,7 @@ use crate::state::App;
 pub enum Submitted {
     /// The new inquiry, and the one that it took over from.
     Created(Box<InquirySummary>, Option<Predecessor>),
-    /// The idempotency key has created this inquiry before.
+    /// An earlier submission with the same idempotency key created this inquiry.
     Earlier(InquiryId),
 }
 
@@ -68,7 +68,8 @@ pub fn submit<'a>(
         let manifest = parsed.text().to_owned();
         drop(parsed);
         let (blobs, files): (Vec<_>, Vec<_>) = files.into_iter().unzip();
-        // Look for a repetition before the quota is checked: the first submission may have used it up.
+        // Look for an earlier submission with this key before checking the quota, because that submission may
+        // have used the quota up.
         if let Some(key) = &idempotency_key
             && let Some(earlier) = app.conductor.made_by(&tenant, key, &plan.manifest_digest)?
         {
@@ -117,7 +118,8 @@ pub async fn cancel(app: &App, permit: Permit, id: &InquiryId) -> Result<()> {
     Ok(())
 }
 
-/// The mistakes of a manifest, all that [`submit`] would refuse in it, and the plan that would run.
+/// Reports the mistakes of a manifest, everything that [`submit`] would refuse in it, and the plan that would
+/// run.
 pub async fn report(app: &App, validation: Validation) -> Result<ValidationReport> {
     let bytes = validation.bytes();
     let Validation { tenant, validated: Validated { plan, diagnostics, .. }, .. } = validation;

@@ -12,11 +12,12 @@ use crate::state::App;
 
 /// Which inquiry a submission takes over from.
 pub enum Replaces {
-    /// None. A second inquiry would take the pushed rows of a running one, so a monitored plan refuses that.
+    /// No inquiry. A monitored plan is then refused if an inquiry with its manifest id is running, because
+    /// the new inquiry would take that one's pushed rows.
     Nothing,
     /// The one that runs under the same manifest id.
     Running,
-    /// This one, whose declared file has changed or whose manifest was edited.
+    /// The given inquiry, whose declared file has changed or whose manifest was edited.
     Inquiry(InquiryId),
 }
 

@@ -15,9 +15,10 @@ use crate::gate::{Principal, find_tenant, signers};
 use crate::plugins::LOAD_TIMEOUT;
 use crate::state::{App, off_thread};
 
-/// Larger manifests, in bytes, are compiled on a thread that may block. This size takes about a millisecond.
+/// Manifests above this size in bytes are compiled on a thread that may block. Compiling a manifest of this
+/// size takes about a millisecond.
 const LARGE_MANIFEST: usize = 16 << 10;
-/// What diagnostics call the manifest.
+/// The file name of the manifest in diagnostics.
 const FILE: &str = "manifest";
 
 /// A manifest that is not validated yet.
@@ -37,7 +38,8 @@ pub struct Validation {
     pub tenant: String,
     /// The manifest, its diagnostics and its plan.
     pub validated: Validated,
-    /// For each file that came with the manifest: the bytes to store, and what to tell the client.
+    /// For each file that came with the manifest: the bytes to store, and the file's description for the
+    /// client.
     pub files: Vec<(Vec<u8>, BroughtFile)>,
 }
 
@@ -59,8 +61,9 @@ pub fn validate<'a>(
     draft: Draft,
 ) -> BoxFuture<'a, Result<Validation>> {
     Box::pin(async move {
-        // No client waits for a declared file, so it never runs on the threads of requests. It also does not wait for a
-        // compiler, which would hold up the other files of the directory.
+        // No client waits for a declared file, so it is never compiled on the threads that serve requests. It
+        // also does not wait for a plugin to be compiled, which would hold up the other files of the
+        // directory.
         let (is_slow, timeout) = match draft.declared {
             Some(_) => (true, Duration::ZERO),
             None => (may_be_slow(app, principal, &draft.text), LOAD_TIMEOUT),
@@ -109,8 +112,9 @@ fn may_be_slow(app: &App, principal: &Principal, text: &[u8]) -> bool {
         || app.conductor.registry().plugins().any(|plugin| sees(plugin.tenant.as_deref()))
 }
 
-/// The manifest's tenant, and the manifest compiled with the plugins that this tenant sees. A pattern matches the files
-/// that were sent from its folder. If none were, it matches the files of the host that the tenant may read.
+/// Returns the manifest's tenant, and the manifest compiled with the plugins that this tenant sees. A file
+/// pattern matches the files that the client sent from the pattern's folder. If it sent none, the pattern
+/// matches the files on the host that the tenant may read.
 fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(String, Validated)> {
     let parsed = parse_bytes(draft.declared.as_deref().unwrap_or(FILE), &draft.text);
     let named = parsed.manifest.as_ref().and_then(|manifest| manifest.tenant.as_deref());
@@ -127,7 +131,8 @@ fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(String, V
     Ok((name, validated))
 }
 
-/// The plugin that a manifest lacks because this member has not loaded it yet: another member took it in.
+/// Returns the name of a plugin that the manifest needs, and that was uploaded through another member but is
+/// not loaded on this one yet.
 fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<String> {
     let lacks = [Code::PluginNotInstalled, Code::PluginVersionNotInstalled];
     if !lacks.into_iter().any(|code| validated.diagnostics.has(code)) {
@@ -144,7 +149,8 @@ fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<Stri
     lacking.next().map(|record| record.name.clone())
 }
 
-/// Why a manifest lacks a plugin that ships with the host, if this member could not load it.
+/// Returns an explanation if the manifest needs a plugin that ships with the host and that this member failed
+/// to load.
 fn failed_to_load(app: &App, validated: &Validated) -> Option<String> {
     if !validated.diagnostics.has(Code::PluginNotInstalled) {
         return None;

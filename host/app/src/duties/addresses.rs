@@ -1,4 +1,5 @@
-//! Keeps telling the sandbox the addresses of the cluster's members, so that no instrument reaches a member by another name.
+//! Periodically gives the sandbox the IP addresses of the cluster's members, so that no instrument can reach
+//! a member under another name.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -9,7 +10,8 @@ use inquisitor_net::networks::Networks;
 /// How often the addresses are looked up.
 const EVERY: Duration = Duration::from_secs(10);
 
-/// `members` returns each member as `host:port`, and `own_names` are further hosts. Never ends.
+/// Resolves the names and updates `networks` in an endless loop. `members` returns each member as
+/// `host:port`, and `own_names` are additional host names.
 pub async fn follow(networks: &Networks, own_names: &[String], members: impl Fn() -> Vec<String>) {
     let mut known: HashMap<String, Vec<IpAddr>> = HashMap::new();
     loop {
@@ -17,7 +19,8 @@ pub async fn follow(networks: &Networks, own_names: &[String], members: impl Fn(
         names.extend(own_names.iter().map(|name| format!("{name}:0")));
         known.retain(|name, _| names.contains(name));
         for name in names {
-            // If a lookup fails, the last addresses still count. A member without an address is alone.
+            // If a lookup fails, keep the addresses from the last successful one. A member has no address
+            // only if it runs alone.
             let found = tokio::net::lookup_host(&name).await;
             let found = found.map(|found| found.map(|address| address.ip()).collect());
             if let Ok(found) = found {

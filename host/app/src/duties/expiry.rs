@@ -1,4 +1,4 @@
-//! Removes the saved values that have served their purpose. Only the leader does this.
+//! Removes saved values that have expired. Only the leader does this.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -47,7 +47,8 @@ async fn remove_expired(app: &App) -> Result<()> {
     Ok(())
 }
 
-/// `None` if too many inquiries run to tell.
+/// Returns the saved secrets that the tenant's running inquiries use, or `None` if there are too many running
+/// inquiries to list.
 async fn secrets_in_use(app: &App, tenant: &str) -> Result<Option<BTreeSet<String>>> {
     let (running, is_cut) = inquiries::running_of(app, Some(tenant)).await?;
     let mut used = BTreeSet::new();

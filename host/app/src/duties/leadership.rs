@@ -21,12 +21,14 @@ pub(crate) async fn follow(app: Arc<App>) {
     let mut next = 0;
     loop {
         if !leading {
-            // The dispatcher finds earlier submissions itself. This comes before it starts, so that none falls in between.
+            // Note the ledger's size before the dispatcher starts, so that no submission is missed in
+            // between. The dispatcher finds earlier submissions by itself.
             next = *app.conductor.subscribe().borrow();
         }
         leading = *leads.borrow_and_update();
         if leading {
-            // Starting again changes nothing. Paused inquiries continue with what the journal says.
+            // Starting the dispatcher a second time has no effect. Paused inquiries continue from their state
+            // in the journal.
             app.execution.dispatcher.start();
             app.execution.dispatcher.resume();
         } else {
@@ -55,13 +57,15 @@ struct Entry<'a> {
     inquiry: InquiryId,
 }
 
-/// Tells the dispatcher of the submissions and cancellations from the ledger entry `next` on. No handler of a request does that: it
-/// may run on another member, and it stops early if its client hangs up.
+/// Notifies the dispatcher of submissions and cancellations, starting at ledger entry `next`. A request
+/// handler cannot do this, because it may run on another member, and it stops early if its client
+/// disconnects.
 async fn follow_ledger(app: &App, next: &mut u64) {
     let mut sizes = app.conductor.subscribe();
     loop {
         let Ok(size) = sizes.wait_for(|size| *size > *next).await.map(|size| *size) else { return };
-        // The conductor reads a few entries without a blocking thread, so ask for no more than there are.
+        // Request no more entries than exist, because the conductor serves small reads without a blocking
+        // thread.
         let limit = usize::try_from(size - *next).map_or(SLICE, |new| new.min(SLICE));
         match app.conductor.ledger_entries(*next, limit).await {
             Ok(entries) if entries.is_empty() => tokio::time::sleep(RETRY).await,
@@ -80,7 +84,7 @@ async fn follow_ledger(app: &App, next: &mut u64) {
 }
 
 fn dispatch(app: &App, entry: &[u8]) {
-    // The leader acts on no entry that this version cannot read.
+    // Ignore entries that this version cannot parse.
     let Ok(entry) = serde_json::from_slice::<Entry<'_>>(entry) else { return };
     match entry.kind {
         "inquiry-submitted" => app.execution.dispatcher.wake(&entry.inquiry),

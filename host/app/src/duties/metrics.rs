@@ -10,7 +10,7 @@ use crate::error::{AppError, Result};
 use crate::metrics::gauge;
 use crate::state::App;
 
-/// How long an answer is reused. Anybody may ask, as often as they like.
+/// How long the metrics text is reused. Anybody may request it, and as often as they like.
 const REUSE_FOR: Duration = Duration::from_millis(100);
 
 /// All metrics of the host, in the text format of Prometheus.
@@ -26,7 +26,8 @@ pub async fn scrape(app: &App) -> Result<Bytes> {
     Ok(last.insert((began, text.into())).1.clone())
 }
 
-/// Set the gauges. A value that cannot be read stays as it was, except for leadership. The log says why.
+/// Sets the gauges. If a value cannot be read, the reason is logged and the gauge keeps its old value. The
+/// leadership gauges are set to zero instead.
 async fn sample(app: &App) {
     let gauges = &app.metrics.gauges;
     match app.conductor.status().await {

@@ -30,7 +30,8 @@ pub(super) async fn load_plugins(app: &App, plugins: &PluginFiles) -> Result<(),
     };
     app.plugins.catalogue.load_files(&app.plugins.runtime, plugins, tell).await;
     for broken in app.plugins.catalogue.broken() {
-        // A plugin that was named must not be replaced by another without notice.
+        // Fail if an explicitly named plugin file is broken. Otherwise another plugin could silently be used
+        // in its place.
         if let Some(path) = plugins.files.iter().find(|path| broken.source.path() == Some(path.as_path())) {
             return Err(StartError::Plugin { path: path.clone(), message: broken.message });
         }
@@ -39,7 +40,8 @@ pub(super) async fn load_plugins(app: &App, plugins: &PluginFiles) -> Result<(),
     Ok(())
 }
 
-/// Whether plugins that ship with the host could not be loaded. The host is not ready then.
+/// Records which shipped plugins failed to load, and returns whether there are any. The host is not ready
+/// while some are missing.
 pub(super) fn lacks_plugins(app: &App) -> bool {
     let missing = app.plugins.catalogue.broken().into_iter().filter(|broken| broken.of_host);
     let missing: Vec<String> = missing.map(|broken| broken.name).collect();

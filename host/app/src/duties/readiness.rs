@@ -12,7 +12,7 @@ const OTHERWISE: Duration = Duration::from_millis(200);
 /// Changed reasons are logged at most this often.
 const LOG_EVERY: Duration = Duration::from_secs(10);
 
-/// Ends with the host.
+/// Checks readiness in a loop for as long as the host runs.
 pub(crate) async fn follow(app: Arc<App>) {
     let mut logged: Option<(Checked, Vec<String>, Instant)> = None;
     loop {

@@ -13,8 +13,8 @@ use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use crate::error::Result;
 use crate::state::App;
 
-/// The pause between two runs is this many times as long as the search took, within the two bounds. Files stay as large as
-/// they ever were, so little must pile up in a pause.
+/// The pause between two runs is the duration of the search multiplied by this factor, clamped to the two
+/// bounds below. Database files keep their peak size, so little expired data may accumulate during a pause.
 const PAUSE_FACTOR: u32 = 100;
 const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(20);
@@ -23,12 +23,14 @@ const AT_ONCE: usize = 10_000;
 /// Commands that are proposed at the same time.
 const TOGETHER: usize = 128;
 
-/// The largest step of the system's clock that is trusted, in nanoseconds.
+/// The largest jump of the system clock that is trusted.
 const SET_BY: TimeSpan = TimeSpan::MINUTE;
-/// After a larger step, nothing is removed for its age for this long. What a wrong clock removes does not come back.
+/// After a larger jump of the clock, age-based removal is suspended for this long. Data that are removed
+/// because of a wrong clock cannot be restored.
 const DISTRUST: Duration = Duration::from_secs(3600);
 
-/// How long readings outside periods are kept if no policy says, in nanoseconds: a year, and the time to audit it.
+/// How long readings outside periods are kept if no policy sets a retention. The value is one year plus time
+/// for an audit.
 const SERIES: TimeSpan = TimeSpan::from_days(400);
 
 /// Notices when the system's clock is set.
@@ -43,7 +45,8 @@ struct Clock {
 }
 
 impl ClockWatch {
-    /// Whether the clock has made no large step lately. It shows `time` at the moment `at`.
+    /// Returns whether the system clock has made no large jump recently. `time` is its reading at the instant
+    /// `at`.
     fn is_trusted(&mut self, time: Timestamp, at: Instant) -> bool {
         let Clock { time: before, at: then, mut was_set } =
             self.0.unwrap_or(Clock { time, at, was_set: None });
@@ -62,7 +65,7 @@ impl ClockWatch {
     }
 }
 
-/// Remove what is no longer kept, again and again.
+/// Removes expired data in an endless loop.
 pub(crate) async fn follow(app: Arc<App>) {
     let mut clock = ClockWatch::default();
     loop {
@@ -80,7 +83,7 @@ pub(crate) async fn follow(app: Arc<App>) {
 #[derive(Default)]
 struct Run {
     searched: Duration,
-    /// Whether much had piled up.
+    /// Whether a search found a large backlog.
     is_behind: bool,
 }
 
@@ -179,8 +182,8 @@ async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run)
     Ok(())
 }
 
-/// Propose commands together, so that they share commits. Returns how many changed something: others may have been done
-/// meanwhile.
+/// Proposes the commands concurrently, so that they share commits. Returns how many of them changed
+/// something. The work of the others may have been done in the meantime.
 async fn propose_all(app: &App, commands: impl Iterator<Item = Command>) -> Result<u64> {
     let mut answers = stream::iter(commands).map(|one| app.conductor.propose(one)).buffer_unordered(TOGETHER);
     let mut done = 0;
@@ -190,7 +193,7 @@ async fn propose_all(app: &App, commands: impl Iterator<Item = Command>) -> Resu
     Ok(done)
 }
 
-/// The rule as the ledger has it, such as `retention: inquiries 90d, keep 10000`.
+/// Formats the rule for the ledger, for example `retention: inquiries 90d, keep 10000`.
 fn rule(retention: Retention) -> String {
     let inquiries = retention.inquiries.map(|period| format!("inquiries {}", duration(period)));
     let keep = retention.keep.map(|keep| format!("keep {keep}"));

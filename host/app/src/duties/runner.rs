@@ -18,7 +18,7 @@ use crate::{gate, quota};
 /// How often unused blobs are deleted. Each sweep writes the state to its file.
 const SWEEP_EVERY: Duration = Duration::from_secs(300);
 
-/// The part of the time to stop that is kept for closing the ledger and the stores.
+/// The part of the shutdown timeout that is reserved for closing the ledger and the stores.
 pub const CLOSING: Duration = Duration::from_secs(2);
 
 /// The tasks that run beside the server.
@@ -58,14 +58,15 @@ impl Duties {
             }
             let broken = sync_plugins(app, &[]).await;
             self.spawn(follow_uploads(app.clone(), changes, broken));
-            // Created keys are not accepted before.
+            // The gate accepts no created keys until this has succeeded.
             app.gate.learn_keys().await;
-            // Measure before instruments bring more: a tenant may have no room.
+            // Measure the storage before instruments produce more data, because a tenant may already be over
+            // its quota.
             app.quotas.measure().await;
             app.execution.leased.open();
             self.spawn(leadership::follow(app.clone()));
             app.readiness.serving();
-            // No manifest is validated before the host serves.
+            // Start this after `serving`, because manifests cannot be validated before then.
             self.spawn(declared::follow(app.clone()));
             self.spawn(readiness::follow(app.clone()));
             Ok(())
@@ -141,7 +142,7 @@ async fn sweep(conductor: &Conductor) {
                 "blobs that nothing names were deleted"
             );
         }
-        // The member is behind, or makes a backup: the next sweep does the work.
+        // The member is lagging or is making a backup. The next sweep will do the work.
         Ok(_) | Err(ConductorError::Sweep(_)) => {}
         Err(error) => {
             let error = &error as &dyn std::error::Error;

@@ -24,7 +24,7 @@ pub enum Action {
     InquiryCancel,
     /// Removing an inquiry that has ended.
     InquiryRemove,
-    /// Rows for an inquiry that takes them.
+    /// Pushing rows to an inquiry that accepts them.
     InquiryPush,
     /// Acknowledging an alarm.
     AlarmAcknowledge,
@@ -52,7 +52,7 @@ pub enum Action {
     HostRead,
     /// Members of the cluster, leadership, snapshots.
     HostManage,
-    /// All that the host has, in one file.
+    /// Downloading all of the host's data as one file.
     HostBackup,
 }
 
@@ -108,7 +108,8 @@ impl Action {
         }
     }
 
-    /// Whether it changes something. Then the ledger records also that it was allowed, not only that it was refused.
+    /// Returns whether the action changes something. For such actions, the ledger records permissions as well
+    /// as refusals.
     pub(crate) fn changes(self) -> bool {
         matches!(
             self,
@@ -129,7 +130,7 @@ impl Action {
         )
     }
 
-    /// Whether it is about the host as a whole, so that it takes a key above tenants.
+    /// Returns whether the action concerns the host as a whole, and therefore requires a key above tenants.
     pub(crate) fn above_tenants(self) -> bool {
         matches!(self, TenantManage | HostRead | HostManage | HostBackup)
     }

@@ -1,4 +1,4 @@
-//! Keys: their form, and whose key a request has.
+//! The format of keys, and the authentication of requests.
 
 use inquisitor_conductor::Registry;
 use inquisitor_policy::{KeyRecord, Role};
@@ -11,14 +11,14 @@ use super::principal::Principal;
 use super::sent::{AuthError, SentCredentials};
 use super::session::Session;
 
-/// What the ledger calls the key `API_KEY`.
+/// The ledger's name for the key `API_KEY`.
 const BOOTSTRAP: &str = "bootstrap";
-/// What the ledger calls every client of a host that asks for no key.
+/// The ledger's name for every client of a host that requires no key.
 const LOCAL: &str = "local";
 
-/// Prefix of every generated key, by which scanners for leaked secrets know it.
+/// The prefix of every generated key. It lets scanners for leaked secrets recognize the key.
 const PREFIX: &str = "inq_";
-/// Characters after the prefix: 62^43 is just more than 2^256.
+/// The number of random characters after the prefix. 62^43 is just above 2^256.
 const DRAWN: usize = 43;
 
 /// SHA-256 of a key.
@@ -60,7 +60,7 @@ pub(crate) fn hash_secret(secret: &str) -> String {
     SecretHash::of(secret).hex()
 }
 
-/// Find out whose request this is.
+/// Identifies the principal that sent the request.
 pub(super) fn authenticate(
     sent: SentCredentials<'_>,
     bootstrap: &[SecretHash],
@@ -103,8 +103,9 @@ pub(super) fn authenticate(
     good_record(&secret, registry, now).map(holder).ok_or(AuthError::NoGoodKey)
 }
 
-/// The cookie for a good key, unless the key only pushes rows. That of a former `API_KEY` is signed with the former key, and so
-/// ends with it.
+/// Returns the session cookie for a valid key, or `None` if the key is invalid or may only push rows. The
+/// cookie for a previous `API_KEY` is signed with that previous key, so it stops working together with the
+/// key.
 pub(super) fn sign_in(
     key: &str,
     bootstrap: &[SecretHash],

@@ -1,11 +1,14 @@
-//! Decides who may do what, by keys, roles and rates, and records the decisions in the ledger.
+//! Authorizes requests by key, role and rate, and records the decisions in the ledger.
 //!
-//! [`Gate::enter`] runs before every route that takes a key, and finds the [`Principal`] of the request. So a handler that
-//! forgets to ask is still closed to strangers. Queries and changes call [`Gate::permit`] before they look at anything.
+//! [`Gate::enter`] runs before every route that requires a key, and identifies the request's [`Principal`]. A
+//! handler that forgets to check permissions is therefore still closed to unauthenticated clients. Queries
+//! and changes call [`Gate::permit`] before they read anything.
 //!
-//! A key that is limited to a manifest reaches only the routes that take rows, and each of them calls [`Gate::may_push_to`].
+//! A key that is limited to a manifest can reach only the routes that accept rows, and each of those routes
+//! calls [`Gate::may_push_to`].
 //!
-//! The gate records refusals itself. An allowed change and its [`Permit`] become one entry of the log, in [`Gate::commit`].
+//! The gate records refusals itself. [`Gate::commit`] writes an allowed change and its [`Permit`] as one log
+//! entry.
 
 mod action;
 mod key;
@@ -42,12 +45,13 @@ pub(crate) use refusals::WINDOW;
 pub use sent::{AuthError, NO_GOOD_KEY, SentCredentials};
 pub use session::SESSION_COOKIE;
 
-/// How long a member accepts created keys after it last knew all that the cluster had decided. They may have been revoked since.
+/// How long a member keeps accepting created keys after it last confirmed that it was up to date with the
+/// cluster. The keys may have been revoked since that confirmation.
 const TRUSTS_KEYS_FOR: Duration = Duration::from_secs(60);
-/// How often a member asks whether it knows all.
+/// How often a member confirms that it is up to date with the cluster.
 pub(crate) const LEARNS_KEYS_EVERY: Duration = Duration::from_secs(15);
 
-/// What the ledger calls the action of a request that is refused before it reaches its handler.
+/// The action name in the ledger for a request that is refused before it reaches its handler.
 const ANY_REQUEST: &str = "request";
 
 const CUT_OFF: &str = "this member has not learned for a minute what its cluster decided, and cannot know whether the key was revoked; ask \
@@ -57,15 +61,15 @@ const CUT_OFF: &str = "this member has not learned for a minute what its cluster
 pub struct Gate {
     conductor: Arc<Conductor>,
     metrics: Arc<Metrics>,
-    /// Hashes of `API_KEY` and of the key that it replaces. If there is none, nobody is asked for a key.
+    /// The hashes of `API_KEY` and of the previous `API_KEY`. If the list is empty, the host requires no key.
     bootstrap: Vec<SecretHash>,
     rates: RateLimits,
     refusals: Refusals,
-    /// When this member last knew all that the cluster had decided.
+    /// When this member last confirmed that it was up to date with the cluster.
     knew_all: Mutex<Option<Instant>>,
 }
 
-/// Proof that an action was allowed. The log gets it together with the change.
+/// Proof that an action was allowed. It is written to the log together with the change.
 #[derive(Debug)]
 #[must_use = "a change is recorded together with the decision that allowed it"]
 pub struct Permit {
@@ -100,7 +104,8 @@ impl Gate {
         }
     }
 
-    /// Wait until this member knows all that the cluster has decided by now. Without a leader it changes nothing.
+    /// Waits until this member has applied everything that the cluster has committed so far, and notes the
+    /// time. Has no effect if there is no leader.
     pub(crate) async fn learn_keys(&self) {
         let asked = Instant::now();
         if self.conductor.linearize().await.is_ok() {
@@ -145,10 +150,12 @@ impl Gate {
         Err(self.refuse_limited(principal, own, ANY_REQUEST, route).await)
     }
 
-    /// Refuses a key that is limited to another manifest. Role and tenant are still left to [`Gate::permit`].
+    /// Refuses a key that is limited to another manifest. [`Gate::permit`] must still check the role and the
+    /// tenant.
     ///
-    /// If the request names the manifest, call this before looking it up, so that the answer does not reveal whether it exists.
-    /// If the request names an inquiry, pass the manifest of the one that gets the rows: a successor may have another id.
+    /// If the request names the manifest, call this before looking the manifest up, so that the response does
+    /// not reveal whether it exists. If the request names an inquiry, pass the manifest id of the inquiry
+    /// that actually gets the rows, because a successor may have a different one.
     pub async fn may_push_to(&self, principal: &Principal, manifest_id: &str) -> Result<()> {
         let Some(own) = principal.push_to.as_deref().filter(|own| *own != manifest_id) else { return Ok(()) };
         Err(self.refuse_limited(principal, own, Action::InquiryPush.name(), manifest_id).await)
@@ -176,7 +183,8 @@ impl Gate {
         !self.bootstrap.is_empty()
     }
 
-    /// The value of a cookie that stands for this key for some time; `None` if the key is not good.
+    /// Returns the value of a session cookie that replaces this key for the duration `lasts`, or `None` if
+    /// the key is invalid.
     pub fn sign_in(&self, key: &str, lasts: Duration) -> Option<String> {
         let expires = Timestamp::now() + lasts.into();
         let cookie =
@@ -187,7 +195,7 @@ impl Gate {
         cookie
     }
 
-    /// The name of the principal's key. `API_KEY` has only its id.
+    /// Returns the name of the principal's key. `API_KEY` has no name, so its id is returned.
     pub fn key_name(&self, principal: &Principal) -> String {
         self.conductor.registry().key(&principal.key).map_or(&principal.key, |record| &record.name).clone()
     }
@@ -212,7 +220,7 @@ impl Gate {
         Ok(principal.tenant(&self.conductor.registry(), tenant)?.name.clone())
     }
 
-    /// Whether the key still works. Long answers check this while they are sent.
+    /// Returns whether the key is still valid. Long-running responses check this while they are being sent.
     pub fn still_holds(&self, principal: &Principal) -> bool {
         let registry = self.conductor.registry();
         key::still_holds(&principal.key, &registry, Timestamp::now())
@@ -247,7 +255,7 @@ impl Gate {
         tenant: Option<&str>,
     ) -> Result<Permit> {
         if let Err(reason) = principal.allowed(action, tenant) {
-            // Of these roles, the last one may do the least besides this action.
+            // Suggest the last of the action's roles, because it grants the fewest other permissions.
             let role = action.roles().last().map_or(Role::Admin.as_str(), |role| role.as_str());
             let tenant_of_key = if action.above_tenants() { None } else { tenant };
             let obstacles = Obstacles::of_key(action.name(), &reason, role, tenant_of_key);
@@ -281,7 +289,8 @@ impl Gate {
         }
     }
 
-    /// Check that the principal may do `action` to the things that it sees, before a particular one is known.
+    /// Checks that the principal may perform `action` on the resources that it sees. Use this before the
+    /// specific resource is known.
     pub async fn require(&self, principal: &Principal, action: Action) -> Result<()> {
         self.permit(principal, action, "", principal.sees()).await.map(drop)
     }

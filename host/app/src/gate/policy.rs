@@ -1,4 +1,4 @@
-//! Compares a plan with a tenant's policy, and lists all that is not allowed at once. Pure.
+//! Compares a plan with a tenant's policy, and lists all violations at once. Pure.
 
 use std::collections::BTreeSet;
 use std::path::{Component, Path};
@@ -15,8 +15,8 @@ use serde_json::Value;
 
 use crate::obstacle::Obstacle;
 
-/// All that the policy does not allow, except for the files of substrates and destinations. The engine checks those, because
-/// that takes a look into the file system.
+/// Returns all violations of the policy, except those by the files of substrates and destinations. The engine
+/// checks those files, because that requires access to the file system.
 pub(crate) fn violations(plan: &Plan, policy: &Policy) -> Vec<Obstacle> {
     let mut found = Found::default();
     kind(plan, policy, &mut found);
@@ -66,8 +66,8 @@ pub(crate) fn violations(plan: &Plan, policy: &Policy) -> Vec<Obstacle> {
     found.0
 }
 
-/// What the operator of this host allows to no tenant, except for files. `allows_secret` and `allows_host` know the host's
-/// configuration.
+/// Returns the plan's requests that this host's operator allows to no tenant. Files are not checked here.
+/// `allows_secret` and `allows_host` consult the host's configuration.
 pub(crate) fn beyond_the_host(
     plan: &Plan,
     allows_secret: impl Fn(&str) -> bool,
@@ -98,7 +98,7 @@ pub(crate) fn beyond_the_host(
     found.0
 }
 
-/// Allowed by an option of `inquisitor tenant set`.
+/// Returns the remedy that names an option of `inquisitor tenant set`.
 fn by(option: &'static str, value: impl Into<String>) -> AllowedBy {
     AllowedBy::Administrator(option, value.into())
 }
@@ -150,8 +150,10 @@ fn plugin(instrument: &PlannedInstrument, policy: &Policy, found: &mut Found) {
     }
 }
 
-/// Whoever gets a secret can read it. So a secret goes only to the addresses that its entry names. Without any, it goes to
-/// the hosts that the policy names: a `*` would include the submitter's own server.
+/// Checks that the policy lets the host use a secret, and send it to `to`. The recipient of a secret can read
+/// it, so a secret may go only to the addresses that its entry names. If the entry names no address, the
+/// secret may go to the hosts that the policy names explicitly. A `*` does not count, because it would
+/// include the submitter's own server.
 fn secret_of_the_host(name: &str, to: Option<&str>, policy: &Policy, found: &mut Found) {
     let is_unnamed = to.is_some_and(|to| {
         let allowed = policy.capabilities.http.iter().chain(&policy.capabilities.tcp);
@@ -174,15 +176,15 @@ fn secret_of_the_host(name: &str, to: Option<&str>, policy: &Policy, found: &mut
     found.add("secrets", &asked, &format!("{}{note}", listed(&policy.secrets)), by("--secrets", entry));
 }
 
-/// What a policy may call a plugin.
+/// Returns the three names by which a policy can refer to a plugin.
 fn names_of(instrument: &PlannedInstrument) -> [String; 3] {
     let PlannedInstrument { plugin, version, digest, .. } = instrument;
     [plugin.clone(), format!("{plugin}@{version}"), format!("sha256:{digest}")]
 }
 
-/// Finds plugins that the tenant uploaded under the name of one that all tenants have. A name in the policy means the one
-/// that all have, so the tenant's own must be allowed by its digest. `is_borrowed` tells which instruments use such a
-/// plugin.
+/// Finds plugins that the tenant uploaded under the name of a plugin that all tenants share. A name in the
+/// policy refers to the shared plugin, so the tenant's own plugin must be allowed by its digest.
+/// `is_borrowed` identifies the instruments that use such a plugin.
 pub(crate) fn borrowed_names(
     plan: &Plan,
     policy: &Policy,
@@ -246,7 +248,7 @@ impl Address {
             .collect()
     }
 
-    /// Empty if the policy allows it.
+    /// Returns the policy's objections to this address. The list is empty if the address is allowed.
     pub(crate) fn violations(&self, policy: &Policy) -> Vec<Obstacle> {
         let authority = &self.authority;
         let mut found = Found::default();
@@ -268,7 +270,7 @@ impl Address {
     }
 }
 
-/// The secrets of a plan that are named like saved ones.
+/// Returns the plan's secrets whose names have the prefix of saved secrets.
 pub(crate) fn saved_secrets_of(plan: &Plan) -> BTreeSet<String> {
     all_secrets(plan).filter(|name| name.starts_with(SECRET_PREFIX)).collect()
 }
@@ -314,7 +316,7 @@ fn secrets_of_plugins(plan: &Plan) -> Vec<(&PlannedInstrument, String)> {
     };
     // An instrument may read its source, and the source's parameters may be in the rows.
     let of_source = |source: &Substrate| match source {
-        // A query, a topic or a pointer can be written so that the rows or an error have the secrets.
+        // A query, a topic or a pointer can be crafted so that its secrets appear in the rows or in an error.
         Substrate::Api { parameters, .. }
         | Substrate::Database { parameters, .. }
         | Substrate::Stream { parameters, .. } => {
@@ -387,7 +389,8 @@ fn names_in_text(text: &str) -> BTreeSet<String> {
     secret::names_in(&Parameters::from_iter([(String::new(), Value::from(text))]))
 }
 
-/// A limit in the manifest must not exceed the policy's. Without one, the policy's applies.
+/// Checks that no limit in the manifest exceeds the policy's limit. If the manifest sets no limit, the
+/// policy's limit applies.
 fn limits(asked: &Limits, allowed: &Limits, found: &mut Found) {
     let wall = |nanoseconds| duration(TimeSpan::from_nanos(nanoseconds));
     let checks: [(&str, _, _, _, &dyn Fn(u64) -> String); 3] = [

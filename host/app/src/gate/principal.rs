@@ -7,10 +7,10 @@ use inquisitor_values::Timestamp;
 use super::action::Action;
 use crate::error::{AppError, Result};
 
-/// Bytes of a resource's name or of a reason in a decision; what is longer is cut.
+/// The maximum length in bytes of a resource name or a reason in a decision. Longer text is truncated.
 const MAX_TEXT: usize = 512;
 
-/// Who sent a request: the holder of a good key, or any client of a host that asks for no key.
+/// The sender of a request: the holder of a valid key, or any client if the host requires no key.
 #[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
 pub struct Principal {
     /// Id of the key: `bootstrap` for `API_KEY`, `local` if the host asks for no key.
@@ -36,7 +36,8 @@ impl Principal {
         self.sees_of(Some(tenant))
     }
 
-    /// Whether this principal sees what belongs to this tenant, or to none.
+    /// Returns whether this principal can see the resources of `tenant`. `None` means resources that belong
+    /// to no tenant.
     pub fn sees_of(&self, tenant: Option<&str>) -> bool {
         self.tenant.is_none() || self.tenant.as_deref() == tenant
     }
@@ -51,12 +52,14 @@ impl Principal {
         if self.sees_tenant(name) { find_tenant(registry, name) } else { Err(no_tenant(name)) }
     }
 
-    /// Whether this principal may do `action` to the things that it sees. This records nothing, so it only decides what to offer.
+    /// Returns whether this principal may perform `action` on the resources that it sees. This records
+    /// nothing, so use it only to decide which actions to offer.
     pub fn may(&self, action: Action) -> bool {
         self.allowed(action, self.sees()).is_ok()
     }
 
-    /// Whether role and tenant allow it. The error says why not.
+    /// Checks that the principal's role and tenant allow the action. The error gives the reason for a
+    /// refusal.
     pub(super) fn allowed(&self, action: Action, tenant: Option<&str>) -> Result<(), String> {
         if let Some(manifest) = &self.push_to
             && action != Action::InquiryPush

@@ -48,7 +48,8 @@ impl RateLimits {
         let limiters = self.of(tenant);
         check(limiters.requests.as_ref(), "requests", "second", limiters.rates.requests_per_second)?;
         let Some(limit) = limiters.rates.concurrent_requests else { return Ok(Slot::default()) };
-        // Count first, then check: two simultaneous requests cannot both take the last place. Dropping the slot undoes it.
+        // Increment before checking, so that two simultaneous requests cannot both take the last slot.
+        // Dropping the slot undoes the increment.
         let slot = Slot { under_way: Some(limiters.under_way.clone()) };
         let others = limiters.under_way.fetch_add(1, Ordering::Relaxed);
         if others >= limit {
@@ -110,7 +111,8 @@ impl Limiters {
     }
 }
 
-/// A rate of 0 allows nothing at all and has no limiter.
+/// Counts one use against a rate limit, and fails if the limit is exceeded. A limit of 0 has no limiter and
+/// allows nothing.
 fn check(
     limiter: Option<&DefaultDirectRateLimiter>,
     what: &str,

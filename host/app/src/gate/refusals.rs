@@ -1,5 +1,5 @@
-//! Records refusals in the ledger: enough to see who tries what, but so few that nobody without rights can make the ledger
-//! grow.
+//! Records refusals in the ledger. Enough are recorded to show who attempted what, but their number is
+//! capped, so that an unauthorized client cannot inflate the ledger.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use inquisitor_policy::Access;
 use inquisitor_values::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 
-/// How long refusals are counted together.
+/// The length of the window over which refusals are aggregated.
 pub(crate) const WINDOW: Duration = Duration::from_secs(60);
 /// At most this many refusals of one key are recorded one by one in a window. The rest are only counted.
 const EACH: u32 = 10;
@@ -31,7 +31,7 @@ struct Window {
 
 struct Counted {
     recorded: u32,
-    /// The last refusal that was only counted, with the number of all of them.
+    /// The most recent refusal that was counted but not recorded. Its `count` is the total of such refusals.
     rest: Option<Access>,
 }
 
@@ -42,7 +42,8 @@ impl Refusals {
         window.anonymous = window.anonymous.saturating_add(1);
     }
 
-    /// Count a refusal of a key. Returns it if it is to be recorded by itself. Otherwise `flush` returns it with the total.
+    /// Counts a refusal of a key. Returns the refusal if it should be recorded individually. Otherwise it is
+    /// added to the total that `flush` returns.
     pub(super) fn refused(&self, access: Access) -> Option<Access> {
         let mut window = self.lock();
         let key = access.key.clone().unwrap_or_default();

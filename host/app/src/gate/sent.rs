@@ -18,7 +18,8 @@ pub enum SentCredentials<'a> {
     },
 }
 
-/// The same message for a key that is missing, malformed, unknown, revoked or expired, so that it tells nothing about keys.
+/// The message for a key that is missing, malformed, unknown, revoked or expired. It is the same in all
+/// cases, so that it reveals nothing about which keys exist.
 pub const NO_GOOD_KEY: &str =
     "send a key that is good here, as `Authorization: Bearer KEY` or `X-Inquisitor-Key: KEY`";
 
@@ -28,9 +29,9 @@ const FOREIGN_SITE: &str = "this host asks for no key and so answers only what i
 /// Why a request is not let in.
 #[derive(Debug, PartialEq, Eq)]
 pub enum AuthError {
-    /// No key, or none that is good.
+    /// The key is missing or invalid.
     NoGoodKey,
-    /// Keys that contradict each other.
+    /// The request has two different keys.
     TwoKeys,
     /// The host asks for no key, and the request may come from a page of another site.
     ForeignSite,

@@ -15,7 +15,7 @@ pub const SESSION_COOKIE: &str = "inquisitor-session";
 pub(super) struct Session<'a> {
     /// The id of the key.
     pub(super) key: &'a str,
-    /// In nanoseconds since the Unix epoch.
+    /// When the session ends.
     pub(super) expires: Timestamp,
 }
 

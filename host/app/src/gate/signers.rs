@@ -11,7 +11,7 @@ use inquisitor_registry::signer;
 
 use crate::obstacle::Obstacle;
 
-/// One tenant, or all.
+/// Returns the tenant named `only`, or all tenants if `only` is `None`.
 fn tenants<'r>(registry: &'r Registry, only: Option<&str>) -> impl Iterator<Item = &'r Tenant> {
     registry.tenants().filter(move |one| only.is_none_or(|only| one.name == only))
 }
@@ -20,7 +20,8 @@ fn signer_for(tenant: &Tenant, pulled: Option<&Pulled>) -> Option<String> {
     signer(&tenant.policy.signers, &pulled?.signatures)
 }
 
-/// It is the policy's decision, but the host knows no key that a command could add.
+/// Builds an obstacle for the rule `signers`. A change of the policy could remove the obstacle, but the host
+/// knows no signing key to suggest, so the option's value is empty.
 fn obstacle(message: String) -> Obstacle {
     Obstacle {
         rule: "signers".to_owned(),
@@ -45,14 +46,16 @@ fn unsigned(plugin: &str, tenant: &Tenant, pulled: Option<&Pulled>) -> Obstacle 
     ))
 }
 
-/// The signers of a plugin that the policy of this tenant, or of any tenant, names.
+/// Returns the plugin's signers that are named in the policy of `tenant`, or in any tenant's policy if
+/// `tenant` is `None`.
 pub(crate) fn known(registry: &Registry, tenant: Option<&str>, pulled: &Pulled) -> Vec<String> {
     Vec::from_iter(BTreeSet::from_iter(
         tenants(registry, tenant).filter_map(|one| signer_for(one, Some(pulled))),
     ))
 }
 
-/// A tenant and its reason, if no tenant that would get a new plugin could use it.
+/// Checks a new plugin against the tenants that would receive it. If none of them could use the plugin,
+/// returns the first tenant and its reason.
 pub fn refusal<'r>(
     registry: &'r Registry,
     owner: Option<&str>,
@@ -67,7 +70,7 @@ pub fn refusal<'r>(
     Some((first.name.as_str(), unsigned("the plugin", first, pulled)))
 }
 
-/// Where the uploads of a digest came from, as far as a tenant sees them.
+/// Returns the origins of the pulled plugins with this digest that the tenant can see.
 fn origins<'r>(registry: &'r Registry, tenant: &Tenant, digest: &str) -> Vec<&'r Pulled> {
     let seen = registry
         .plugins()
@@ -87,7 +90,8 @@ pub(crate) fn name_in(plan: &mut Plan, registry: &Registry, tenant: &Tenant) {
     }
 }
 
-/// The scripts and the unsigned uploads of such a plan. The operator vouches for the plugins that ship with the host.
+/// Returns an obstacle for each script and each unsigned upload in a plan whose signers [`name_in`] has
+/// filled in. Plugins that ship with the host need no signature, because the operator vouches for them.
 pub(crate) fn violations(plan: &Plan, registry: &Registry, tenant: &Tenant, plugins: &View) -> Vec<Obstacle> {
     if tenant.policy.signers.is_empty() {
         return Vec::new();

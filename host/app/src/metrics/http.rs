@@ -10,7 +10,8 @@ use super::families::Families;
 /// The label of requests whose client left before there was an answer.
 const CLIENT_GONE: u16 = 499;
 
-/// Seconds of a request: from a read to a submission that waits for the disk of a majority.
+/// Histogram buckets for request durations, in seconds. They range from a simple read to a submission that
+/// waits for the disks of a majority.
 const BUCKETS: [f64; 13] = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0, 30.0];
 
 /// The metrics of requests.

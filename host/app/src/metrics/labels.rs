@@ -1,4 +1,4 @@
-//! Keeps the values of the label `plugin` few, although plugins come from outside.
+//! Limits the number of values of the `plugin` label, because users can add any number of plugins.
 
 use std::collections::BTreeSet;
 
@@ -13,8 +13,9 @@ pub(super) const OTHER: &str = "other";
 /// The outcome of an attempt that brought readings.
 pub(super) const COMPLETED: &str = "completed";
 
-/// Plugins with series of their own: the first that all tenants had since the host started. Those that one tenant alone has are
-/// counted as [`OTHER`]: whoever reads metrics need not know them, and they must not take the room of the others.
+/// The plugins that have their own series: the first plugins since the host's start that all tenants share. A
+/// single tenant's plugins are counted as [`OTHER`], because readers of metrics need not know about them, and
+/// they must not use up the labels of shared plugins.
 #[derive(Default)]
 pub(super) struct PluginLabels(Mutex<BTreeSet<String>>);
 

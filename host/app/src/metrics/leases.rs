@@ -1,4 +1,4 @@
-//! Counts the leases that this member gives while it leads, by the member that runs the attempt.
+//! Counts the leases that this member grants as leader, labelled by the member that runs the attempt.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,8 @@ use prometheus::IntCounterVec;
 use super::families::Families;
 use super::labels::OTHER;
 
-/// Members that have series of their own; the rest are counted together. As many as a list of members may name.
+/// The maximum number of members with their own series. Further members are counted together. It equals the
+/// maximum length of a member list.
 const MAX_MEMBERS: usize = inquisitor_conductor::MAX_PEERS;
 
 /// The label of all workers together, because their names change with every pod.

@@ -1,11 +1,11 @@
-//! What Prometheus reads of a host, under `/metrics`.
+//! The host's metrics, which Prometheus reads from `/metrics`.
 //!
 //! Events are counted when they happen. Values that can be read at any time (consensus, stores, queue, memory) are read when
 //! Prometheus scrapes (`duties::metrics`).
 //!
-//! Every label has few values: routes and not paths, at most [`labels::MAX_PLUGINS`] plugins, outcomes of a fixed list.
-//! Tenants are no label: ten thousand of them would multiply the series of every family, and whoever reads metrics need not
-//! know them. Usage by tenant is in the ledger and in the list of inquiries.
+//! Every label has few values: routes and not paths, at most [`labels::MAX_PLUGINS`] plugins, outcomes of a
+//! fixed list. There is no tenant label: ten thousand tenants would multiply the series of every family, and
+//! readers of metrics need not know them. Usage by tenant is in the ledger and in the list of inquiries.
 
 mod families;
 mod gauges;
@@ -35,14 +35,14 @@ pub use families::gauge;
 pub use http::{Http, PendingRequest};
 pub use worker::WorkerMetrics;
 
-/// How an inquiry may end: verdicts, then reasons without a finding.
+/// The ways in which an inquiry can end: first the verdicts, then the reasons for ending without a finding.
 const ENDS: [&str; 8] =
     ["verified", "measured", "falsified", "inconclusive", "cancelled", "timed-out", "preflight", "broken"];
 
 /// The states of a declared manifest.
 const DECLARED_STATES: [&str; 4] = ["running", "ended", "pending", "broken"];
 
-/// What became of a request with rows.
+/// The outcome of a request that pushes rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "snake_case")]
 pub enum PushOutcome {
@@ -64,18 +64,20 @@ pub enum PushOutcome {
 pub(crate) enum Denied {
     /// No key, or not a good one.
     Unauthenticated,
-    /// The key's role may not.
+    /// The key's role does not allow the action.
     Role,
     /// The tenant's policy does not allow it.
     Policy,
-    /// Too often or too much at once.
+    /// A rate limit or a concurrency limit was exceeded.
     Rate,
 }
 
-/// Seconds of an inquiry: from one without data to one of a day.
+/// Histogram buckets for inquiry durations, in seconds. They range from an inquiry without data to one that
+/// runs for a day.
 const INQUIRY_BUCKETS: [f64; 15] =
     [0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0, 30.0, 60.0, 300.0, 900.0, 3600.0, 14_400.0, 43_200.0, 86_400.0];
-/// Seconds of a call: up to the longest that a host allows.
+/// Histogram buckets for the durations of instrument calls, in seconds, up to the longest call that a host
+/// allows.
 const CALL_BUCKETS: [f64; 13] =
     [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 5.0, 15.0, 60.0, 300.0];
 
@@ -101,7 +103,7 @@ pub struct Metrics {
     pub gauges: Gauges,
 }
 
-/// What is counted of calls to instruments.
+/// The metrics of calls to instruments.
 struct Instruments {
     labels: PluginLabels,
     executions: IntCounterVec,
@@ -257,7 +259,7 @@ impl Metrics {
         self.instruments.labels.all()
     }
 
-    /// Give installed plugins series of their own, except those that one tenant alone has.
+    /// Gives each installed plugin its own series, except for plugins that belong to a single tenant.
     pub fn plugins(&self, installed: &[Installed]) {
         for plugin in installed {
             if !matches!(plugin.source, Source::Uploaded { tenant: Some(_), .. }) {

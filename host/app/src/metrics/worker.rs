@@ -1,5 +1,5 @@
-//! The metrics of a worker. It leaves out those of consensus, stores and inquiries, by which alerts recognize a member. Requests
-//! are counted by route on the members that answer them.
+//! The metrics of a worker. They omit the metrics of consensus, stores and inquiries, because alerts use
+//! those to recognize a member. Requests are counted by route on the members that answer them.
 
 use std::sync::Arc;
 

@@ -15,13 +15,14 @@ use tokio::sync::OwnedMutexGuard;
 
 use crate::error::{AppError, Result};
 
-/// Uploads at once, from the first byte to the end of their installation.
+/// The maximum number of concurrent uploads. An upload counts from its first byte to the end of its
+/// installation.
 const MAX_AT_ONCE: usize = 32;
-/// Uploads that are compiled at once.
+/// The maximum number of uploads that are compiled concurrently.
 const MAX_COMPILING: usize = 2;
 /// Seconds after which it makes sense to try again: about as long as a compilation takes.
 const RETRY_AFTER: u64 = 5;
-/// Uploads whose status is kept.
+/// The number of uploads whose status is remembered.
 const KEPT: usize = 1000;
 
 /// An upload that its client did not wait for.
@@ -97,7 +98,7 @@ impl Uploads {
         let upload = UploadRecord { id: id.clone(), tenant, digest, size, result: None };
         let mut kept = self.kept();
         if kept.len() >= KEPT {
-            // Few uploads are pending, so one that has ended is near the front.
+            // Evict the oldest upload that has ended. Few uploads are pending, so it is near the front.
             let over = kept.iter().position(|upload| upload.result.is_some());
             kept.remove(over.unwrap_or(0));
         }

@@ -15,7 +15,7 @@ use crate::state::App;
 /// The most pages that [`unsettled`] reads.
 const UNSETTLED_PAGES: usize = 20;
 
-/// Alarms with what became of their notices.
+/// Converts stored alarms, and adds the delivery status of their notices.
 pub fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) -> Result<Vec<Alarm>> {
     let failures = app.conductor.all_saved::<Failure>(principal.sees())?;
     let outages = app.conductor.all_saved::<Outage>(principal.sees())?;
@@ -62,8 +62,9 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     Ok(Page { items: with_notices(app, principal, page.items)?, next: page.next.map(|id| id.to_string()) })
 }
 
-/// The alarms that are open or unacknowledged, of one inquiry or of all. Open ones come first, and among them those that nobody has
-/// acknowledged. An old open alarm must not be lost behind newer closed ones, so this reads many pages.
+/// Returns the open or unacknowledged alarms of one inquiry, or of all inquiries. Open alarms come first, and
+/// among them the unacknowledged ones. This reads many pages, so that an old open alarm is not hidden behind
+/// newer closed ones.
 pub async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) -> Result<Vec<Alarm>> {
     let mut all = Vec::new();
     let mut cursor = None;

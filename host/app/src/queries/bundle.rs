@@ -1,4 +1,5 @@
-//! Writes the bundle of an inquiry or a period into a temporary file. So an error is known before the answer begins.
+//! Writes the bundle of an inquiry or a period to a temporary file, so that any error is known before the
+//! response begins.
 
 use std::fs::File;
 use std::io::{self, BufWriter, ErrorKind, Seek as _, Write};
@@ -14,12 +15,13 @@ use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal};
 use crate::state::App;
 
-/// MiB that an export reserves. It holds one member at a time.
+/// The memory in MiB that an export reserves. An export holds only one file of the archive in memory at a
+/// time.
 const MEMORY: usize = 64;
-/// Bytes that are written between two looks at the free space.
+/// The number of bytes that are written between two checks of the free disk space.
 const BUFFER: usize = 1 << 20;
 
-/// The file, from its beginning.
+/// Exports the bundle, and returns the file positioned at its start.
 pub async fn export(
     app: &App,
     principal: &Principal,
@@ -44,7 +46,8 @@ pub async fn export(
         id,
         period: period.as_ref(),
         as_pdf,
-        // Such a key could read all of the file through an inquiry of its own.
+        // Include the host's files only for a key that may submit. Such a key could read those files in full
+        // through its own inquiry anyway.
         with_host_files: principal.may(Action::InquirySubmit),
         authority: authority.as_ref(),
     };
@@ -73,14 +76,15 @@ fn export_error(error: ExportError) -> AppError {
     }
 }
 
-/// A file that leaves the last part of its disk to the log and the state.
+/// A file whose writes fail when the disk is almost full, so that the remaining space is left for the log and
+/// the state.
 struct LeavingRoom(File);
 
 impl Write for LeavingRoom {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match inquisitor_folder::has_room_for_large_data(&self.0) {
             Ok(false) => Err(ErrorKind::StorageFull.into()),
-            // Not every system tells.
+            // Also write if the check fails, because not every system reports its free space.
             _ => self.0.write(&bytes[..bytes.len().min(BUFFER)]),
         }
     }

@@ -1,4 +1,4 @@
-//! The readings and the finding that the chart of an inquiry or of one of its periods is drawn from.
+//! Loads the readings and the finding for the chart of an inquiry or of one of its periods.
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
@@ -10,7 +10,7 @@ use crate::error::{AppError, Result};
 use crate::gate::Principal;
 use crate::state::{App, off_thread};
 
-/// About as much as the engine keeps for a finding.
+/// How far back a chart reads. This is about as much as the engine keeps for a finding.
 const DEPTH: Depth = Depth { rounds: 100_000, readings: 1_000_000 };
 
 /// Calls `draw` with the finding and the numbers, on a thread that may block.

@@ -7,7 +7,7 @@ pub(crate) const CONCLUDED: &str = "inquiry-concluded";
 const ABORTED: &str = "inquiry-aborted";
 /// Kind of the entry for the result of one attempt at a step.
 pub const RECORDED: &str = "step-recorded";
-/// Kind of the entry that stands for the results of many rounds.
+/// The kind of the entry that summarizes the results of many rounds.
 pub const ROUNDS: &str = "rounds-recorded";
 /// Kind of the entry that keeps an interim finding.
 pub(crate) const UPDATED: &str = "finding-updated";
@@ -46,7 +46,8 @@ pub struct Body {
     /// Whether the step gets no further attempt.
     #[serde(rename = "final")]
     pub is_final: Option<bool>,
-    /// Depends on the kind: readings, entries of many rounds, or decisions.
+    /// A number whose meaning depends on the entry's kind: it counts readings, summarized entries of rounds,
+    /// or decisions.
     pub count: Option<u64>,
     /// The host that holds the lease.
     pub executor: Option<String>,

@@ -71,7 +71,7 @@ pub(crate) fn open_invitations(app: &App) -> Result<Vec<Saved<Invitation>>> {
     Ok(all)
 }
 
-/// Those of them that the principal sees.
+/// Returns the open invitations that the principal sees.
 pub fn invitations(app: &App, principal: &Principal) -> Result<Vec<Saved<Invitation>>> {
     Ok(open_invitations(app)?
         .into_iter()

@@ -49,7 +49,7 @@ async fn at(app: &App, size: Option<u64>) -> Result<Checkpoint> {
     }
 }
 
-/// A page of entries. Those of other tenants are only hashes.
+/// Returns a page of entries. For entries of other tenants, only the hash is included.
 pub async fn entries(app: &App, principal: &Principal, query: EntriesQuery) -> Result<Page<LedgerItem>> {
     app.gate.require(principal, Action::LedgerRead).await?;
     let limit = page::limit(query.limit)?;
@@ -68,16 +68,17 @@ pub async fn entries(app: &App, principal: &Principal, query: EntriesQuery) -> R
     Ok(Page { items, next })
 }
 
-/// Tells which entries a principal sees.
+/// Determines which entries a principal may see.
 struct Owners<'a> {
     app: &'a App,
     /// The tenant whose entries are seen; `None`: all tenants.
     sees: Option<&'a str>,
-    /// By inquiry, whether it is the principal's. Remembered because most entries of a page belong to few inquiries.
+    /// A cache of whether each inquiry belongs to the principal's tenant. Most entries of a page belong to
+    /// only a few inquiries.
     known: HashMap<String, bool>,
 }
 
-/// The fields of an entry that tell whose it is.
+/// The fields that identify the owner of an entry.
 #[derive(Deserialize)]
 struct Whose {
     inquiry: String,
@@ -180,7 +181,8 @@ async fn prove(app: &App, principal: &Principal, index: u64, size: Option<u64>) 
     Ok(Proved { checkpoint, item, bytes, path: app.conductor.inclusion_proof(index, checkpoint.size).await? })
 }
 
-/// Proof that the ledger of size `from` is the beginning of the one of size `to`, or of the current one.
+/// Returns the proof that the ledger of size `from` is a prefix of the ledger of size `to`. `to` defaults to
+/// the current size.
 pub async fn consistency(
     app: &App,
     principal: &Principal,

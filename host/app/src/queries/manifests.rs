@@ -33,7 +33,8 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     })
 }
 
-/// The file name in a cursor: that of the page's last file, in hex so that nobody takes the cursor for a name.
+/// Decodes a cursor to the name of the previous page's last file. The name is hex-encoded, so that nobody
+/// mistakes the cursor for a file name.
 fn after(cursor: &str) -> Result<String> {
     let bytes = hex::decode(cursor).map_err(|_| page::bad_cursor())?;
     String::from_utf8(bytes).map_err(|_| page::bad_cursor())

@@ -4,7 +4,7 @@ use inquisitor_api_types::page::{MAX_LIMIT, Page};
 
 use crate::error::{AppError, Result};
 
-/// Items of a page if the client does not say.
+/// The default number of items on a page.
 pub(crate) const DEFAULT_LIMIT: usize = 50;
 
 /// The number of items asked for.
@@ -21,7 +21,7 @@ pub(crate) fn limit(asked: Option<usize>) -> Result<usize> {
     }
 }
 
-/// The answer to a cursor that no page gave out.
+/// Returns the error for a cursor that did not come from a page of the list.
 pub(crate) fn bad_cursor() -> AppError {
     AppError::invalid(
         "`cursor` is not one that a page of this list gave as `next`; leave it out to begin anew",

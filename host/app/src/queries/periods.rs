@@ -21,7 +21,7 @@ use crate::error::{AppError, Result, shortened};
 use crate::gate::Principal;
 use crate::state::{App, off_thread};
 
-/// The name under which the period that has not ended is asked for.
+/// The name by which clients request the running period.
 pub const RUNNING: &str = "current";
 
 /// A page of closed periods, newest first.
@@ -62,7 +62,8 @@ pub(super) fn not_closed(id: &str, name: &str) -> AppError {
     ))
 }
 
-/// Finds a closed period by its name. The name `current` draws the running period, and the name of a range draws that.
+/// Finds a closed period by its name. For the name `current` or the name of a range, computes the running
+/// period or that range instead.
 async fn find(
     app: &App,
     principal: &Principal,
@@ -163,7 +164,7 @@ pub async fn report(
     Ok((period.name, bytes))
 }
 
-/// The finding of a period, with the plan and the readings that it was drawn from.
+/// Returns the finding of a period, with the plan and the readings from which it was computed.
 pub(super) async fn charted(
     app: &App,
     principal: &Principal,

@@ -8,17 +8,19 @@ use inquisitor_values::InquiryId;
 use crate::error::Result;
 use crate::state::App;
 
-/// Wait for the memory that reading the plan of an inquiry takes, and for `more` MiB. `None` if that is less than one MiB.
+/// Reserves the memory that is needed to read an inquiry's plan, plus `more` MiB, and waits if necessary.
+/// Returns `None` if the total is less than one MiB.
 pub(super) async fn room_for_plan(app: &App, id: &InquiryId, more: usize) -> Result<Option<Share>> {
     let Some(outline) = app.conductor.outline(id).await? else { return Ok(None) };
-    // Twice, because serde reads a tagged enum into a buffer first.
+    // Reserve twice the plan's size, because serde first reads a tagged enum into a buffer.
     Ok(match ((2 * outline.plan_memory) >> 20) + more {
         0 => None,
         mib => Some(app.budgets.reading.wait(Some(&outline.tenant), mib).await),
     })
 }
 
-/// Take something small from the plan of an inquiry. `None` if there is no such inquiry.
+/// Loads an inquiry's plan and applies `take` to extract a small value from it. Returns `None` if there is no
+/// such inquiry.
 pub async fn from_plan<T: Send + 'static>(
     app: &App,
     id: &InquiryId,

@@ -15,12 +15,12 @@ use crate::error::Result;
 use crate::gate::{Action, Principal};
 use crate::state::App;
 
-/// The latest inquiries that are looked at, beside the running ones.
+/// The number of latest inquiries that are examined, in addition to the running ones.
 pub const LATEST: usize = 100;
-/// The calls of one plugin that are looked at, and those of one step.
+/// The number of calls that are examined for one plugin, and the number for one step.
 const MAX_CALLS: usize = 200;
 const CALLS_OF_A_STEP: usize = 20;
-/// An answer is reused for this many times as long as it took to read.
+/// A result is reused for this multiple of the time that it took to read.
 const FRESH_SHARE: u32 = 20;
 
 /// The use of one version of a plugin.
@@ -30,7 +30,7 @@ pub struct PluginUse {
     inquiries: Vec<Arc<Summary>>,
     /// How many of its latest calls had each outcome.
     pub outcomes: BTreeMap<&'static str, usize>,
-    /// How long each of them took in nanoseconds, in ascending order.
+    /// The duration of each of those calls, in ascending order.
     durations: Vec<TimeSpan>,
 }
 
@@ -45,7 +45,7 @@ impl PluginUse {
         self.inquiries.iter().filter(|inquiry| inquiry.stage == SummaryStage::Running).count()
     }
 
-    /// The time within which this percentage of the calls ended, in nanoseconds.
+    /// The time within which this percentage of the calls ended.
     pub fn percentile(&self, percent: usize) -> Option<TimeSpan> {
         self.durations.get((self.durations.len() * percent).div_ceil(100).checked_sub(1)?).copied()
     }
@@ -101,7 +101,8 @@ fn steps_by_plugin(Plan { instruments, steps, .. }: Plan) -> BTreeMap<String, Ve
     by_plugin
 }
 
-/// The continuous inquiries that run an older version of a plugin, and could have this one. A key that may not read inquiries gets none.
+/// Returns the continuous inquiries that run an older version of the plugin and could use this version. The
+/// list is empty for a key that may not read inquiries.
 pub async fn outdated(app: &App, principal: &Principal, plugin: &Plugin) -> Result<Vec<Outdated>> {
     let mut found = Vec::new();
     if !principal.may(Action::InquiryRead) {

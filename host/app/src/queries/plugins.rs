@@ -142,7 +142,8 @@ pub async fn readable(
     find(app, reference, sees.as_deref())
 }
 
-/// The plugin of this digest or name, as a manifest of this tenant would get it.
+/// Finds the plugin with this digest or name. A name is resolved as it would be in a manifest of the tenant
+/// `sees`.
 pub fn find(app: &App, reference: &str, sees: Option<&str>) -> Result<Installed> {
     let missing = |message: String| AppError::not_found(message);
     let digest = match digest_of(reference) {

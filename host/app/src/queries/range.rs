@@ -1,4 +1,5 @@
-//! Reads the name of a range: `FROM..UNTIL`, with `@INSTRUMENT` for one instrument. It can stand wherever the name of a period can.
+//! Parses the name of a range: `FROM..UNTIL`, optionally followed by `@INSTRUMENT` to select one instrument.
+//! A range's name is accepted wherever a period's name is.
 
 use inquisitor_engine::{Revisions, SeriesRange};
 use inquisitor_journal::LineageStore as _;

@@ -1,4 +1,5 @@
-//! Lists the receivers that a tenant keeps, and those that fail. No answer has a secret, or the path of an address.
+//! Lists a tenant's saved receivers and its failing receivers. Responses never contain a secret or the path
+//! of a URL.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +27,8 @@ pub async fn list(app: &App, principal: &Principal, tenant: &str) -> Result<Rece
     })
 }
 
-/// Those of one tenant or of all. Each comes once, even if it fails for several inquiries.
+/// Returns the failing receivers of one tenant, or of all tenants. Each appears once, even if it fails for
+/// several inquiries.
 pub fn failing(app: &App, tenant: Option<&str>) -> Result<Vec<FailingReceiver>> {
     let mut all = Vec::from_iter(
         app.conductor.all_saved::<Failure>(tenant)?.iter().map(|one| FailingReceiver::from(&one.value)),
@@ -46,7 +48,7 @@ pub fn find(app: &App, tenant: &str, name: &str) -> Result<NamedReceiver> {
 /// The names of watches, by the name of a receiver that they use.
 pub type Users = BTreeMap<String, Vec<String>>;
 
-/// For each named receiver in use, the names of the watches that tell it.
+/// Returns, for each named receiver in use, the names of the watches that notify it.
 pub async fn users(app: &App, tenant: &str) -> Result<Users> {
     let mut users = Users::new();
     for watch in watches::running(app, Some(tenant)).await? {

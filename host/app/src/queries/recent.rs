@@ -17,10 +17,10 @@ use crate::error::Result;
 use crate::gate::Principal;
 use crate::state::{App, off_thread};
 
-/// This many readings take a MiB while they are judged.
+/// The number of readings that need one MiB while they are evaluated.
 const READINGS_IN_A_MIB: usize = 8000;
 
-/// How much is read. The last round of each step is always read whole.
+/// Limits on how much is read. The last round of each step is always read completely.
 #[derive(Clone, Copy)]
 pub(super) struct Depth {
     /// The rounds of all steps together.
@@ -49,7 +49,8 @@ pub(super) async fn latest<T: Send + 'static>(
         let rounds = depth.rounds.div_ceil(steps.len());
         let mut attempts = app.conductor.attempts(id, *position, 0..=u32::MAX, rounds, true).await?;
         for (id, before) in &earlier {
-            // All readings are corrected by the present calibration.
+            // Use a predecessor's rounds only if its calibrations are the same, because all readings are
+            // corrected with the current calibration.
             let is_alike = |id: &str| {
                 let [old, new] =
                     [before, &plan].map(|plan| plan.instruments.get(id).map(|one| &one.calibrations));
@@ -82,7 +83,8 @@ pub(super) async fn latest<T: Send + 'static>(
     judged(app, principal, plan, observed, room, take).await
 }
 
-/// The predecessors that ran within the time of a running inquiry's history, newest first. Their rounds fill that history up.
+/// Returns the predecessors that ran within the time span of a running inquiry's history, newest first. Their
+/// rounds are used to fill that history.
 async fn predecessors(app: &App, id: &InquiryId, plan: &Plan) -> Result<Vec<(InquiryId, Plan)>> {
     if !matches!(app.conductor.lineage(id).await?.0, Link { takeover: Some(_), successor: None, .. }) {
         return Ok(Vec::new());
@@ -96,7 +98,7 @@ pub(super) async fn plan(app: &App, id: &InquiryId) -> Result<Plan> {
     from_plan(app, id, |plan| plan).await?.ok_or_else(|| missing(id))
 }
 
-/// Waits for the memory that so many readings take.
+/// Reserves the memory for this many readings, and waits if necessary.
 pub(super) async fn room(app: &App, principal: &Principal, readings: usize) -> Option<Share> {
     match readings / READINGS_IN_A_MIB {
         0 => None,

@@ -22,7 +22,7 @@ pub async fn probe(app: &App) -> Ready {
     Ready::unless(reasons)
 }
 
-/// How the cluster stands, as this member sees it. Anybody may ask.
+/// Returns the cluster's status as this member sees it. No key is required.
 pub async fn raft(app: &App) -> Result<Raft> {
     let status = app.conductor.status().await.map_err(|error| AppError::internal(&error))?;
     Ok(Raft {

@@ -1,4 +1,5 @@
-//! Continuous inquiries as people see them: a watch that lasts through its edits, and has sensors.
+//! Watches. A watch is a continuous inquiry as users see it: it keeps its identity across edits, and it has
+//! sensors.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +24,7 @@ pub async fn running(app: &App, tenant: Option<&str>) -> Result<Vec<Summary>> {
     Ok(inquiries::running_of(app, tenant).await?.0.into_iter().filter(is_watching).collect())
 }
 
-/// The inquiry after the latest edit of this one.
+/// Returns the newest version of this inquiry, which is the result of its latest edit.
 pub async fn newest(app: &App, principal: &Principal, id: &InquiryId) -> Result<Summary> {
     inquiries::readable(app, principal, id).await?;
     inquiries::readable(app, principal, &app.conductor.lineage(id).await?.1.newest).await

@@ -1,4 +1,4 @@
-//! Suggests what the cells of a sample mean. A person sees each suggestion in a form before it counts. Pure.
+//! Suggests the meaning of a sample's cells. Each suggestion is shown in a form before it takes effect. Pure.
 
 use std::cmp::Reverse;
 
@@ -8,7 +8,7 @@ use jiff::tz::TimeZone;
 
 use crate::saved::Sample;
 
-/// The usual names of a field that tells devices apart, the best first.
+/// The usual names of a field that identifies a device, in order of preference.
 const DEVICE_NAMES: [&str; 14] = [
     "sensorid",
     "sensorname",
@@ -37,15 +37,15 @@ pub fn leaf(path: &str) -> String {
         .to_ascii_lowercase()
 }
 
-/// Sorts the paths that share more levels with `value` first.
+/// Returns a sort key that puts first the paths that share the most leading levels with `value`.
 fn distance(path: &str, value: &str) -> Reverse<usize> {
     Reverse(path.split(['.', '/']).zip(value.split(['.', '/'])).take_while(|(a, b)| a == b).count())
 }
 
-/// The time in a cell, and whether it needed the zone.
+/// Parses a cell as a time. Also returns whether it is a local time, for which `zone` was used.
 fn time_in((_, text): &Cell, zone: &TimeZone) -> Option<(Timestamp, bool)> {
     if let Ok(number) = text.parse::<f64>() {
-        // From 2017 to 2049, in any usual unit.
+        // Accept a Unix time between 2017 and 2049, in seconds, milliseconds, microseconds or nanoseconds.
         return [1e9, 1e6, 1e3, 1.0]
             .into_iter()
             .map(|unit| number * unit)
@@ -75,15 +75,17 @@ impl Sample {
         named.min_by_key(|(name, _)| (rank(name), distance(name, value)))
     }
 
-    /// The cells that hold a time. Without `has_zone`, the reader of the messages needs an offset.
+    /// Returns the cells that hold a time. If `has_zone` is false, the messages' reader knows no time zone,
+    /// so local times without an offset are left out.
     pub fn times(&self, has_zone: bool) -> impl Iterator<Item = &Cell> {
         self.cells.iter().filter(move |cell| {
             time_in(cell, &TimeZone::UTC).is_some_and(|(_, is_local)| has_zone || !is_local)
         })
     }
 
-    /// The cell with the time of the cell `value`, if its clock seems right. A message may come late, but a local time that
-    /// differs from the arrival may be of another zone.
+    /// Returns the cell that holds the time of the cell `value`, provided that the time is plausible. An
+    /// absolute time may be days old, because messages can arrive late. A local time must be close to the
+    /// arrival, because it may otherwise belong to another time zone.
     pub fn time(&self, value: &str, arrived: Timestamp, zone: &TimeZone) -> Option<&Cell> {
         let tolerance = TimeSpan::from_mins(5);
         let clock_error = |cell: &Cell| {
@@ -106,7 +108,8 @@ impl Sample {
         }
     }
 
-    /// The unit of the cell `value` as people write it, or nothing.
+    /// Guesses the unit of the cell `value`, in its everyday notation. Returns an empty string if there is no
+    /// guess.
     pub fn unit(&self, value: &str) -> &'static str {
         let stated = self
             .cells

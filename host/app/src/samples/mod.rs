@@ -19,10 +19,11 @@ use crate::state::off_thread;
 
 pub use self::cells::leaf;
 
-/// The samples of one channel, and those of a tenant.
+/// The maximum number of samples for one channel, and for one tenant.
 pub const MAX_SAMPLES: usize = 100;
 const MAX_OF_TENANT: usize = 300;
-/// A cell with a longer name or text, in bytes, is neither a value nor the name of a device.
+/// The maximum length in bytes of a cell's name or text. A longer cell is dropped, because it can be neither
+/// a value nor the name of a device.
 const MAX_CELL: usize = 200;
 
 /// The channel of the rows that are pushed to a manifest. The latest draft that waits for them is also saved under this name.
@@ -30,13 +31,14 @@ pub fn pushed_channel(manifest_id: &str) -> String {
     digest(manifest_id.as_bytes())[..32].to_owned()
 }
 
-/// That channel, if a draft waits for the rows now.
+/// Returns the manifest's [`pushed_channel`] if a draft is currently waiting for pushed rows.
 pub fn awaited(conductor: &Conductor, tenant: &str, manifest_id: &str) -> Result<Option<String>> {
     let draft = conductor.saved::<SensorDraft>(tenant, &pushed_channel(manifest_id))?;
     Ok(draft.filter(|draft| Timestamp::now() < draft.listens_until).map(|draft| draft.channel))
 }
 
-/// In the order of their arrival, so that a new one moves no button.
+/// Returns a channel's samples in order of arrival, so that a new sample does not move the buttons that are
+/// already on the page.
 pub fn of(conductor: &Conductor, tenant: &str, channel: &str) -> Result<Vec<Saved<Sample>>> {
     let mut all = conductor.all_saved::<Sample>(Some(tenant))?;
     all.retain(|one| one.name.starts_with(channel));

@@ -7,9 +7,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// The backups of this member.
 pub struct Backups {
-    /// Each backup copies the state on the disk, and prevents the deletion of blobs.
+    /// Allows one backup at a time. Each backup copies the state on the disk, and prevents the deletion of
+    /// blobs.
     slot: Arc<Semaphore>,
-    /// An empty file, dated when this member last finished a backup.
+    /// An empty file whose modification time is when this member last finished a backup.
     marker: PathBuf,
 }
 
@@ -18,7 +19,7 @@ impl Backups {
         Self { slot: Arc::new(Semaphore::new(1)), marker: data_dir.join("last-backup") }
     }
 
-    /// `None` while another backup runs.
+    /// Takes the slot for a backup. Returns `None` while another backup runs.
     pub fn begin(&self) -> Option<OwnedSemaphorePermit> {
         self.slot.clone().try_acquire_owned().ok()
     }
@@ -28,7 +29,7 @@ impl Backups {
         std::fs::write(&self.marker, "")
     }
 
-    /// In seconds since the Unix epoch.
+    /// Returns when the last backup finished, in seconds since the Unix epoch.
     pub(crate) fn last_finished(&self) -> Option<u64> {
         let finished = self.marker.metadata().and_then(|marker| marker.modified()).ok()?;
         finished.duration_since(std::time::UNIX_EPOCH).ok().map(|since| since.as_secs())

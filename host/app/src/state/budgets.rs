@@ -8,7 +8,8 @@ use inquisitor_resources::shares::{Share, Shares, share};
 
 use crate::error::{AppError, Result};
 
-/// Bodies of requests have an eighth as much memory as instruments. Responses have as much again.
+/// Request bodies get one eighth as much memory as instruments. Responses get a separate budget of the same
+/// size.
 const BODIES: usize = 8;
 /// A complete body reserves this many times its size, because parsing a manifest takes much more than its text. An
 /// incomplete one reserves only what has arrived, so that a body that never ends keeps nobody else out.
@@ -17,7 +18,8 @@ pub const BODY_WEIGHT: usize = 8;
 const ANONYMOUS: usize = 4;
 /// Large records that are being read have a fourth as much memory as instruments.
 const READING: usize = 4;
-/// Large responses that are sent at once. The largest is a component: 64 MiB, unless the host allows more.
+/// The maximum number of large responses that are sent concurrently. The largest such response is a
+/// component, which has at most 64 MiB unless the host allows more.
 const LARGE_RESPONSES: usize = 16;
 /// How long a large response waits for a slot.
 const WAIT: Duration = Duration::from_secs(5);
@@ -32,7 +34,8 @@ pub struct Budgets {
     pub bodies: Shares,
     /// KiB for responses that clients have not read yet.
     pub responses: Shares,
-    /// The same for clients without a key, shared by their addresses. They take nothing from clients with a key.
+    /// KiB for unread responses to clients without a key, divided by client address. This budget is separate,
+    /// so these clients cannot use up the memory of clients with a key.
     pub anonymous_responses: Shares,
     /// MiB for large records while clients read them.
     pub(crate) reading: Shares,
@@ -40,12 +43,12 @@ pub struct Budgets {
 }
 
 impl Budgets {
-    /// `memory` is that of instruments, in MiB.
+    /// Creates the budgets. `memory` is the memory for instruments, in MiB.
     pub(crate) fn new(max_requests: usize, memory: usize) -> Self {
         let kibibytes = (memory << 10) / BODIES;
         Self {
             requests: Shares::new(max_requests),
-            // One tenant can take three of the four slots, and each can always have one.
+            // One tenant can take three of the four slots, and every tenant can always get one slot.
             computing: Shares::with_least(4, 1),
             bodies: Shares::new(kibibytes),
             responses: Shares::new(kibibytes),

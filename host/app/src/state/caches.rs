@@ -1,4 +1,4 @@
-//! Responses that the host reuses. Callers check the key before each use of a cache.
+//! Caches of responses. Callers check the client's API key before each use of a cache.
 
 use std::any::{Any, TypeId};
 use std::collections::HashMap;
@@ -15,11 +15,13 @@ use crate::error::Result;
 
 /// All cached answers together have at most this many bytes.
 const MAX_KEPT: usize = 8 << 20;
-/// A larger answer, in bytes, is not cached. Sending it takes long anyway.
+/// The size in bytes of the largest answer that is cached. Sending a larger answer takes long anyway.
 const MAX_ANSWER: usize = 64 << 10;
-/// Several Prometheus servers or pages often ask at nearly the same time.
+/// The minimum time for which an answer is reused. Several Prometheus servers or pages often ask at nearly
+/// the same time.
 const MIN_FRESH: Duration = Duration::from_secs(1);
-/// An answer may also have been slow because it had to wait.
+/// The maximum time for which an answer is reused. Slow answers are reused for longer, but an answer may have
+/// been slow only because it had to wait.
 const MAX_FRESH: Duration = Duration::from_secs(30);
 
 /// All caches of responses.
@@ -37,7 +39,7 @@ pub struct Caches {
     pub metrics: tokio::sync::Mutex<Option<(Instant, Bytes)>>,
 }
 
-/// The details of ended inquiries as JSON, by id. They no longer change.
+/// The details of ended inquiries as JSON, by id. These details do not change after the inquiry has ended.
 #[derive(Default)]
 pub struct EndedInquiries(Mutex<Kept>);
 
@@ -88,7 +90,8 @@ struct CachedValue {
 }
 
 impl Recent {
-    /// The cached answer, or else the result of `make`. An answer is reused for `reuse` times as long as it took to make.
+    /// Returns the cached answer if it is fresh, and otherwise the result of `make`. An answer is reused for
+    /// the time that it took to make, multiplied by `reuse`.
     pub(crate) async fn get_or_make<T: Send + Sync + 'static>(
         &self,
         key: &str,
@@ -159,7 +162,7 @@ impl Default for EmptyPushes {
 }
 
 impl EmptyPushes {
-    /// `None` stands for a push with a reading.
+    /// Records the inquiry's latest push. `push` is `None` if the push contained a reading.
     pub fn note(&self, inquiry: &InquiryId, push: Option<(Timestamp, String)>) {
         match push {
             Some(push) => self.0.lock().put(inquiry.clone(), push),

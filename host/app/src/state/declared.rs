@@ -14,7 +14,7 @@ pub(crate) struct Directory {
     pub(crate) leads: bool,
     /// What is wrong with the directory as a whole.
     pub(crate) problem: Option<String>,
-    /// When the directory was last read, nanoseconds since the Unix epoch.
+    /// When the directory was last read.
     pub(crate) read_at: Option<Timestamp>,
     /// By file name.
     pub(crate) files: BTreeMap<String, DeclaredManifest>,

@@ -78,7 +78,7 @@ pub struct Execution {
     pub workers: Workers,
 }
 
-/// What to tell users while [`Engine::step_slots`] is zero.
+/// The message for users while [`Engine::step_slots`] is zero.
 pub(crate) const NO_SLOTS: &str = "no host takes steps; start a worker, or raise MAX_STEPS on the members";
 
 impl App {
@@ -88,8 +88,8 @@ impl App {
         Sender::new(self.conductor.clone(), &self.execution.engine, pages)
     }
 
-    /// Do long work on threads of low priority, when it is the tenant's turn. The slot stays taken until the work is done, even
-    /// if the client has gone.
+    /// Waits for one of the tenant's computing slots, then runs long work on a low-priority thread. The slot
+    /// stays taken until the work is done, even if the client has disconnected.
     pub async fn in_turn<T: Send + 'static>(
         &self,
         principal: &Principal,

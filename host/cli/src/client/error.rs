@@ -1,4 +1,4 @@
-//! Why a host did not answer, or answered with an error, in words for people.
+//! The client's errors and their messages for users: a host did not answer, or it answered with an error.
 
 use std::error::Error;
 use std::fmt::Write as _;
@@ -10,7 +10,7 @@ use inquisitor_report::printable;
 use rustls::CertificateError;
 use serde_json::Value;
 
-/// Entries of `errors` that are shown; `--output json` has them all.
+/// The most entries of `errors` that are shown. `--output json` prints all of them.
 const MAX_SHOWN: usize = 50;
 
 /// Why a host did not answer, or answered with an error.
@@ -19,7 +19,7 @@ pub(crate) enum ClientError {
     /// The host reports an error.
     #[error("{}", shown(.0))]
     Problem(Box<Problem>),
-    /// Something answered, but it is not a host of inquiries.
+    /// A server answered, but it is not an Inquisitor host.
     #[error(
         "{url} answered {status} and not as a host of inquiries does{}; is the address right?",
         text_of(body)
@@ -45,7 +45,7 @@ pub(crate) enum ClientError {
         /// The time limit.
         after: Duration,
     },
-    /// A name that would lead to another path of the API.
+    /// A name that would change the request's path if it were put into the URL.
     #[error("`{0}` cannot be a name or an id")]
     BadName(String),
     /// This version does not understand the answer.
@@ -74,7 +74,7 @@ impl ClientError {
     }
 }
 
-/// The innermost reason. The outer ones only say that a request failed.
+/// Returns the message of the innermost error. The outer errors only say that a request failed.
 fn root_cause(error: &reqwest::Error) -> String {
     let mut inner: &dyn Error = error;
     while let Some(source) = inner.source() {
@@ -150,7 +150,8 @@ fn text_of(body: &str) -> String {
     if body.is_empty() { String::new() } else { format!(" (`{}`)", printable(body)) }
 }
 
-/// Title, details, each mistake with its line, and the request's id for the host's log.
+/// Formats a problem: its title, its details, each mistake with its line, and the request id to look up in
+/// the host's log.
 fn shown(problem: &Problem) -> String {
     let mut out = format!("{} ({})", printable(&problem.title), problem.status);
     if !problem.detail.is_empty() {
@@ -175,7 +176,8 @@ fn shown(problem: &Problem) -> String {
     out
 }
 
-/// The commands that would allow what was refused, each on a line of its own for copying. Begins with a newline.
+/// Formats the commands that would allow the refused request, each on its own line for copying. The text
+/// begins with a newline.
 fn allowed_with(remedies: &[Remedy]) -> String {
     let mut out = String::new();
     for remedy in remedies {
@@ -187,7 +189,8 @@ fn allowed_with(remedies: &[Remedy]) -> String {
     out
 }
 
-/// What is not allowed and who decides it, then the commands that allow it. Begins with a newline.
+/// Formats each violation with its cause, followed by the commands that would allow the request. The text
+/// begins with a newline.
 pub(crate) fn explained(violations: &[Violation], remedies: &[Remedy]) -> String {
     let mut text = String::new();
     for violation in violations {
@@ -207,7 +210,7 @@ fn mistake(error: &Value) -> String {
     };
     let mut out = String::new();
     if let (Some(line), Some(column)) = (error.get("line"), error.get("column")) {
-        // The host is not trusted to send numbers.
+        // Escape the position too, because the host may send something other than numbers.
         let place = format!("{line}:{column}: ");
         out.push_str(&printable(&place));
     }

@@ -19,10 +19,11 @@ const END: &str = "end";
 /// How long a stream may be silent. A host sends a comment every 15 seconds.
 const SILENCE: Duration = Duration::from_secs(45);
 
-/// A stream that was open for so long did not fail at its opening: the host had time for a comment.
+/// A stream that stays open this long counts as working, because the host has had time to send a keep-alive
+/// comment.
 const STAYED_OPEN: Duration = Duration::from_secs(20);
 
-/// Bytes between two events. Real events are far smaller.
+/// The most bytes that may arrive between two events. Real events are far smaller.
 const MAX_EVENT: usize = 1 << 20;
 
 /// An event of an inquiry, as sent by a host.
@@ -47,7 +48,8 @@ pub(crate) struct Following<'a> {
     follow: bool,
     events: Option<Events>,
     failures: u32,
-    /// When the last event came, or a stream broke that had been open for long.
+    /// When the connection was last known to work: the time of the last event, or the time at which a
+    /// long-open stream broke.
     alive: Instant,
     /// When the stream was opened.
     opened: Instant,
@@ -56,8 +58,8 @@ pub(crate) struct Following<'a> {
 }
 
 impl<'a> Following<'a> {
-    /// The events of an inquiry after this entry of the ledger, or all. With `follow` up to the inquiry's end,
-    /// otherwise only those that exist.
+    /// Prepares to read an inquiry's events after the ledger entry `after`, or from the start. With `follow`,
+    /// reading continues until the inquiry ends. Otherwise only the existing events are read.
     pub(crate) fn new(client: &'a Client, inquiry: &str, after: Option<u64>, follow: bool) -> Self {
         let alive = Instant::now();
         Self {
@@ -121,7 +123,7 @@ impl<'a> Following<'a> {
     /// Wait before connecting again. Gives up if the stream has been broken for too long.
     async fn broken(&mut self, error: ClientError) -> Result<(), ClientError> {
         self.events = None;
-        // A stream that stayed open worked, even if there was nothing to say.
+        // A stream that stayed open was working, even if it delivered no events.
         if self.opened.elapsed() >= STAYED_OPEN {
             (self.failures, self.alive) = (0, Instant::now());
         }
@@ -153,7 +155,7 @@ impl<'a> Following<'a> {
     }
 }
 
-/// What each piece of a stream needs to know.
+/// The state that is needed to read each chunk of a stream.
 #[derive(Clone)]
 struct Source {
     server: String,
@@ -161,7 +163,7 @@ struct Source {
     unread: Arc<AtomicUsize>,
 }
 
-/// The next piece of a stream. An error is the last one.
+/// Reads the next chunk of a stream. The stream ends after an error.
 async fn piece(
     response: Option<Response>,
     source: Source,

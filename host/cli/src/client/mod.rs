@@ -28,19 +28,19 @@ pub(crate) use target::address;
 /// Largest answer that is read into memory, in bytes. Pages of readings are the largest. Once parsed, a hostile
 /// answer may take fifty times its size.
 const MAX_ANSWER: usize = 32 << 20;
-/// Bytes of all pages of a list.
+/// The most bytes that all pages of a list may have together.
 const MAX_LIST: usize = 128 << 20;
-/// Bytes shown of an answer that does not come from a host of inquiries.
+/// How many bytes of a response are shown if the server is not an Inquisitor host.
 const MAX_STRANGE: usize = 200;
-/// Items of a page.
+/// The most items that are requested for one page.
 const PAGE: u64 = 500;
-/// Items of a list that is read to its end. For more, the user must name a limit.
+/// The most items of a list that is read to its end. For a longer list, the user must give a limit.
 const MAX_ITEMS: usize = 250_000;
 /// Empty pages in a row after which reading stops. Pages with filters may be empty.
 const MAX_EMPTY: u32 = 10_000;
 /// How long connecting may take, name resolution and TLS included.
 const CONNECT: Duration = Duration::from_secs(10);
-/// How long to wait for a host that loads its plugins. It compiles them the first time.
+/// How long to wait for a host that is still loading its plugins. The host compiles them on its first start.
 const UNTIL_LOADED: Duration = Duration::from_secs(300);
 
 pub(crate) struct Client {
@@ -98,10 +98,10 @@ pub(crate) struct JsonResponse {
 }
 
 impl JsonResponse {
-    /// Parse the document into its type.
+    /// Parses the document into its type.
     ///
     /// # Errors
-    /// If it has another form, because the host has another version.
+    /// If the document has a different shape, because the host runs a different version.
     pub(crate) fn typed<T: DeserializeOwned>(&self) -> Result<T, ClientError> {
         T::deserialize(&self.value).map_err(|error| ClientError::NotUnderstood {
             url: self.url.to_string(),
@@ -116,7 +116,8 @@ impl JsonResponse {
 }
 
 impl Client {
-    /// A client for the host that options, environment and contexts name. Connects at the first request.
+    /// Creates a client for the host that the options, the environment or a context select. The client
+    /// connects on its first request.
     ///
     /// # Errors
     /// If no host can be determined, or a file cannot be read.
@@ -166,7 +167,8 @@ impl Client {
         &self.shown
     }
 
-    /// A request. Each element of `path` is one segment, and cannot lead to another path.
+    /// Builds a request. Each element of `path` becomes exactly one URL segment, so it cannot change the rest
+    /// of the path.
     ///
     /// # Errors
     /// If a segment is not allowed in a path.
@@ -310,7 +312,8 @@ impl Client {
         }
     }
 
-    /// How long to retry after this error. A host that loads its plugins gets longer, unless retries are switched off.
+    /// Returns how long to keep retrying after this error. A host that is loading its plugins gets more time,
+    /// unless retries are switched off.
     fn patience(&self, error: &ClientError) -> Duration {
         match error {
             ClientError::Problem(problem) if problem.is_loading() && !self.retry_for.is_zero() => {
@@ -436,10 +439,10 @@ pub(crate) struct Items {
 }
 
 impl Items {
-    /// Parse the items into their type.
+    /// Parses the items into their type.
     ///
     /// # Errors
-    /// If an item has another form, because the host has another version.
+    /// If an item has a different shape, because the host runs a different version.
     pub(crate) fn typed<T: DeserializeOwned>(&self) -> Result<Vec<T>, ClientError> {
         let items = self.items.iter().map(T::deserialize).collect::<Result<_, _>>();
         items.map_err(|error| ClientError::NotUnderstood {
@@ -465,7 +468,8 @@ impl From<ClientError> for Failed {
 fn is_passing(error: &ClientError) -> bool {
     match error {
         ClientError::Problem(problem) => {
-            // Only a rate limit passes by itself, and the host then says when to retry.
+            // A 429 is temporary only if it comes from a rate limit. In that case the host says when to
+            // retry.
             problem.status == 503 || (problem.status == 429 && problem.retry_after.is_some())
         }
         ClientError::NotAHost { status, .. } => matches!(status, 502..=504),

@@ -7,8 +7,8 @@ const FIRST: Duration = Duration::from_millis(250);
 /// The longest wait, unless the host asks for a longer one.
 const LONGEST: Duration = Duration::from_secs(5);
 
-/// The wait after `failures` failures in `elapsed`; `None` if it would end after `budget`. If the host says when to
-/// retry, that counts.
+/// Returns how long to wait after `failures` failures within `elapsed`, or `None` if the wait would end after
+/// `budget`. A wait that the host asked for takes precedence over the backoff.
 pub(crate) fn wait(
     failures: u32,
     elapsed: Duration,

@@ -1,4 +1,4 @@
-//! Which host to ask, with which key: from options, environment and contexts. Pure, apart from reading a key file.
+//! Resolves the host and the key from options, environment and contexts. The only I/O is reading a key file.
 
 use std::path::PathBuf;
 
@@ -12,7 +12,7 @@ use crate::settings::{Context, Settings};
 /// The host that is asked by default.
 const DEFAULT_SERVER: &str = "http://127.0.0.1:8000";
 
-/// A host, and how to ask it.
+/// A host's address, with the key and the CA file for requests to it.
 #[derive(Debug)]
 pub(crate) struct Target {
     pub(crate) server: Url,
@@ -20,7 +20,8 @@ pub(crate) struct Target {
     pub(crate) ca_file: Option<PathBuf>,
 }
 
-/// The host to ask. The key of a context is sent to another server only if the user named both.
+/// Resolves the host to connect to. A context's key is sent to a different server only if the user named both
+/// the context and the server.
 ///
 /// # Errors
 /// If the context does not exist, the address is wrong, or the key file cannot be read.

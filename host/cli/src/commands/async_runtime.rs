@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 
-/// Run a future. Only commands that call instruments, ask a host or open a data directory pay for an async runtime.
+/// Runs a future on a new async runtime. Only commands that call instruments, contact a host or open a data
+/// directory need to start one.
 pub(super) fn block_on<F: Future>(future: F) -> anyhow::Result<F::Output> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()

@@ -1,4 +1,5 @@
-//! `inquisitor context`: servers and keys under a name. Edits the configuration file and leaves its other parts as they are.
+//! `inquisitor context`: manages named pairs of a server and a key. It edits the configuration file and
+//! leaves the file's other parts unchanged.
 
 use std::io::Write as _;
 use std::path::Path;

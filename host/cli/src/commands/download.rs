@@ -13,8 +13,8 @@ use crate::print;
 /// Largest artifact in bytes.
 const MAX_ARTIFACT: u64 = 1 << 30;
 
-/// Whether a name chosen by a host is a plain file name: no path to another folder, no hidden file that programs read
-/// by themselves, as `.bashrc`.
+/// Returns whether a name that a host chose is a plain file name. The name must not lead to another folder.
+/// It must not be a hidden file either, because programs load some of those automatically, such as `.bashrc`.
 fn is_plain_name(name: &str) -> bool {
     Path::new(name).file_name() == Some(name.as_ref())
         && !name.starts_with('.')
@@ -35,7 +35,7 @@ pub(super) async fn to_file(client: &Client, route: &[&str], path: &Path) -> any
     into(client, route, &[], NewFile::begin(path)?).await
 }
 
-/// Like [`to_file`], into a file that is already begun.
+/// Like [`to_file`], but writes to a [`NewFile`] that the caller has already created.
 pub(super) async fn into(
     client: &Client,
     route: &[&str],

@@ -18,7 +18,7 @@ use crate::table::Table;
 struct Example {
     name: &'static str,
     summary: &'static str,
-    /// Runs the example, in its folder.
+    /// The command that runs the example from its folder.
     command: &'static str,
     /// Names and contents.
     #[serde(skip)]
@@ -146,7 +146,7 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples");
         let entries = |folder: &Path| folder.read_dir().unwrap().map(|entry| entry.unwrap().path());
         let there: BTreeSet<_> = entries(&root)
-            // `serve --demo` has the files of `demo`.
+            // The files of `demo` are embedded for `serve --demo` instead.
             .filter(|path| path.is_dir() && !path.ends_with("demo"))
             .flat_map(|folder| entries(&folder))
             .filter(|path| {

@@ -203,7 +203,8 @@ fn described(details: &InquiryDetails, alarms: &[Alarm]) -> String {
     )
 }
 
-/// A table of the present states and an empty line, or nothing.
+/// Returns a table of the current states followed by an empty line. Returns an empty string if there are no
+/// states.
 fn states(details: &InquiryDetails) -> String {
     if details.states.is_empty() {
         return String::new();
@@ -237,7 +238,7 @@ async fn events(
     }
 }
 
-/// An event as a line of text, or as one of several documents.
+/// Prints an event as a line of text, a line of JSON, or one document of a YAML stream.
 fn print_event(output: Output, event: &HostEvent) -> anyhow::Result<()> {
     let document = json!({ "index": event.index, "event": event.kind, "data": event.data });
     match output {
@@ -250,7 +251,7 @@ fn print_event(output: Output, event: &HostEvent) -> anyhow::Result<()> {
     }
 }
 
-/// Index, time and kind, then the other members of the event.
+/// Formats an event as one line: its index, time and kind, then its other fields.
 fn event_line(event: &HostEvent) -> String {
     let index = event.index.map(|index| index.to_string()).unwrap_or_default();
     let mut line = format!("{index:>8}  ");
@@ -306,7 +307,8 @@ async fn remove(global: &Global, client: &Client, args: &InquiryRemoval) -> anyh
     })
 }
 
-/// The ended inquiries that a removal without ids selects.
+/// Returns the ids of the ended inquiries that match the filters of `inquiry rm`. Used when the user gives no
+/// ids.
 async fn chosen(client: &Client, args: &InquiryRemoval) -> anyhow::Result<Vec<String>> {
     let given = [("tenant", &args.tenant), ("manifest", &args.manifest)];
     let query: Vec<(&str, String)> =

@@ -87,14 +87,15 @@ fn of_name(role: RoleName) -> Role {
     }
 }
 
-/// The end of a period that starts now, in the form of the API.
+/// Returns the time at which `period` will have passed, in the API's timestamp format.
 fn expiry(period: Period) -> anyhow::Result<String> {
     let length = jiff::SignedDuration::try_from(period.0).context("--expires-in")?;
     let at = jiff::Timestamp::now().checked_add(length).context("--expires-in is beyond all calendars")?;
     Ok(at.strftime("%Y-%m-%dT%H:%M:%SZ").to_string())
 }
 
-/// A limited key has the role `submitter`, but may do much less.
+/// Returns the key's role for display. A key with `push_to` has the role `submitter` but far fewer rights, so
+/// its restriction is shown instead.
 fn role(key: &Key) -> String {
     key.push_to.as_ref().map_or_else(|| key.role.as_str().to_owned(), |id| format!("pushes to {id}"))
 }

@@ -93,7 +93,8 @@ async fn reports(
     dir: &Path,
 ) -> anyhow::Result<()> {
     let found: Period = client.get(&["v1", "inquiries", id, "periods", period], &[]).await?.typed()?;
-    // A report of the running period must not replace the final one later, or be taken for it.
+    // A report of the running period gets its own folder, so that it can neither overwrite the final report
+    // nor be mistaken for it.
     let dir = download::within(
         dir,
         &if period != "current" { found.name.clone() } else { format!("{}-so-far", found.name) },

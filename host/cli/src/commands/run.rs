@@ -26,7 +26,7 @@ use crate::new_file::NewFile;
 use crate::settings::Settings;
 use crate::{exit, host, input, ledger_key, print, progress};
 
-/// How long the command waits for the webhooks of its verdict.
+/// How long the command waits for the webhooks that announce the verdict.
 const NOTICES_PATIENCE: Duration = Duration::from_secs(15);
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &Run) -> anyhow::Result<ExitCode> {
@@ -82,10 +82,10 @@ pub(super) async fn execute(
     }
     let authority = if bundle.is_some() { export::authority(&args.stamping, settings)? } else { None };
     let kept_in = args.data_dir.as_ref().or(settings.data_dir.as_ref());
-    // Otherwise nobody can ever ask for a signature or a recording.
+    // Without a bundle or a kept data directory, nobody can ask for a signature or a recording later.
     let is_provable = bundle.is_some() || kept_in.is_some();
     let signer = ledger_key::local(settings, kept_in.map(PathBuf::as_path))?;
-    // A data directory that is kept gets a key of its own.
+    // Warn only for a temporary data directory, because a permanent one gets its own key.
     if signer.is_none() && bundle.is_some() && kept_in.is_none() {
         print::note(&format!(
             "warning: the bundle is signed with a key that nobody keeps, because {}",
@@ -110,7 +110,8 @@ pub(super) async fn execute(
     let host =
         host::open(&data_dir, runtime, catalogue, secrets(args, settings), serial_ports, signer).await?;
     if temporary.is_some() {
-        // No earlier version will open this folder, and later formats store readings more quickly.
+        // Use the newest format, which stores readings faster. No earlier version will ever open a temporary
+        // folder.
         host.conductor.use_format(DataFormat::NEWEST).await?;
     }
     let base_dir = Some(manifest.folder.clone());
@@ -155,8 +156,8 @@ fn secrets(args: &Run, settings: &Settings) -> AllowedSecrets {
     }
 }
 
-/// Finish interrupted inquiries of this data directory. Then run the manifest, unless it was one of them. `None`
-/// after a signal.
+/// Finishes the interrupted inquiries in this data directory. Then runs the manifest, unless it was one of
+/// those inquiries. Returns `None` if a signal interrupts the work.
 async fn drive(
     engine: &Engine,
     conductor: &Conductor,
@@ -221,7 +222,8 @@ async fn one(
     }
 }
 
-/// A note about instruments that the manifest wants observed again and again. This command observes once and ends.
+/// Returns a note if the manifest has instruments with a probe interval, because this command observes only
+/// once and then ends.
 fn observed_once(plan: &Plan) -> Option<String> {
     let continuous: Vec<&str> = plan
         .instruments
@@ -292,7 +294,7 @@ async fn show(
                 };
                 print::finding(global, &summary, delivery.audience)?;
             }
-            // After the finding, so that an error with the files cannot hide it.
+            // Write the files after printing the finding, so that a write error cannot hide the finding.
             if let Some((file, (_, digest))) = delivery.report.zip(artifacts.first()) {
                 print::write_file(file, &conductor.artifact(&inquiry.id, digest).await?)?;
             }

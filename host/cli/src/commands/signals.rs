@@ -2,7 +2,7 @@
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// SIGINT and SIGTERM, one after the other.
+/// A stream of SIGINT and SIGTERM signals.
 pub(crate) struct Signals {
     interrupt: Signal,
     terminate: Signal,

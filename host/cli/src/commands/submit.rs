@@ -62,7 +62,7 @@ pub(crate) async fn run(
 /// An inquiry that a host has accepted.
 pub(super) struct Sent {
     pub(super) id: String,
-    /// Whether an earlier submission with the same idempotency key made it.
+    /// Whether the inquiry was created by an earlier submission with the same idempotency key.
     is_replayed: bool,
     answer: Value,
 }
@@ -116,7 +116,8 @@ pub(super) async fn send(
     Ok(Ok(Sent { id, is_replayed, answer: answer.value }))
 }
 
-/// A request with a manifest. The host creates nothing twice, so it may be retried.
+/// Builds a request that carries a manifest. The request may be retried, because the host does not create an
+/// inquiry twice.
 pub(super) fn request(
     client: &Client,
     manifest: &input::Text,
@@ -128,14 +129,14 @@ pub(super) fn request(
     Ok(request.body(content_type, manifest.text.clone().into_bytes()).safe_to_repeat())
 }
 
-/// Bytes of all files that are sent along. A host may accept less.
+/// The most bytes of all files that are sent with a manifest. A host may have a lower limit.
 const MAX_FILES_BYTES: u64 = 256 << 20;
 
 /// The content of each file that is sent along, by its path in the manifest.
 pub(super) type Files = BTreeMap<String, Vec<u8>>;
 
-/// The data files that the manifest names or matches, if they lie in the manifest's folder or below. Files elsewhere are not
-/// sent: the manifest may come from a stranger and name any file of this machine.
+/// Reads the data files that the manifest names or matches, if they are in or below the manifest's folder.
+/// Other files are not sent, because an untrusted manifest could name any file on this machine.
 fn named_files(manifest: &input::Text) -> anyhow::Result<Files> {
     let mut files = Files::new();
     let Ok(folder) = Folder::open(&manifest.folder) else { return Ok(files) };
@@ -147,7 +148,8 @@ fn named_files(manifest: &input::Text) -> anyhow::Result<Files> {
         }
         attach(&mut files, path, file)?;
     }
-    // On the host, a pattern matches only the files that were sent from its folder.
+    // On the host, a pattern matches only the files that were sent from its folder. Fail if that would
+    // silently drop a match.
     let is_beside_sent = |path: &str| files.keys().any(|sent| folder_of(sent) == folder_of(path));
     if let Some(left) = parsed.matched_files().find(|path| !files.contains_key(*path) && is_beside_sent(path))
     {
@@ -247,7 +249,8 @@ fn rendered(manifest: &input::Text, mut diagnostics: Vec<Diagnostic>, color: boo
     let count = |severity| diagnostics.iter().filter(|diagnostic| diagnostic.severity == severity).count();
     let errors = count(Severity::Error);
     let warnings = count(Severity::Warning);
-    // Diagnostics that do not fit our text, as when a proxy changed it, cannot be underlined. They are only counted.
+    // Drop diagnostics whose spans are outside our text, for example because a proxy changed the text. They
+    // cannot be underlined, so they are only counted.
     diagnostics.retain(fits);
     for diagnostic in &mut diagnostics {
         diagnostic.file.clone_from(&manifest.name);

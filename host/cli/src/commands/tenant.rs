@@ -162,7 +162,7 @@ fn stored(stored: &Stored) -> String {
     format!("{} inquiries, {}", stored.inquiries, print::bytes(stored.bytes))
 }
 
-/// A tenant for people. The policy is shown as it would be written in a file.
+/// Formats a tenant as text. The policy is shown as it would be written in a file.
 fn shown(tenant: &Tenant) -> anyhow::Result<String> {
     let head = fields(&[
         ("name", tenant.name.clone()),

@@ -1,4 +1,4 @@
-//! `inquisitor validate`: every mistake of a manifest at once, each with its place.
+//! `inquisitor validate`: reports all mistakes in a manifest at once, each with its location.
 
 use std::process::ExitCode;
 
@@ -93,10 +93,11 @@ pub(crate) fn rendered(validated: &Validated, color: bool) -> String {
     render(&validated.parsed, &validated.diagnostics, style)
 }
 
-/// The outcome of a step whose instrument could not reach what it measures with.
+/// The outcome of a step whose instrument could not reach its device.
 const UNAVAILABLE: &str = "unavailable";
 
-/// Where scripts of the manifest failed while they ran, in text for people. `None` if none failed.
+/// Formats the runtime failures of the manifest's scripts, with their locations. Returns `None` if no script
+/// failed.
 pub(crate) fn failed_scripts(parsed: &Parsed, steps: &[StepOutcome], color: bool) -> Option<String> {
     let found = steps
         .iter()

@@ -71,7 +71,8 @@ fn text(verification: &Verification) -> String {
             facts.extend(wrapped(&format!("  {name:8}"), &line, print::width()));
         }
     }
-    // Nobody should read "agrees" without having seen with what. Bad news comes first.
+    // If the bundle agrees, print the facts first, so that the reader sees what was verified before the
+    // result. Any other result is printed first.
     let mut blocks = vec![facts];
     blocks.insert(usize::from(verification.outcome == Outcome::Agrees), vec![verification.headline()]);
     for (title, items) in verification.sections() {
@@ -86,7 +87,8 @@ fn text(verification: &Verification) -> String {
     blocks.join(&String::new()).iter().map(|line| printable(line) + "\n").collect()
 }
 
-/// The lines of a text that follows `lead`. A word that is wider than a line stays whole, so that it can be copied.
+/// Wraps `text` into lines, the first of which begins with `lead`. A word that is wider than a line is not
+/// split, so that it can be copied.
 fn wrapped(lead: &str, text: &str, width: usize) -> Vec<String> {
     let mut lines = vec![lead.to_owned()];
     for word in text.split(' ') {

@@ -31,17 +31,17 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// Time limit of the last delivery, when the program ends.
 const LAST: Duration = Duration::from_secs(5);
 
-/// Sends spans from a thread of its own. When it is dropped, it sends the remaining ones. If the collector is too
-/// slow, spans are dropped while 2048 are waiting.
+/// The span exporter, which runs on its own thread and sends the remaining spans when it is dropped. If the
+/// collector is too slow and 2048 spans are queued, new spans are discarded.
 pub(super) struct Traces(SdkTracerProvider);
 
 impl Traces {
-    /// Start sending to a collector. `headers` are the value of the standard variables for them. If `None`, the
-    /// exporter reads the variables itself.
+    /// Starts sending spans to a collector. `headers` is the value of the standard OTLP header variables. If
+    /// it is `None`, the exporter reads those variables itself.
     ///
     /// # Errors
-    /// If the address is not an HTTP URL, or the client cannot be made. A collector that does not answer is not an
-    /// error here; it is reported in the log.
+    /// If the address is not an HTTP URL, or the client cannot be created. A collector that does not answer
+    /// is not an error here, and is reported in the log.
     pub(super) fn start(
         endpoint: &str,
         member: Option<&str>,

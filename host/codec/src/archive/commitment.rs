@@ -1,4 +1,5 @@
-//! Digests by which the ledger commits to readings soon after they came. They can be calculated again after chunks were merged.
+//! Digests with which the ledger commits to readings soon after they arrive. The digests can be recomputed
+//! after chunks have been merged.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Archive;
 
-/// Stands for the readings of one batch within one period.
+/// A digest of the readings of one batch within one period.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Commitment {
     /// The times of the first and the last reading, in nanoseconds since the Unix epoch.
@@ -17,7 +18,7 @@ pub struct Commitment {
 }
 
 impl Archive {
-    /// Its readings, divided as they were archived.
+    /// Splits the readings into the batches in which they were archived.
     pub fn batches(&self) -> impl Iterator<Item = Self> + use<> {
         let mut batches: BTreeMap<_, Self> = BTreeMap::new();
         for column in self.of_readings() {
@@ -31,9 +32,10 @@ impl Archive {
         batches.into_values()
     }
 
-    /// For one of the [`Self::batches`], in the order of time. Bundles depend on these bytes, so they must never change.
+    /// Computes the commitment for one of the [`Self::batches`], whose readings must be sorted by time.
+    /// Bundles depend on the hashed bytes, so their encoding must never change.
     pub fn commitment(&self) -> Commitment {
-        // Storing turns -0.0 into 0.0, as adding zero does.
+        // Storage turns -0.0 into 0.0. Adding zero does the same here.
         let stored = |numbers: &[f64]| Vec::from_iter(numbers.iter().map(|number| number + 0.0));
         let columns = self.of_readings().map(|one| {
             (one.key(), (&one.times, stored(&one.numbers), &one.others, stored(&one.uncertainties)))

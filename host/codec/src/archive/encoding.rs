@@ -1,8 +1,9 @@
-//! The stored form of an archive: lists of columns in postcard, in Zstandard frames. Data format 7 has one frame. Format 9
-//! has one for each instrument, so that a reader can pass over the others.
+//! The stored form of an archive: lists of columns, encoded with postcard and compressed into Zstandard
+//! frames. Data format 7 has one frame. Format 9 has one frame for each instrument, so that a reader can skip
+//! the other instruments.
 //!
-//! Times are stored as changes of their distance, and decimal numbers as differences of integers. For a logger, both are small
-//! numbers that repeat.
+//! Times are stored as second differences, and decimal numbers as differences of integers. For a logger, both
+//! are small numbers that repeat.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +15,10 @@ use super::{Archive, Column, Provenance, Shape};
 use crate::compression::decompress;
 use crate::packed::{decimals, from_decimals};
 
-/// The most bytes of an archive before compression. Three million readings take some 30 MB.
+/// The maximum size of an archive before compression. Three million readings take about 30 MB.
 const MAX_PACKED_BYTES: usize = 1 << 30;
 
-/// How an archive of data format 9 begins. A Zstandard frame begins otherwise.
+/// The first bytes of an archive in data format 9. They differ from the first bytes of a Zstandard frame.
 const MAGIC: &[u8] = b"inq9";
 
 const LEVEL: i32 = 9;
@@ -25,7 +26,7 @@ const LEVEL: i32 = 9;
 /// Why an archive cannot be written or read.
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
-    /// The bytes are no Zstandard frame.
+    /// The bytes are not a Zstandard frame.
     #[error(transparent)]
     Compression(#[from] std::io::Error),
     /// The frame holds no list of columns.
@@ -92,7 +93,8 @@ fn sums(mut steps: Vec<i64>) -> Vec<i64> {
     steps
 }
 
-/// A column of data format 9, with the differences of each field of its provenances. The batch is the upper half of the round.
+/// A column in data format 9, with the delta-encoded fields of its provenances. The batch and the round share
+/// one integer, with the batch in the upper 32 bits.
 type Traced = (Packed, [Vec<i64>; 3]);
 
 fn pack(column: &Column) -> Traced {
@@ -138,10 +140,11 @@ fn unpack((packed, provenances): Traced) -> Result<Column, ArchiveError> {
 }
 
 impl Archive {
-    /// The compressed bytes, as the members of a cluster with this format can read them.
+    /// Encodes and compresses the archive so that the members of a cluster with data format `format` can read
+    /// it.
     ///
     /// # Errors
-    /// Only if there is no memory.
+    /// Fails only if memory runs out.
     pub fn encode(&self, format: DataFormat) -> Result<Vec<u8>, ArchiveError> {
         let mut zstd = zstd::bulk::Compressor::new(LEVEL)?;
         if format < DataFormat::V9 {
@@ -162,7 +165,7 @@ impl Archive {
         Ok(postcard::to_extend(&frames, MAGIC.to_vec())?)
     }
 
-    /// The archive in these bytes, or one instrument's part of it.
+    /// Decodes an archive. If `instrument` is given, returns only the entries of that instrument.
     ///
     /// # Errors
     /// If the bytes are not from [`Self::encode`].

@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 pub use self::commitment::Commitment;
 pub use self::encoding::ArchiveError;
 
-/// Attributes that state the span of a round's rows. They differ in each round, and a period has its own span.
+/// Attributes that give the time span of a round's rows. They are not archived, because they differ in each
+/// round and a period has its own span.
 const OF_THE_ROUND: [&str; 2] = ["record_from", "record_until"];
 /// The largest integer that a float holds exactly.
 const MAX_EXACT: u64 = 1 << 53;
@@ -32,7 +33,7 @@ pub struct Shape {
     pub confidence: f64,
     /// Further values that describe the readings.
     pub attributes: BTreeMap<String, Value>,
-    /// Whether the source gives the same rows in many rounds. Equal entries are then one reading.
+    /// Whether the source returns the same rows in many rounds. If so, equal entries count as one reading.
     is_read_again: bool,
     kind: Kind,
 }
@@ -42,20 +43,21 @@ enum Kind {
     Numbers,
     /// Texts, truth values, bytes and very large integers.
     Others,
-    /// The messages of rounds without readings.
+    /// The error messages of rounds that returned no readings.
     Failures,
 }
 
-/// The round that brought a reading. All fields are 0 in a chunk from before data format 9.
+/// Identifies the round that produced a reading. All fields are 0 in a chunk from before data format 9.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Provenance {
-    /// When the inquiry was submitted, which tells it from the other inquiries of its lineage.
+    /// The time at which the inquiry was submitted. It distinguishes the inquiry from the others in its
+    /// lineage.
     pub submitted: Timestamp,
     /// The number of the round.
     pub round: u32,
     /// The position among the readings of the round.
     pub index: u32,
-    /// Tells the readings that were archived together, and so have one [`Commitment`].
+    /// Identifies a group of readings that were archived together, and therefore share one [`Commitment`].
     pub batch: u32,
 }
 
@@ -90,13 +92,13 @@ impl Column {
         self.others.get(row).cloned().unwrap_or_else(|| Value::Number(self.numbers[row]))
     }
 
-    /// Equal for columns that can be joined.
+    /// Returns a key that is equal for columns that can be joined.
     fn key(&self) -> Vec<u8> {
         // Writing to memory does not fail.
         postcard::to_stdvec(&(&self.shape, self.uncertainties.is_empty())).unwrap_or_default()
     }
 
-    /// The rows in the order of time, without the repetitions of a source that is read again.
+    /// Returns the row indexes sorted by time. Duplicates are removed if the source is read repeatedly.
     fn ordered_rows(&self) -> Vec<usize> {
         let mut rows: Vec<usize> = (0..self.times.len()).collect();
         if self.shape.is_read_again {
@@ -116,7 +118,7 @@ pub struct Entry<'a> {
     pub shape: &'a Shape,
     /// Nanoseconds since the Unix epoch.
     pub time: Timestamp,
-    /// The round that brought it.
+    /// The round that produced the reading.
     pub provenance: Provenance,
     /// The value as the instrument gave it.
     pub value: Value,
@@ -133,8 +135,8 @@ pub struct Archive {
 }
 
 impl Archive {
-    /// Adds the readings of a round. Those without a time get that of the round, cut to a millisecond. `first` is the
-    /// provenance of the first reading.
+    /// Adds the readings of a round. A reading without a time gets the round's time, truncated to
+    /// milliseconds. `first` is the provenance of the first reading.
     pub fn add_round(&mut self, observed: Observed, first: Provenance, is_read_again: bool) {
         let mut all = (first.index..).map(|index| Provenance { index, ..first });
         let Observed { instrument, step, time, observation } = observed;
@@ -225,7 +227,8 @@ impl Archive {
         known.uncertainties.extend(column.uncertainties);
     }
 
-    /// The entries whose time passes the filter, in the order of time. A row that was read again and again is there once.
+    /// Returns the entries whose time passes the filter, sorted by time. A row that was read repeatedly
+    /// appears once.
     #[must_use]
     pub fn filtered(&self, keeps: impl Fn(Timestamp) -> bool) -> Self {
         let mut kept = Self::default();
@@ -241,7 +244,7 @@ impl Archive {
         kept
     }
 
-    /// The entries that `earlier` does not have. Its columns must be in the order of time.
+    /// Returns the entries that are not in `earlier`. The columns of `earlier` must be sorted by time.
     #[must_use]
     pub fn without(&self, earlier: &Self) -> Self {
         let mut new = Self::default();
@@ -260,14 +263,14 @@ impl Archive {
         new
     }
 
-    /// The entries of sources that are read again, in the order of time.
+    /// Returns the entries from sources that are read repeatedly, sorted by time.
     #[must_use]
     pub fn read_again(mut self) -> Self {
         self.columns.retain(|column| column.shape.is_read_again);
         self.filtered(|_| true)
     }
 
-    /// The entries of one instrument, or all.
+    /// Returns the entries of one instrument, or all entries if `id` is `None`.
     #[must_use]
     pub fn of_instrument(self, id: Option<&str>) -> Self {
         let mut own = Self::default();
@@ -278,7 +281,7 @@ impl Archive {
         own
     }
 
-    /// Gives the entries of an instrument before a time to another id.
+    /// Moves the entries that instrument `id` has before `until` to the instrument id `name`.
     #[must_use]
     pub fn renamed(self, id: &str, until: Timestamp, name: &str) -> Self {
         let mut renamed = Self::default();
@@ -301,7 +304,7 @@ impl Archive {
         times().min().zip(times().max())
     }
 
-    /// The shapes of its numbers.
+    /// Returns the shapes of the numeric columns.
     pub fn numeric(&self) -> impl Iterator<Item = &Shape> {
         self.columns.iter().map(|column| &column.shape).filter(|shape| shape.kind == Kind::Numbers)
     }
@@ -382,7 +385,8 @@ impl Archive {
     }
 }
 
-/// The nanoseconds of a round's start are noise, and would take more room than its reading.
+/// Truncates a time to milliseconds. The nanoseconds of a round's start are noise, and would take more space
+/// than the reading itself.
 fn to_millisecond(time: Timestamp) -> Timestamp {
     time.round_down(TimeSpan::MILLISECOND)
 }

@@ -1,8 +1,8 @@
-//! The tar file around a backup, written in one way only.
+//! The tar file that contains a backup. Each backup has exactly one valid encoding.
 //!
-//! Any tar program can list and unpack it. This module reads it more strictly: each header must equal, byte for byte, the
-//! one that would be written for its name and size; padding must be zero; and nothing may follow the end. So no bit of the
-//! file can change unnoticed.
+//! Any tar program can list and unpack the file. This module reads it more strictly. Each header must equal,
+//! byte for byte, the header that would be written for that name and size. Padding must be zero, and nothing
+//! may follow the end. So no bit of the file can change unnoticed.
 
 use std::io::{BufReader, Read, Write};
 
@@ -91,7 +91,8 @@ impl<R: Read> Archive<R> {
         self.padding(name, size)
     }
 
-    /// A reader of the bytes of the file that [`Self::next`] found; [`Self::padding`] must follow once all are read.
+    /// Returns a reader for the content of the file that [`Self::next`] found. After reading all of it, call
+    /// [`Self::padding`].
     pub(crate) fn body(&mut self, size: u64) -> Body<'_, R> {
         Body { archive: self, left: size }
     }

@@ -1,11 +1,13 @@
-//! Making a backup: copies the state at one moment, then returns the file piece by piece.
+//! Creates a backup: copies the state at one moment, then returns the backup file piece by piece.
 //!
-//! The copied state names the blobs. Before the first piece is returned, all of them are on this member's disk, and until
-//! the backup ends this member deletes none. A blob that only other members hold may be deleted there meanwhile, but only if
-//! the state no longer names it. Then the state is copied again.
+//! The copied state refers to blobs. All of them are on this member's disk before the first piece is
+//! returned, and this member deletes no blob until the backup ends. Other members may meanwhile delete a blob
+//! that only they hold, but only if the current state has stopped referring to it. In that case the state is
+//! copied again.
 //!
-//! The copy takes as much disk space in the data directory as the state. It is a file without a name, so it disappears with
-//! the process. Memory holds 200 bytes for each blob, and one blob at a time.
+//! The copy takes as much disk space in the data directory as the state does. It is an unnamed file, so it
+//! disappears with the process. The backup needs 200 bytes of memory for each blob, plus the content of one
+//! blob at a time.
 
 use std::fs::File;
 use std::io::{BufWriter, Read, Seek, Write};
@@ -35,7 +37,8 @@ use crate::storage::blocking::blocking;
 use crate::storage::format::BACKUP;
 use crate::storage::pieces::{PIECE_BYTES, Pieces};
 
-/// How many times the state is copied at most. It is copied again if a blob that it names cannot be fetched.
+/// The most attempts at copying the state. The state is copied again if a blob that it refers to cannot be
+/// fetched.
 const ATTEMPTS: u32 = 3;
 
 /// Where blobs are read from.
@@ -87,7 +90,7 @@ pub struct Backup {
     _guard: Guard,
 }
 
-/// Keeps others from deleting blobs, until it is dropped.
+/// A guard that prevents the deletion of blobs until it is dropped.
 type Guard = Box<dyn Send + Sync>;
 
 impl Backup {
@@ -147,7 +150,7 @@ impl Backup {
         Ok(Self { manifest, bytes, pieces, _guard: guard })
     }
 
-    /// What it is a backup of.
+    /// Returns the manifest, which describes the backup's content.
     pub fn manifest(&self) -> &BackupManifest {
         &self.manifest
     }

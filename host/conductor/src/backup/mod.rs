@@ -38,15 +38,16 @@ const SUMS: &str = "SHA256SUMS";
 /// Largest manifest in bytes. The number of its fields is fixed, and only the member's name can be long.
 const MAX_MANIFEST_BYTES: u64 = 64 << 10;
 
-/// What a backup is of.
+/// The description of a backup's content.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BackupManifest {
-    /// Format of the file: 1 up to data format 2, and one more with each later data format.
+    /// The backup file's format version. It is 1 for data formats up to 2, and rises by one with each later
+    /// data format.
     pub format: u32,
     /// Version of the program that made it.
     pub program: String,
-    /// When it was begun, RFC 3339.
+    /// When the backup was started, in RFC 3339 format.
     pub created: String,
     /// Id of the cluster.
     pub cluster: Uuid,
@@ -101,7 +102,7 @@ pub struct BlobPart {
 }
 
 impl BackupManifest {
-    /// The bytes in the file.
+    /// Encodes the manifest as it is stored in the backup file.
     fn encode(&self) -> Result<Vec<u8>> {
         let mut bytes = serde_json::to_vec_pretty(self)
             .map_err(|error| ConductorError::NoBackup(format!("{MANIFEST} cannot be written: {error}")))?;
@@ -110,7 +111,7 @@ impl BackupManifest {
     }
 
     fn decode(bytes: &[u8]) -> Result<Self> {
-        // The format first: a newer one may have other fields.
+        // Check the format version first, because a newer format may have different fields.
         #[derive(Deserialize)]
         struct Format {
             format: u32,

@@ -23,7 +23,7 @@ use crate::storage::blocking::blocking;
 /// Log entries that are applied at a time.
 const SLICE: u64 = 256;
 
-/// Keeps a host from starting on the directory, until it is dropped.
+/// The open Raft log. It prevents a host from starting on the directory until it is dropped.
 struct OpenLog(Arc<Shared>);
 
 impl Drop for OpenLog {
@@ -38,13 +38,16 @@ impl Drop for OpenLog {
 }
 
 impl Backup {
-    /// Begins a backup of a stopped host's data directory. Returns it with the number of log entries that are left out.
+    /// Begins a backup of a stopped host's data directory. Returns the backup and the number of log entries
+    /// that it leaves out.
     ///
-    /// The entries in the log are applied first, as when the host starts: all of them if the member was the only voter. If
-    /// it was one of several, those that it knows to be committed, or all with `uncommitted`.
+    /// The log entries are applied first, as they are when the host starts. If the member was the only voter,
+    /// or if `uncommitted` is set, all entries are applied. Otherwise only the entries that the member knows
+    /// to be committed are applied.
     ///
     /// # Errors
-    /// If a host runs on the directory, it is no data directory, nothing was ever committed in it, or a blob is missing.
+    /// If a host runs on the directory, it is not a data directory, nothing was ever committed in it, or a
+    /// blob is missing.
     pub fn of_directory(dir: &Path, uncommitted: bool, at: Timestamp) -> BoxFuture<'_, Result<(Self, u64)>> {
         Box::pin(async move {
             let layout = Layout::existing(dir)?;
@@ -112,7 +115,8 @@ async fn catch_up(
     Ok(last.saturating_sub(applied))
 }
 
-/// Applies the log's entries below an index; returns the index that comes after what is applied.
+/// Applies the log entries with an index below `end`. Returns the index of the first entry that is not
+/// applied.
 async fn apply(log: &mut RaftLog, machine: &mut StateMachine, end: u64) -> Result<u64, StorageError> {
     let (applied, _) = machine.applied_state().await?;
     let mut next = applied.map_or(0, |id| id.index + 1);

@@ -26,18 +26,19 @@ use crate::storage::encoding::decode;
 /// A backup whose every byte was checked.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Verified {
-    /// What it is of.
+    /// The backup's manifest.
     pub manifest: BackupManifest,
     /// Its size.
     pub bytes: u64,
 }
 
-/// Checks a backup: its form, the SHA-256 of every part, every ledger entry and the root over all of them, and that each
-/// blob that the state names is there. If `noted` is given, also compares the ledger with this checkpoint, which may be
-/// older than the backup. Takes about 40 bytes of memory for each blob. Blocking.
+/// Verifies a backup: its structure, the SHA-256 of every part, every ledger entry and the ledger's root. It
+/// also checks that the backup contains each blob that the state refers to. If `noted` is given, the ledger
+/// is compared with that checkpoint, which may be older than the backup. Needs about 40 bytes of memory for
+/// each blob. Blocking.
 ///
 /// # Errors
-/// What is wrong, and with which part.
+/// If any check fails. The error names the part and the problem.
 pub fn verify(input: impl Read, noted: Option<&Checkpoint>) -> Result<Verified> {
     let mut reading = Reading::begin(input, noted)?;
     reading.state(|_, _, _| Ok(()))?;
@@ -72,7 +73,7 @@ impl<'a, R: Read> Reading<'a, R> {
         Ok(Self { archive, noted, manifest, manifest_digest, applied: None, named: Vec::new() })
     }
 
-    /// Reads the state and hands each row on.
+    /// Reads the state and passes each row to `row`.
     pub(super) fn state(&mut self, mut row: impl FnMut(Table, &[u8], &[u8]) -> Result<()>) -> Result<()> {
         let size = self.archive.next(STATE)?;
         if size != self.manifest.state.bytes {
@@ -214,7 +215,8 @@ impl<'a> StateCheck<'a> {
         Ok(())
     }
 
-    /// Compares with the noted checkpoint once as many entries are read as it covers.
+    /// Compares the ledger with the noted checkpoint, at the moment when exactly the entries that it covers
+    /// have been read.
     fn compare(&self) -> Result<()> {
         let Some(noted) = self.noted.filter(|noted| noted.size == self.ledger.checkpoint().size) else {
             return Ok(());
@@ -223,7 +225,8 @@ impl<'a> StateCheck<'a> {
         compared.map_err(|error| ConductorError::backup("the ledger", format!("as it was noted: {error}")))
     }
 
-    /// The blobs that the state names, and the last log entry in it.
+    /// Checks the state against the manifest. Returns the blobs that the state refers to, and its last
+    /// applied log entry.
     fn end(self, manifest: &BackupManifest) -> Result<(Vec<RawDigest>, Option<LogId>)> {
         let wrong = |problem: &str| ConductorError::backup(STATE, problem);
         self.compare()?;

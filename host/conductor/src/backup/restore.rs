@@ -1,10 +1,12 @@
-//! Restoring: a new disk with the state of a backup, which is the beginning of a new cluster.
+//! Restores a backup into a new data directory, which starts a new cluster.
 //!
-//! The disk draws a new identity and a new cluster id, and is the only voter. So members of the old cluster that still run
-//! cannot be taken for members of the new one: connections between clusters are refused, and each id belongs to one disk.
-//! The log is empty and begins after the last entry that the state contains; the first election begins a later term.
+//! The restored member gets a new random identity and cluster id, and is the only voter. So members of the
+//! old cluster that still run cannot be mistaken for members of the new one. Connections between clusters are
+//! refused, and each id belongs to one disk. The log is empty and begins after the last entry that the state
+//! contains. The first election starts a later term.
 //!
-//! The file that marks a data directory is written last, so no host starts on the remains of an interrupted restore.
+//! The file that marks a data directory is written last, so no host starts on the remains of an interrupted
+//! restore.
 
 use std::io::Read;
 use std::path::Path;
@@ -29,7 +31,7 @@ use crate::storage::encoding::encode;
 /// What was restored.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Restored {
-    /// What the backup is of.
+    /// The backup's manifest.
     pub manifest: BackupManifest,
     /// Id of the new cluster.
     pub cluster: Uuid,
@@ -37,13 +39,13 @@ pub struct Restored {
     pub node_id: String,
 }
 
-/// Restores a backup into an empty directory, or one that does not exist yet, and checks it as [`verify`](super::verify) does on
-/// the way. A host that starts on the directory is a new cluster of one with the old one's state; others that start empty can
-/// join it. Blocking.
+/// Restores a backup into a directory that is empty or does not exist yet. The backup is checked on the way,
+/// as by [`verify`](super::verify). A host that starts on the directory forms a new one-member cluster with
+/// the old cluster's state. Other hosts that start with empty disks can join it. Blocking.
 ///
 /// # Errors
-/// When something is in the directory, the backup is not whole, or something cannot be written. What was written is removed
-/// again.
+/// If the directory is not empty, the backup is incomplete or damaged, or a write fails. Anything already
+/// written is removed.
 pub fn restore(input: impl Read, dir: &Path, noted: Option<&Checkpoint>) -> Result<Restored> {
     // Reads the manifest first: if the input is no backup, nothing is created.
     let reading = Reading::begin(input, noted)?;

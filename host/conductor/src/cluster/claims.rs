@@ -1,9 +1,11 @@
-//! Which disk owns a name: for each name the first incarnation that this member ever heard.
+//! Records which disk owns each member name. The owner is the first incarnation that this member ever saw
+//! under that name.
 //!
-//! A member that has lost its disk has lost its vote and its log with it, and must not act under the id that they belong to.
-//! It cannot know this by itself, but the others do: each of them has recorded the incarnation that had the name before.
-//! A claim is on the disk before anybody is told of it, and never changes. Claims are in the state's file, beside the
-//! identity, and not in the replicated state: they are needed before there is one.
+//! A member that has lost its disk has also lost its vote and its log, so it must not act under its old id.
+//! The member cannot detect this itself. The other members can, because each has recorded the name's earlier
+//! incarnation. A claim is written to disk before any peer learns of it, and never changes. Claims are stored
+//! in the state file, beside the identity. They are not part of the replicated state, because they are needed
+//! before that exists.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +21,8 @@ use crate::storage::blocking::blocking;
 use crate::storage::database::{Commit, Store};
 
 const CLAIMS: TableDefinition<'static, &'static str, u128> = TableDefinition::new("claims");
-/// Most names that are recorded. No cluster needs as many, but a peer with the cluster's secret may claim any.
+/// The most names that are recorded. No cluster needs this many, but a peer with the cluster's secret could
+/// claim any number of names.
 const MAX_CLAIMS: usize = 1024;
 
 pub(crate) struct Claims {
@@ -28,13 +31,13 @@ pub(crate) struct Claims {
 }
 
 impl Claims {
-    /// Reads them. Blocking.
+    /// Reads the claims from the state file. Blocking.
     pub(crate) fn open(store: Arc<StateStore>) -> Result<Self> {
         let known = read(store.file())?;
         Ok(Self { store, known: RwLock::new(known) })
     }
 
-    /// The incarnation that owns the name, if anybody was ever heard under it.
+    /// Returns the incarnation that owns the name, or `None` if no peer has ever used the name.
     pub(crate) fn owner(&self, name: &MemberName) -> Option<Uuid> {
         self.known.read().get(name).copied()
     }

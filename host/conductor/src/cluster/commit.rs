@@ -1,9 +1,9 @@
-//! Committing a command from any member.
+//! Commits a command from any member.
 //!
-//! A member that does not lead hands the command to the leader. It can then wait until the command is applied here too, so
-//! that the client finds the result. A command without an answer is sent again, which does no harm: either the state shows
-//! that it was applied already, or it carries a request id, under which the state keeps the first answer
-//! ([`crate::state::apply`]).
+//! A follower forwards the command to the leader. It can then wait until the command is applied locally too,
+//! so that the client can read the result. A command that gets no answer is sent again, which is harmless.
+//! Either the state shows that the command was already applied, or the command carries a request id under
+//! which the state keeps the first answer ([`crate::state::apply`]).
 
 use std::time::Duration;
 
@@ -23,11 +23,12 @@ type Result<T, E = JournalError> = std::result::Result<T, E>;
 
 /// How long a command waits for a leader, in all.
 pub const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a command may take in a cluster, in all. A leader without a majority would never answer.
+/// The total time that a command may take in a cluster. The limit is needed because a leader without a
+/// majority would never answer.
 pub const COMMIT_TIMEOUT: Duration = Duration::from_secs(15);
 /// How often a waiting leader checks that it still has a majority.
 const LOOK: Duration = Duration::from_millis(500);
-/// Between two attempts.
+/// The pause between two attempts.
 pub(crate) const PAUSE: Duration = Duration::from_millis(30);
 
 /// Why an attempt failed.
@@ -48,7 +49,7 @@ impl Node {
         let wait = begun + LEADER_TIMEOUT;
         let running = self.running_by(wait).await?;
         if self.links.is_none() {
-            // A single member has nobody else to ask, so it waits for its disk without a timeout.
+            // A single member has no peer to retry with, so it waits for its disk without a timeout.
             return running.proposer.propose(command).await.map_err(JournalError::Unavailable);
         }
         let command = match needs_request_id {
@@ -63,7 +64,8 @@ impl Node {
                 Err(Failure::Again(why)) => problem = why,
                 Err(Failure::Never(error)) => return Err(error),
             }
-            // A known leader that does not answer is as good as none.
+            // Give up at the same deadline as when there is no leader, even if a leader is known but does not
+            // answer.
             if Instant::now() + PAUSE >= wait {
                 break;
             }
@@ -72,10 +74,10 @@ impl Node {
         Err(JournalError::Unavailable(problem))
     }
 
-    /// Waits until a committed command is applied here.
+    /// Waits until a committed command is applied on this member.
     ///
     /// # Errors
-    /// [`JournalError::Unavailable`] when this member lags far behind; the command is committed.
+    /// [`JournalError::Unavailable`] if this member lags far behind. The command is still committed.
     pub(crate) async fn applied(&self, committed: &Committed) -> Result<()> {
         let deadline = Instant::now() + COMMIT_TIMEOUT;
         let running = self.running_by(deadline).await?;
@@ -108,7 +110,7 @@ impl Node {
             reply = forwarder.forward(leader.clone(), command.clone(), deadline) => {
                 reply.ok_or_else(|| Failure::Again("this member is stopping".to_owned()))?
             }
-            // The old leader may never answer.
+            // Stop waiting when the leader changes, because the old leader may never answer.
             _ = metrics.wait_for(|metrics| metrics.current_leader.is_some_and(|id| id != leader.id)) => {
                 return Err(Failure::Again("the leader has changed".to_owned()));
             }

@@ -13,9 +13,10 @@ use openraft::SnapshotPolicy;
 use crate::cluster::peers::PeerList;
 use crate::error::{ConductorError, Result};
 
-/// In practice the bytes of the log decide long before the number of its entries ([`crate::log::compact`]).
+/// The default number of log entries between snapshots. In practice, the log's size in bytes triggers a
+/// snapshot much earlier ([`crate::log::compact`]).
 const SNAPSHOT_EVERY: u64 = 1_000_000;
-/// Entries that a new member may be behind when it becomes a voter.
+/// The most log entries by which a new member may lag when it becomes a voter.
 pub(crate) const CAUGHT_UP: u64 = 1_000;
 
 /// How to open a conductor.
@@ -25,9 +26,10 @@ pub struct ConductorConfig {
     pub data_dir: PathBuf,
     /// The member's name. In a cluster it must be one of the listed names; a single member may have any.
     pub node_name: String,
-    /// Log entries after which a snapshot is made at the latest. No more than as many stay in the log after it.
+    /// The most log entries between two snapshots. At most this many entries stay in the log after a
+    /// snapshot.
     pub snapshot_every: u64,
-    /// The cluster that the member belongs to. `None` for a single member, which listens to nobody.
+    /// The cluster that the member belongs to. `None` for a single member, which does not listen for peers.
     pub cluster: Option<ClusterConfig>,
     /// The keys that sign checkpoints. `None`: the key in the data directory, which is made at the first start.
     pub signer: Option<Arc<Signer>>,
@@ -36,8 +38,8 @@ pub struct ConductorConfig {
 /// How a member takes part in a cluster.
 #[derive(Clone)]
 pub struct ClusterConfig {
-    /// All members that form the cluster, including this one. The lists must be equal only while the cluster forms; later
-    /// members find it through any member on their list.
+    /// All members that form the cluster, including this one. The members' lists must be equal only while the
+    /// cluster forms. A member that joins later finds the cluster through any member on its list.
     pub peers: PeerList,
     /// Where to listen for other members. Port 0 takes any that is free ([`crate::Conductor::peer_address`]).
     pub listen: SocketAddr,
@@ -45,12 +47,13 @@ pub struct ClusterConfig {
     pub credentials: Credentials,
     /// Interval of the leader's heartbeats.
     pub heartbeat: Duration,
-    /// How long a member trusts a leader that it does not hear. It stands for election soon after, up to 3/8 of this time
-    /// later. At least three heartbeats.
+    /// How long a member still trusts a leader that it has not heard from. The member then stands for
+    /// election, within a further 3/8 of this time. Must be at least three heartbeats.
     pub election_timeout: Duration,
     /// How long a new member waits for all listed members before it forms the cluster with a majority of them.
     pub forming_grace: Duration,
-    /// Whether a member that starts on the disk of a removed member clears it, and joins as a new disk.
+    /// Whether a host that starts on the disk of a removed member clears that disk and joins under a new
+    /// identity.
     pub rejoins: bool,
     /// Resolves the host names in the list.
     pub resolver: Arc<dyn Resolver>,
@@ -59,8 +62,8 @@ pub struct ClusterConfig {
 }
 
 impl ClusterConfig {
-    /// The usual settings: heartbeats every 100 ms, an election after about 600 ms without a leader, 15 s for all members to
-    /// be heard.
+    /// Creates the default settings: a heartbeat every 100 ms, an election after about 600 ms without a
+    /// leader, and 15 s to wait for all members when the cluster forms.
     pub fn new(peers: PeerList, listen: SocketAddr, credentials: Credentials) -> Self {
         Self {
             peers,
@@ -88,7 +91,7 @@ impl ConductorConfig {
         }
     }
 
-    /// The member's name as a member of a cluster.
+    /// Parses this member's name, and checks that the peer list contains it.
     pub(crate) fn member_name(&self, cluster: &ClusterConfig) -> Result<MemberName> {
         let name: MemberName = self
             .node_name

@@ -1,5 +1,5 @@
-//! What the leader must do: give the cluster its id, and finish a change of the membership that an earlier leader left half
-//! done.
+//! The leader's background duties: assigning the cluster id, and finishing a membership change that an
+//! earlier leader left half done.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use crate::command::change::Proposal;
 /// Pause before a failed duty is tried again.
 const PAUSE: Duration = Duration::from_millis(300);
 
-/// Does these duties whenever this member leads. Ends with Raft.
+/// Performs the duties whenever this member is the leader. Returns when Raft stops.
 pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {
     let Some(running) = node.running() else { return };
     let mut metrics = running.raft.server_metrics();
@@ -48,7 +48,8 @@ async fn perform(node: &Node, running: &Running) -> Result<(), String> {
     Ok(())
 }
 
-/// Gives the cluster the id that this disk drew, unless an earlier leader has given it one.
+/// Proposes this disk's random id as the cluster id. This has no effect if an earlier leader has already set
+/// one.
 pub(crate) async fn found(node: &Node, running: &Running) -> Result<(), String> {
     let cluster = node.identity().cluster;
     let command = Proposal::SetClusterId(cluster).encode().map_err(|error| error.to_string())?;

@@ -1,9 +1,10 @@
-//! When a member stands for election, and whether the others would vote for it.
+//! Decides when a member stands for election, and whether the others would vote for it.
 //!
-//! openraft's own timer starts an election without asking anybody: a member that was cut off comes back with a higher term,
-//! and a healthy leader has to step down. So that timer is off. This task first asks the others (Pre-Vote in the Raft
-//! thesis): a majority of the voters must have lost the leader too, and must not be ahead of this member. So the term only
-//! rises when somebody can win.
+//! openraft's own timer starts an election without asking any peer. A member that was cut off would then
+//! return with a higher term, and force a healthy leader to step down. So that timer is off, and this task
+//! first asks the other members (Pre-Vote in the Raft thesis). A majority of the voters must also have lost
+//! the leader, and their logs must not be ahead of this member's. As a result, the term rises only when a
+//! candidate can win.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,11 +20,12 @@ use crate::cluster::network::wire::{self, PreVote, PreVoteReply};
 use crate::cluster::node::{MemberStage, Node, Running, jitter};
 use crate::raft::is_majority;
 
-/// Members spread their elections over this part of an election timeout (a divisor). Two that stand within a few
-/// milliseconds split the votes and must try again; but a longer wait leaves the cluster without a leader for longer.
+/// The election timeout is divided by this number to get the window over which members randomize their
+/// elections. Two candidates that start within a few milliseconds split the vote and must try again. A wider
+/// window makes that rarer, but leaves the cluster without a leader for longer.
 const SPREAD: u32 = 4;
 
-/// Answers a member that would like to lead.
+/// Answers another member's Pre-Vote request.
 pub(crate) fn answer(running: &Running, links: &Links, from: u64, asked: &PreVote) -> PreVoteReply {
     let timeout = links.config.election_timeout;
     let has_leader =
@@ -34,19 +36,22 @@ pub(crate) fn answer(running: &Running, links: &Links, from: u64, asked: &PreVot
     PreVoteReply { granted: !has_leader && !is_ahead, is_member: is_member || !has_leader }
 }
 
-/// Stands for election whenever there is no leader and a majority would vote for this member. Ends with Raft.
+/// Stands for election whenever there is no leader and a majority would vote for this member. Returns when
+/// Raft stops.
 pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {
     let timeout = links.config.election_timeout;
     let Some(running) = node.running() else { return };
     let mut metrics = running.raft.server_metrics();
     let mut tried = Instant::now();
     let short = timeout / SPREAD;
-    // Never at once: a successor that the leader has chosen goes first ([`stand_soon`]).
+    // Always wait a little after the timeout, so that a successor chosen by the leader goes first
+    // ([`stand_soon`]).
     let after_timeout = || short / 2 + jitter(short);
     let mut spread = after_timeout();
-    // How long this member waits for a leader after its last try. An only voter has nobody to wait for.
+    // How long this member waits for a leader after its last try. The only voter of a cluster does not wait.
     let mut pause = if running.other_voters().is_empty() { Duration::ZERO } else { timeout + spread };
-    // How long this member waits for votes before it stands again, which makes the earlier votes void.
+    // How long this member waits for votes before it stands again. Standing again discards the votes received
+    // so far.
     let mut election = short;
     loop {
         let is_voter = running.membership().voter_ids().any(|id| id == running.id);

@@ -1,4 +1,4 @@
-//! Blobs between members.
+//! Transfers blobs between members.
 //!
 //! Before a command may name a blob, a majority of the voters must hold it on disk, so that it lasts as long as the command.
 //! A small blob is sent in one message. The receiver fetches a large one piece by piece, so a broken connection costs only
@@ -36,7 +36,7 @@ const SMALL_BLOB: usize = 256 << 10;
 const PIECE_DEADLINE: Duration = Duration::from_secs(10);
 /// How long a member may take to fetch a whole blob.
 const PULL_DEADLINE: Duration = Duration::from_secs(120);
-/// How long a spread may take until a majority holds the blob.
+/// How long replicating a blob to a majority may take.
 const SPREAD_DEADLINE: Duration = Duration::from_secs(130);
 
 fn failed(digest: &Hash, message: impl Into<String>) -> JournalError {
@@ -68,7 +68,8 @@ impl Node {
             return on_disk(&self.blobs, move |blobs| blobs.put(&bytes)).await;
         };
         if bytes.len() > MAX_BLOB_BYTES {
-            // Too large: fails before anybody is sent it.
+            // The blob is too large. Storing it locally returns that error before anything is sent to other
+            // members.
             return on_disk(&self.blobs, move |blobs| blobs.put(&bytes)).await;
         }
         let here = bytes.clone();
@@ -80,7 +81,8 @@ impl Node {
             }
         };
         if self.transfers.confirmed.has(&digest) {
-            // Common: a schedule submits the same manifest again and again.
+            // A majority already holds the blob. This is common, because a schedule submits the same manifest
+            // repeatedly.
             return on_disk(&self.blobs, move |blobs| blobs.put_as(digest, &here)).await;
         }
         if bytes.len() > BLOB_CHUNK_BYTES {
@@ -91,7 +93,7 @@ impl Node {
             let stored = on_disk(&self.blobs, move |blobs| blobs.put_as(digest, &here));
             let (stored, spread) = tokio::join!(stored, self.spread(&links, digest, Some(bytes)));
             if stored.is_err() {
-                // This member counts as one that holds it.
+                // The majority was counted including this member, which failed to store the blob.
                 self.transfers.confirmed.forget(&digest);
             }
             stored?;
@@ -149,8 +151,8 @@ impl Node {
         on_disk(&self.blobs, move |blobs| blobs.get(&digest.to_string())).await
     }
 
-    /// Returns once a majority of the voters holds the blob. With `bytes`, the caller stores it here at the same time; with
-    /// `None`, it is stored here already.
+    /// Sends the blob to the other voters, and returns once a majority holds it. If `bytes` is given, the
+    /// caller stores the blob locally at the same time. With `None`, the blob is already stored locally.
     async fn spread(self: &Arc<Self>, links: &Arc<Links>, digest: Hash, bytes: Option<Bytes>) -> Result<()> {
         let deadline = Instant::now() + SPREAD_DEADLINE;
         let running = self.running_by(deadline).await?;
@@ -227,7 +229,7 @@ impl Node {
     async fn fetch_from(&self, links: &Links, digest: &Hash, sources: &[Member]) -> Result<()> {
         let turn = {
             let mut fetching = lock(&self.transfers.fetching);
-            // Locks that no task uses.
+            // Drop the locks that no task uses.
             fetching.retain(|_, turn| Arc::strong_count(turn) > 1);
             fetching.entry(*digest).or_default().clone()
         };
@@ -245,7 +247,7 @@ impl Node {
         let mut problems = Vec::new();
         for source in sources {
             loop {
-                // Continues at the offset where the source before broke off.
+                // Resume at the offset where the previous source broke off.
                 let is_begun = !bytes.is_empty();
                 if let Err(problem) = receive(links, source, digest, &mut bytes).await {
                     problems.push(problem);
@@ -255,7 +257,8 @@ impl Node {
                 if on_disk(&self.blobs, move |blobs| blobs.put_sent(digest, &whole)).await? {
                     return Ok(());
                 }
-                // The damage may have come from an earlier source; then this source is asked for the whole blob.
+                // The digest does not match. If an earlier source sent part of the blob, the damage may be
+                // from there, so ask this source again for the whole blob.
                 if !is_begun {
                     problems.push(format!("`{}` sent something else", source.name));
                     break;
@@ -339,7 +342,7 @@ fn sources(running: &Running) -> Vec<Member> {
     others.into_iter().map(|(_, member)| member.clone()).collect()
 }
 
-/// Receives the rest of a blob; `bytes` has its beginning.
+/// Receives the rest of a blob and appends it to `bytes`, which holds the part that has already arrived.
 async fn receive(links: &Links, source: &Member, digest: &Hash, bytes: &mut Vec<u8>) -> Result<(), String> {
     let problem = |error: &dyn std::error::Error| format!("`{}`: {error}", source.name);
     let channel = links.channel(source).map_err(|error| problem(&error))?;

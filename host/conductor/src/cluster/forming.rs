@@ -1,25 +1,27 @@
-//! How a new disk becomes a member: it forms a cluster with other new ones, or joins an existing one.
+//! How a new disk becomes a member: it forms a cluster with other new disks, or joins an existing cluster.
 //!
 //! # Forming
-//! New members form a cluster without an operator. Each writes down the same first membership: the genesis ids of all listed
-//! members. Raft's election then makes one cluster of a majority of them. This is safe as long as no two disks act under the
-//! same genesis id. So before a new disk starts Raft, it says hello to all listed members. Each of them durably records the
-//! first incarnation that it hears for a name ([`crate::cluster::claims`]), and answers with it. The disk may act under the
-//! genesis id once a majority of the list, itself included, has recorded its incarnation. Two majorities have a member in
-//! common, and that member has recorded only one incarnation.
+//! New members form a cluster without an operator. Each one writes the same initial membership, which
+//! consists of the genesis ids of all listed members. Raft's election then turns a majority of them into one
+//! cluster. This is safe as long as no two disks act under the same genesis id. So before a new disk starts
+//! Raft, it sends a hello to all listed members. Each of them durably records the first incarnation that it
+//! sees for a name ([`crate::cluster::claims`]), and answers with that incarnation. The disk may act under
+//! the genesis id once a majority of the list, itself included, has recorded its incarnation. Any two
+//! majorities have a member in common, and that member has recorded only one incarnation.
 //!
-//! A majority would be enough, but a new member first waits for all, for as long as
-//! [`ClusterConfig::forming_grace`](crate::ClusterConfig::forming_grace). When a single member with data is scaled to three,
-//! the two new ones must not form a cluster of their own while the first restarts.
+//! A majority would be enough, but a new member first waits for all members, for up to
+//! [`ClusterConfig::forming_grace`](crate::ClusterConfig::forming_grace). This matters when a single member
+//! with data is scaled to three: the two new members must not form their own cluster while the first one
+//! restarts.
 //!
 //! # A lost disk
-//! If any member has recorded another incarnation for the name, that earlier disk was lost, and its log and votes with it.
-//! The new disk must not act under the genesis id. It joins under its own id, in place of the old disk
-//! ([`crate::cluster::members`]).
+//! If any member has recorded another incarnation for the name, that earlier disk was lost, together with its
+//! log and votes. The new disk must not act under the genesis id. It joins under its own id and replaces the
+//! old disk ([`crate::cluster::members`]).
 //!
 //! # An existing cluster
-//! If the membership contains the new disk's genesis id, the disk is only late: it starts Raft and receives the log.
-//! Otherwise it joins.
+//! If the membership contains the new disk's genesis id, the disk has merely started late. It starts Raft and
+//! receives the log. Otherwise it asks to join.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,7 +41,7 @@ use crate::raft::Member;
 
 /// How long one member may take to answer.
 const HELLO_DEADLINE: Duration = Duration::from_secs(2);
-/// Pause between two rounds of hellos; at random up to twice as long.
+/// The pause between two rounds of hellos. Random jitter makes it up to twice as long.
 const PAUSE: Duration = Duration::from_millis(150);
 
 /// How a new disk starts Raft.
@@ -53,26 +55,26 @@ pub(crate) enum Beginning {
     Joined(Uuid),
 }
 
-/// What a new disk should do, by what it has heard.
+/// The next action for a new disk, based on the replies that it has received.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Advice {
     Wait(String),
     Begin(Beginning),
-    /// Ask these members to join, for this reason.
+    /// Ask these members to admit this disk. The text gives the reason for joining.
     Join(Vec<Target>, &'static str),
 }
 
-/// What a new disk knows of itself and has heard.
+/// A new disk's own identity, and the replies that it has received.
 struct Situation<'a> {
     name: &'a MemberName,
     incarnation: Uuid,
-    /// The normal form of the list.
+    /// The peer list in its normalized form.
     list: String,
-    /// All that are listed.
+    /// The names of all listed members.
     listed: Vec<&'a MemberName>,
     /// The last answers of the others.
     heard: BTreeMap<MemberName, HelloReply>,
-    /// Whether it is enough to hear a majority.
+    /// Whether the grace period is over, so that replies from a majority are enough.
     is_grace_over: bool,
 }
 
@@ -162,7 +164,7 @@ pub(crate) async fn form(node: &Node, links: &Arc<Links>) -> Result<Beginning> {
         .peers
         .iter()
         .filter(|(other, _)| *other != name)
-        // Their ids are not known yet; a hello is for any disk with the name.
+        // The peers' ids are not known yet. A hello is addressed to whichever disk has the name.
         .map(|(other, address)| Target {
             id: 0,
             member: Member { name: other.to_string(), address: address.to_string() },
@@ -207,7 +209,8 @@ pub(crate) async fn form(node: &Node, links: &Arc<Links>) -> Result<Beginning> {
         situation.is_grace_over = begun.elapsed() >= links.config.forming_grace;
         match situation.advice() {
             Advice::Begin(beginning) => return Ok(beginning),
-            // Members that start together cannot connect at first.
+            // Suggest a blocked network only after the grace period, because members that start together
+            // cannot connect at first.
             Advice::Wait(what) if is_blocked && situation.is_grace_over => {
                 node.set_stage(MemberStage::Forming(format!("{what}; {BLOCKED}")));
             }
@@ -277,7 +280,7 @@ mod tests {
             self
         }
 
-        /// What `a` should do.
+        /// Returns the advice for member `a`.
         fn advice(&self) -> Advice {
             let situation = Situation {
                 name: &self.names[0],
@@ -318,7 +321,7 @@ mod tests {
         waits(&two().advice(), "waits for c");
         assert_eq!(two().after_grace().advice(), begin);
         assert_eq!(two().hears("c", OWN, None).advice(), begin);
-        // Another one may have written the first membership already.
+        // Another member may have written the initial membership already.
         assert_eq!(two().hears("c", OWN, cluster(false, &genesis(&["a", "b", "c"]))).advice(), begin);
     }
 

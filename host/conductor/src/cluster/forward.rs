@@ -1,7 +1,8 @@
-//! Hands commands to the leader. Those that arrive while requests are under way go together in the next one.
+//! Forwards commands to the leader. Commands that arrive while requests are in flight are batched into the
+//! next request.
 //!
-//! A request costs both members more than most commands do. So there are only a few requests at a time, and each carries all
-//! commands that have arrived.
+//! A request costs both members more than most commands do. So only a few requests are in flight at a time,
+//! and each carries all waiting commands.
 
 use std::sync::Arc;
 
@@ -14,7 +15,8 @@ use tokio::time::Instant;
 use crate::cluster::network::links::{AskError, Links, Question};
 use crate::cluster::network::wire::{self, MAX_PROPOSE_BYTES, ProposeReply, Target};
 
-/// Requests under way at a time. The leader commits one batch at a time; the others are on their way there or back.
+/// The most requests in flight. The leader commits one batch at a time, while the other requests or their
+/// replies are in transit.
 const MAX_UNDER_WAY: usize = 4;
 /// Commands in the queue. When it is full, callers wait.
 const MAX_WAITING: usize = 1024;
@@ -33,7 +35,7 @@ struct Forwarded {
 pub(crate) struct Forwarder(mpsc::Sender<Forwarded>);
 
 impl Forwarder {
-    /// Starts the task that sends them, in the name of this member.
+    /// Starts the task that forwards commands on behalf of this member.
     pub(crate) fn start(id: u64, links: Arc<Links>) -> Self {
         let (queue, waiting) = mpsc::channel(MAX_WAITING);
         tokio::spawn(run(id, links, waiting));
@@ -96,7 +98,8 @@ async fn send(id: u64, links: &Links, mut together: Vec<Forwarded>) {
         let all_gone = join_all(together.iter_mut().map(|one| one.answer.closed()));
         tokio::select! {
             replies = links.ask(id, &to, Class::Request, &question) => replies,
-            // All callers have given up on this leader. It may never answer, and the request must not keep its place.
+            // All callers have given up on this leader. It may never answer, so drop the request to free its
+            // slot.
             _ = all_gone => return,
         }
     };

@@ -1,11 +1,12 @@
-//! The member's identity: drawn when its disk is first written, and bound to that disk.
+//! The member's identity: generated when its disk is first written, and bound to that disk.
 //!
-//! A Raft member's id stands for its log. A new disk under an old name has another log, so it must have another id, or the
-//! cluster could count one member twice and split. So there are two kinds of ids:
+//! A Raft member's id identifies its log. A new disk under an old name has another log, so it must have
+//! another id, or the cluster could count one member twice and split. So there are two kinds of ids:
 //! - the *disk's id* is a hash of its incarnation, which is random. A disk that joins a cluster, or is alone, acts under it;
-//! - the *genesis id* of a name is a hash of the name. Members that form a cluster act under it, so that all of them can
-//!   write down the same first membership without having agreed on anything but the list of names. Only one disk may ever
-//!   act under a genesis id: the one whose incarnation a majority has recorded as the name's first ([`crate::cluster::claims`]).
+//! - the *genesis id* of a name is a hash of the name. Members that form a cluster act under it, so that all
+//!   of them can write the same initial membership after agreeing only on the list of names. Only one disk
+//!   may ever act under a genesis id: the one whose incarnation a majority has recorded as the name's first
+//!   ([`crate::cluster::claims`]).
 
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
@@ -33,12 +34,13 @@ const FORMAT: u32 = 1;
 pub struct Identity {
     /// Name for people; survives a change of disk.
     pub name: String,
-    /// Drawn when the disk was first written.
+    /// A random id, generated when the disk was first written.
     pub incarnation: Uuid,
     /// Id in the cluster: the disk's id, or the genesis id of the name if the disk has taken part in forming the cluster.
     /// Never 0.
     pub node_id: u64,
-    /// Drawn with the incarnation; becomes the cluster's id if this disk is the first to lead it.
+    /// A random id, generated together with the incarnation. It becomes the cluster's id if this disk is the
+    /// cluster's first leader.
     pub cluster: Uuid,
 }
 
@@ -74,8 +76,8 @@ impl Identity {
         Self { name: name.to_owned(), incarnation, node_id, cluster: Uuid::new_v4() }
     }
 
-    /// Reads the identity of the disk, or draws and writes one. A changed name is written too, but it is an error on a disk
-    /// that acts under the genesis id of its old name.
+    /// Reads the disk's identity, or generates and stores a new one. A changed name is stored too. Changing
+    /// the name is an error if the disk acts under the genesis id of its old name.
     pub(crate) fn load(store: &Store, name: &str) -> Result<Self> {
         let stored = Self::read(store)?;
         if let Some(identity) = &stored
@@ -138,7 +140,7 @@ impl Identity {
     }
 }
 
-/// The places in a data directory.
+/// The paths within a data directory.
 #[derive(Debug, Clone)]
 pub(crate) struct Layout {
     pub(crate) log: PathBuf,
@@ -165,13 +167,14 @@ impl Layout {
         Ok(layout)
     }
 
-    /// Marks a directory of format 1 as one of format 2, in which rows are compressed and references to blobs are counted. The
-    /// earlier version refuses it from then on.
+    /// Marks a directory of format 1 as format 2, in which rows are compressed and references to blobs are
+    /// counted. From then on, a release that reads only format 1 refuses the directory.
     pub(crate) fn upgrade(&self, dir: &Path) -> Result<()> {
         if marked(dir)? >= Some(DataFormat::V2) {
             return Ok(());
         }
-        // The rows are written anew beside the old ones. Without room for that, neither version could start.
+        // The conversion writes new rows beside the old ones. If it ran out of space, neither the old nor the
+        // new release could start.
         let (needed, free) = (self.state.metadata().map_or(0, |about| about.len()), Volume::of(dir)?.free);
         if free < needed {
             let (needed, free) = (needed >> 20, free >> 20);

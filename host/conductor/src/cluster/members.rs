@@ -1,8 +1,9 @@
-//! Who belongs to the cluster: joining, settling in, and leaving.
+//! Cluster membership: joining, becoming a voter, and leaving.
 //!
-//! Each member should be a voter at its own address. One that is not asks the leader again and again, and each time the
-//! leader takes it one step further:
-//! 1. It becomes a learner, which receives the log and has no vote. Refused while another member of this name answers.
+//! Each member should be a voter at its own address. Any other member keeps asking the leader, and each time
+//! the leader takes it one step further:
+//! 1. It becomes a learner, which receives the log and has no vote. This is refused while another member of
+//!    this name answers.
 //! 2. Once it has caught up with the log and holds every blob that its state names, it becomes a voter, in one change of the
 //!    membership (joint consensus). It takes the place of an earlier disk of its name, if there was one.
 //!
@@ -26,19 +27,20 @@ use crate::cluster::transfer::{self, Handed};
 use crate::error::{ConductorError, Result, chain};
 use crate::raft::{Member, Membership, StoredMembership};
 
-/// How long the leader may take to answer: it waits for commits, and for signs of life.
+/// How long the leader may take to answer a join request. It has to wait for commits, and to check whether an
+/// earlier member of that name is alive.
 const JOIN_DEADLINE: Duration = Duration::from_secs(20);
 /// How long a member may take to fetch all blobs that it lacks.
 const BACKFILL_DEADLINE: Duration = Duration::from_secs(600);
-/// Pause between two requests of a member that is not settled.
+/// The pause between two requests of a member that is not yet a voter at its own address.
 const PAUSE: Duration = Duration::from_millis(300);
 
-/// Whether the peer asks for itself.
+/// Returns whether the join request is for the peer that sent it.
 pub(crate) fn is_own(peer: &PeerIdentity, from: u64, join: &Join) -> bool {
     join.id == from && join.member.name == peer.name.as_str()
 }
 
-/// What this member asks the leader for.
+/// Builds this member's join request.
 fn request(node: &Node, links: &Links, is_ready: bool) -> Join {
     let id = node.identity().node_id;
     let member = Member { name: links.local.name().to_string(), address: links.address() };
@@ -77,12 +79,13 @@ async fn ask(links: &Links, join: &Join, target: &Target) -> Result<JoinReply, S
     links.ask(join.id, target, Class::Request, &question).await.map_err(|error| error.to_string())
 }
 
-/// Makes this member a voter at its own address, and keeps it one. Ends with Raft.
+/// Makes this member a voter at its own address, and keeps it that way. Returns when Raft stops.
 pub(crate) async fn settle(node: Arc<Node>, links: Arc<Links>) {
     let Some(running) = node.running() else { return };
     let mut metrics = running.raft.server_metrics();
     let mut is_ready = false;
-    // A new disk that was let in hears of older memberships first, which do not contain it, also after a restart.
+    // A newly admitted disk first receives older memberships that do not contain it, even after a restart.
+    // These do not mean that it was removed.
     let mut is_new = true;
     let waiting = match node.stage() {
         MemberStage::Member => {
@@ -97,7 +100,8 @@ pub(crate) async fn settle(node: Arc<Node>, links: Arc<Links>) {
             Standing::Settled => {
                 node.set_stage(MemberStage::Member);
                 if std::mem::take(&mut is_ready) && !hold_all(&node, &links).await {
-                    // Blobs that were named since the first check are on a majority of the old voters.
+                    // Any blob that the state has referred to since the first check is still on a majority of
+                    // the old voters.
                     tracing::warn!("blobs may be missing; they are fetched when they are needed");
                 }
             }
@@ -121,7 +125,7 @@ pub(crate) async fn settle(node: Arc<Node>, links: Arc<Links>) {
     }
 }
 
-/// How a member stands in a membership.
+/// A member's status in a membership.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Standing {
     /// No membership is known yet.
@@ -130,7 +134,7 @@ enum Standing {
     Settled,
     /// A learner, or at another address.
     Unsettled,
-    /// Not in it.
+    /// The member is not in the membership.
     Stranger,
 }
 
@@ -147,8 +151,8 @@ fn standing(membership: &StoredMembership, id: u64, address: &str) -> Standing {
     }
 }
 
-/// Applies what is committed by now and fetches every blob that it names. Returns whether all of them are here. It does not
-/// wait for what is committed meanwhile.
+/// Waits until everything committed so far is applied, then fetches every blob that the state refers to.
+/// Returns whether all those blobs are here. Does not wait for later commits.
 async fn hold_all(node: &Node, links: &Links) -> bool {
     fetch_missing(node, links).await == Some(0)
 }
@@ -164,7 +168,7 @@ pub(crate) async fn fetch_missing(node: &Node, links: &Links) -> Option<usize> {
         .ok()
 }
 
-/// Sends one request to the leader. Returns what is in the way, if anything is.
+/// Sends one join request to the leader. Returns the reason if the request did not succeed.
 async fn unsettled(node: &Arc<Node>, links: &Links, running: &Running, is_ready: bool) -> Option<String> {
     let join = request(node, links, is_ready);
     let Some(leader) = running.leader() else { return Some("no leader is known".to_owned()) };
@@ -179,7 +183,7 @@ async fn unsettled(node: &Arc<Node>, links: &Links, running: &Running, is_ready:
     }
 }
 
-/// The leader's side: takes a member one step further.
+/// Handles a join request on the leader, and advances the joining member by one step.
 pub(crate) async fn admit(node: &Node, join: &Join) -> JoinReply {
     let Some(running) = node.running() else { return JoinReply::NotLeader(None) };
     if !running.leads() {
@@ -240,8 +244,8 @@ fn has_caught_up(running: &Running, id: u64) -> bool {
     matched.is_some_and(|matched| metrics.last_log_index.unwrap_or_default() <= matched + CAUGHT_UP)
 }
 
-/// Refuses a new disk while another one of its name answers. The leader talks to each member with every heartbeat, so a live
-/// one is heard within this short wait.
+/// Refuses a new disk while another disk of the same name answers. The leader contacts each member with every
+/// heartbeat, so a short wait is enough to hear from a live one.
 async fn refuse_live(
     node: &Node,
     running: &Running,
@@ -313,11 +317,12 @@ async fn remove(node: &Node, running: &Running, name: &str) -> Result<(), String
     Ok(())
 }
 
-/// Has the other voters fetch the blobs that they lack, while a member that is to be removed still answers. A blob is on a majority
-/// of the voters, and after several removals none of those might be left.
+/// Makes the other voters fetch the blobs that they lack, while the member to be removed still answers. A
+/// blob is only guaranteed to be on a majority of the voters, and several removals could take away all its
+/// holders.
 ///
 /// # Errors
-/// If a voter still lacks more blobs than the member that is to be removed.
+/// If a voter still lacks more blobs than the member to be removed does.
 async fn copy_blobs_from(node: &Node, running: &Running, name: &str) -> Result<(), String> {
     let Ok(links) = node.links() else { return Ok(()) };
     let others: Vec<Target> =
@@ -327,7 +332,7 @@ async fn copy_blobs_from(node: &Node, running: &Running, name: &str) -> Result<(
     let asked =
         others.iter().map(|other| links.exchange::<Option<usize>>(running.id, other, Class::Bulk, &question));
     let (here, there) = tokio::join!(fetch_missing(node, links), futures::future::join_all(asked));
-    // A member of an earlier release does not say, and fetches a blob when it needs it.
+    // A member of an earlier release does not report missing blobs. It fetches a blob when it needs it.
     let there: Vec<Option<usize>> = there.into_iter().map(|missing| missing.ok().flatten()).collect();
     match (there[leaving], there.iter().chain([&here]).flatten().max()) {
         (Some(lost), Some(&missing)) if missing > lost => Err(format!(
@@ -338,7 +343,8 @@ async fn copy_blobs_from(node: &Node, running: &Running, name: &str) -> Result<(
     }
 }
 
-/// Voters that the change leaves out are removed from the cluster; they do not become learners.
+/// Changes the membership. Voters that the change leaves out are removed from the cluster, and do not become
+/// learners.
 async fn change(running: &Running, members: ChangeMembers<u64, Member>) -> Result<(), String> {
     running.raft.change_membership(members, false).await.map(drop).map_err(|error| error.to_string())
 }
@@ -365,8 +371,8 @@ impl Node {
             };
             match reply {
                 ChangeReply::Done => {
-                    // The change is done. This waits until it can be seen on this member too: once Raft's loop answers
-                    // another question, it has updated the metrics.
+                    // The change is committed. Wait until it is visible on this member too. Raft's loop has
+                    // updated the metrics by the time it answers another request.
                     let _ = self.linearize().await;
                     let _ = running.raft.with_raft_state(|_| ()).await;
                     return Ok(());

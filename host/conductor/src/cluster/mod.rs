@@ -1,12 +1,12 @@
-//! A member among others.
+//! The code that makes a conductor a member of a cluster.
 //!
-//! - `config`, `peers`: how it is set up; `node`: what the parts of a running member share.
-//! - `identity`, `claims`: who a member is; `forming`: how a new disk becomes one; `members`: joining, settling in, leaving;
-//!   `rejoin`: coming back after a removal.
+//! - `config`, `peers`: a member's configuration; `node`: what the parts of a running member share.
+//! - `identity`, `claims`: a member's identity; `forming`: how a new disk becomes one; `members`: joining,
+//!   becoming a voter, leaving; `rejoin`: coming back after a removal.
 //! - `network`: requests to other members; `service`, `receiving`: answers to theirs.
 //! - `election`: when a member stands for election; `duties`: what the leader must do; `transfer`: handing leadership over.
 //! - `commit`, `forward`, `propose`: commands, on any member and in batches; `reads`, `read_index`: linearizable reads.
-//! - `switch`: going over to a later data format once all members read it.
+//! - `switch`: switching to a later data format once all members read it.
 //! - `fetch`, `transfers`: blobs between members.
 //! - `steps`, `worker`: attempts at steps that the leader leases to others.
 

@@ -39,7 +39,7 @@ pub(crate) enum MemberStage {
 }
 
 impl MemberStage {
-    /// What keeps the member from taking part.
+    /// Returns the reason why the member is not taking part in the cluster, or `None` if it is.
     pub(crate) fn obstacle(&self) -> Option<String> {
         match self {
             Self::Forming(what) => Some(format!("forming the cluster: {what}")),
@@ -53,7 +53,7 @@ impl MemberStage {
     }
 }
 
-/// What exists once Raft has started.
+/// The parts of a member that exist once Raft has started.
 pub(crate) struct Running {
     pub(crate) id: u64,
     pub(crate) raft: Raft,
@@ -62,7 +62,8 @@ pub(crate) struct Running {
     pub(crate) rounds: ReadIndex,
     /// Sends commands to the leader. `None` for a single member.
     pub(crate) forwarder: Option<Forwarder>,
-    /// Background tasks. They end when this is dropped, since they hold Raft and the log's file.
+    /// Background tasks. Dropping the set aborts them, which releases the Raft handle and the log file that
+    /// they hold.
     pub(crate) _tasks: JoinSet<()>,
 }
 
@@ -85,8 +86,8 @@ pub(crate) struct Node {
     pub(crate) must_rejoin: SetOnce<()>,
     /// Held during every change of the membership, so that changes do not overlap.
     pub(crate) changing_members: tokio::sync::Mutex<()>,
-    /// Write-locked while blobs are swept away, read-locked by a backup, which needs all blobs that its copy of the state
-    /// names.
+    /// A lock that keeps blob sweeps and backups apart. A sweep takes the write lock. A backup takes a read
+    /// lock, because it needs all blobs that its copy of the state refers to.
     pub(crate) sweeping: Arc<tokio::sync::RwLock<()>>,
 }
 
@@ -139,7 +140,7 @@ impl Node {
                     let now = state == ServerState::Leader;
                     std::mem::replace(there, now) != now
                 });
-                // Ends with Raft.
+                // The channel closes when Raft stops.
                 if metrics.changed().await.is_err() {
                     break;
                 }
@@ -151,10 +152,10 @@ impl Node {
         }
     }
 
-    /// Waits for Raft.
+    /// Waits until Raft has started.
     ///
     /// # Errors
-    /// When it has not started by then; says why.
+    /// If Raft has not started by the deadline. The error gives the reason.
     pub(crate) async fn running_by(&self, deadline: Instant) -> Result<&Running> {
         let _ = timeout_at(deadline, self.running.wait()).await;
         self.joined()
@@ -176,7 +177,7 @@ impl Node {
         self.running.wait().await
     }
 
-    /// Tells whether this member leads, and every change of it.
+    /// Returns a watch channel that reports whether this member is the leader.
     pub(crate) fn leads(&self) -> watch::Receiver<bool> {
         self.leads.subscribe()
     }
@@ -213,8 +214,8 @@ impl Running {
         self.raft.metrics().borrow().clone()
     }
 
-    // These methods read the server metrics, the kind that their callers wait for: openraft updates its three kinds one
-    // after the other.
+    // These methods read the server metrics, because their callers wait for changes of those metrics.
+    // openraft updates its three kinds of metrics one after another, so the other kinds may disagree.
     pub(crate) fn membership(&self) -> Arc<StoredMembership> {
         self.raft.server_metrics().borrow().membership_config.clone()
     }
@@ -228,10 +229,10 @@ impl Running {
         self.raft.metrics().borrow().running_state.as_ref().err().map(ToString::to_string)
     }
 
-    /// Waits until Raft has stopped by itself; says why.
+    /// Waits until Raft stops by itself, and returns the reason.
     pub(crate) async fn failed(&self) -> String {
         let mut metrics = self.raft.metrics();
-        // An error says that it has stopped, too.
+        // A closed channel also means that Raft has stopped.
         let _ = metrics.wait_for(|metrics| metrics.running_state.is_err()).await;
         self.has_stopped().unwrap_or_else(|| "consensus has ended".to_owned())
     }
@@ -279,7 +280,7 @@ impl Running {
     }
 }
 
-/// A random part of a duration, so that members do not act at the same moment.
+/// Returns a random duration up to `upto`, so that members do not act at the same moment.
 pub(crate) fn jitter(upto: Duration) -> Duration {
     // A random UUID's first half is as random as is needed here.
     let random = uuid::Uuid::new_v4().as_u64_pair().0 >> 32;

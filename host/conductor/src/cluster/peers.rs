@@ -8,7 +8,7 @@ use inquisitor_peer::{Address, MemberName};
 
 use crate::error::{ConductorError, Result};
 
-/// Members that a list may have. Raft works best with three, five or seven.
+/// The most members in a list. Raft works best with three, five or seven.
 pub const MAX_PEERS: usize = 64;
 
 /// Names and addresses of members: `host:port` or `name=host:port`, separated by commas. Without a name the first label of

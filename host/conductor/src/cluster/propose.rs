@@ -13,19 +13,21 @@ use crate::cluster::network::wire::ProposeReply;
 use crate::command::logged::is_round;
 use crate::raft::{Batch, COMMAND_FORMAT, Member, Raft, TypeConfig};
 
-/// Commands in the queue for the next batch. When it is full, callers wait; this bounds memory under load.
+/// The most commands that are queued for the next batch. When the queue is full, callers wait, which bounds
+/// memory under load.
 const MAX_WAITING: usize = 4096;
-/// Commands in one batch. They share the latency of one transaction.
+/// The most commands in one batch. They are all committed in one transaction.
 const MAX_BATCH: usize = 512;
 /// Bytes from which a batch is full; the command that reaches this size still goes in. Keeps log entries small enough to
 /// send quickly.
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
-/// Drivers propose the rounds of all inquiries at the same moments. A batch that begins with a round waits until no command has
-/// arrived for this long, and at most five times as long.
+/// How long a batch waits for more commands if it begins with a round. Drivers propose the rounds of all
+/// inquiries at the same moments, so waiting collects them into one batch. The wait ends when no command has
+/// arrived for this long, or after five times this long in total.
 const LINGER: std::time::Duration = std::time::Duration::from_millis(2);
 
-/// What became of a committed command.
+/// The result of a committed command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Committed {
     /// Index of its log entry.
@@ -33,7 +35,7 @@ pub(crate) struct Committed {
     pub(crate) applied: Applied,
 }
 
-/// Why a command got no answer. It may be committed all the same.
+/// The reason why a command got no answer. The command may still be committed.
 type NotNow = String;
 /// Where the answer of one command goes.
 type ReplySender = oneshot::Sender<Result<Committed, NotNow>>;
@@ -45,8 +47,8 @@ struct Command {
 
 /// Takes commands in and commits them in batches.
 pub(crate) struct Proposer {
-    /// Held while a batch is being committed. Only one at a time: two would compete for the disk and the processors, and
-    /// each command costs less in a larger batch.
+    /// Held while a batch is being committed. Only one batch is committed at a time, because two would
+    /// compete for the disk and the processors, and a larger batch costs less per command.
     gate: Arc<Mutex<()>>,
     queue: parking_lot::Mutex<Option<mpsc::Sender<Command>>>,
     task: parking_lot::Mutex<Option<JoinHandle<()>>>,
@@ -60,8 +62,8 @@ impl Proposer {
         Self { gate, queue: parking_lot::Mutex::new(Some(queue)), task: parking_lot::Mutex::new(Some(task)) }
     }
 
-    /// Commits an encoded change and returns its result. A caller that stops waiting before the change is in a batch
-    /// withdraws it.
+    /// Commits an encoded change and returns its result. If the caller stops waiting before the change is in
+    /// a batch, the change is withdrawn.
     pub(crate) async fn propose(&self, change: Bytes) -> Result<Committed, NotNow> {
         let queue = self.queue.lock().clone();
         let closed = || "the conductor is shut down".to_owned();
@@ -132,7 +134,7 @@ async fn run(raft: Raft, mut waiting: mpsc::Receiver<Command>, gate: Arc<Mutex<(
                 },
                 Err(problem) => Err(problem.clone()),
             };
-            // A receiver that has gone no longer wants its answer.
+            // Sending fails only if the caller has stopped waiting.
             let _ = answer.send(committed);
         }
     }
@@ -152,7 +154,7 @@ pub(crate) async fn commit(raft: &Raft, batch: Batch) -> Result<ClientWriteRespo
         },
         // openraft may never answer for an entry that a later leader has overwritten.
         _ = office.wait_for(|office| office.vote != vote) => {
-            // It complains if nobody receives an answer that comes after all.
+            // Keep the receiver alive, because openraft complains if a late answer has no receiver.
             tokio::spawn(written);
             Err("the leader has changed".to_owned())
         }

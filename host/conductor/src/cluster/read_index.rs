@@ -1,8 +1,10 @@
-//! Finds the log index that must be applied before a read, so that the read sees all that was committed before it began.
+//! Finds the log index that must be applied before a read, so that the read sees everything that was
+//! committed before it began.
 //!
-//! The leader asks a majority whether it still leads. If so, all that was committed before is at or below the index that it
-//! returns. Other members ask the leader for the index. On every member, readers that come while a round is under way share
-//! the next one. So neither the number of rounds nor that of requests to the leader grows with the number of readers.
+//! The leader asks a majority to confirm that it still leads. If they do, every earlier commit is at or below
+//! the index that the leader returns. Followers ask the leader for the index. On every member, readers that
+//! arrive during one such round share the next round. So neither the number of rounds nor the number of
+//! requests to the leader grows with the number of readers.
 
 use std::sync::Arc;
 
@@ -14,7 +16,7 @@ use crate::cluster::network::links::{Links, Question};
 use crate::cluster::network::wire::{self, ReadIndexReply, Target};
 use crate::raft::Raft;
 
-/// Readers that wait for the next round; more wait until there is room.
+/// The most readers that are queued for the next round. Further readers wait for room in the queue.
 const MAX_WAITING: usize = 4096;
 /// How long the leader may take to answer, in election timeouts. Other readers wait for the end of the round, so a leader
 /// that is cut off must not hold it up until their deadlines.
@@ -23,7 +25,7 @@ const ANSWER_WITHIN: u32 = 2;
 /// Finds the index for many readers at once.
 pub(crate) struct ReadIndex {
     waiting: mpsc::Sender<oneshot::Sender<ReadIndexReply>>,
-    /// Held while this member asks a majority to confirm it.
+    /// Held while this member asks a majority to confirm its leadership.
     gate: Arc<Mutex<()>>,
 }
 
@@ -38,7 +40,7 @@ impl ReadIndex {
             while queue.recv_many(&mut readers, MAX_WAITING).await > 0 {
                 let answer = round(id, &raft, links.as_deref(), &own_gate).await;
                 for reader in readers.drain(..) {
-                    // One that has gone needs no answer.
+                    // Sending fails only if the reader has stopped waiting.
                     let _ = reader.send(answer.clone());
                 }
             }
@@ -60,7 +62,7 @@ impl ReadIndex {
     }
 }
 
-/// The leader asks a majority to confirm it; any other member asks the leader.
+/// Runs one round. The leader asks a majority to confirm its leadership, and a follower asks the leader.
 async fn round(id: u64, raft: &Raft, links: Option<&Links>, gate: &Mutex<()>) -> ReadIndexReply {
     if let (Some(links), Some(leader)) = (links, Target::leader(raft).filter(|leader| leader.id != id)) {
         return ask(id, raft, links, &leader).await;

@@ -1,7 +1,7 @@
 //! Receives snapshots from the leader, piece by piece.
 //!
-//! openraft purges the log as soon as it hears of a snapshot. So the whole snapshot has a name on the disk before that
-//! ([`crate::state::snapshot`]).
+//! openraft purges the log as soon as it is given a snapshot. So the complete snapshot is first stored on
+//! disk under its final name ([`crate::state::snapshot`]).
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -17,13 +17,14 @@ use crate::state::snapshot;
 use crate::storage::blocking::blocking;
 use crate::storage::volume::Volume;
 
-/// After this long without a piece, the rest is not expected any more.
+/// A transfer counts as abandoned after this long without a piece.
 const STALLED: Duration = Duration::from_secs(60);
 
 /// Receives one snapshot at a time.
 pub(crate) struct Receiver {
     snapshots: PathBuf,
-    /// The pieces so far, and their bytes. The snapshot's hash shows whether they belong together.
+    /// The file with the pieces received so far, and its length. The snapshot's hash later shows whether the
+    /// pieces belong together.
     under_way: Mutex<Option<(NamedTempFile, u64)>>,
 }
 
@@ -33,7 +34,8 @@ impl Receiver {
         Self { snapshots, under_way: Mutex::new(None) }
     }
 
-    /// Deletes the pieces of a snapshot whose sender has stopped, as a leader that died does.
+    /// Deletes a partly received snapshot whose sender has stopped sending, for example because the leader
+    /// died.
     pub(crate) fn forget_stalled(&self) {
         let is_stalled = |(draft, _): &mut (NamedTempFile, u64)| {
             let written = draft.as_file().metadata().and_then(|file| file.modified());
@@ -64,7 +66,8 @@ impl Receiver {
                 }
                 _ => return Err(ConductorError::Cluster("a piece of the snapshot is missing".into())),
             };
-            // Once the log is purged, the member cannot start without this snapshot. Its rows take more room in the file.
+            // Check for room now, because once the log is purged the member cannot start without installing
+            // this snapshot. The rows take more space in the state file than in the snapshot.
             if !Volume::of(&dir)?.has_room_for_accepted(2 * piece.offset) {
                 let problem = "this member's volume has no room for the state of the others; enlarge it";
                 return Err(ConductorError::Cluster(problem.into()));

@@ -1,8 +1,9 @@
-//! Lets a member that starts on the disk of a removed member join again.
+//! Lets a host that starts on the disk of a removed member join the cluster again.
 //!
-//! The id of a removed member never returns, so the disk must become a new one: its log and state are deleted. That happens only if
-//! a leader with a majority says that the member is gone, and only at the start. A member that is removed while it runs stays out,
-//! or no removal would last. Blobs are kept, since they are checked against their digests.
+//! The id of a removed member is never reused, so the disk must get a new identity, and its log and state are
+//! deleted. That happens only at startup, and only if a leader with a majority confirms that the member was
+//! removed. A member that is removed while it runs stays out, because otherwise no removal would last. Blobs
+//! are kept, since they are checked against their digests.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +25,8 @@ const DEADLINE: Duration = Duration::from_secs(2);
 /// The pause between two rounds of questions.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// Asks the cluster until it says whether this member still belongs to it. If not, marks the disk and has the member opened again.
+/// Polls the cluster until it is known whether this member still belongs to it. If the member was removed,
+/// marks the disk for clearing and signals that the conductor must be reopened.
 ///
 /// # Errors
 /// If the disk cannot be marked.
@@ -40,7 +42,7 @@ pub(crate) async fn check(node: &Arc<Node>, links: &Links, layout: Layout) -> Re
     let mark =
         move || std::fs::File::create(&layout.rejoin).map_err(ConductorError::io("write", &layout.rejoin));
     blocking(mark).await?;
-    // Fails only if it is set.
+    // This fails only if the flag is already set.
     let _ = node.must_rejoin.set(());
     Ok(())
 }
@@ -60,7 +62,8 @@ async fn is_listed(node: &Node, running: &Running, links: &Links) -> Option<bool
     None
 }
 
-/// The members that another member knows, if that one leads a majority of this member's cluster.
+/// Returns the membership that `other` reports, but only if `other` is the confirmed leader of this member's
+/// cluster.
 async fn members_of_leader(running: &Running, links: &Links, other: Member) -> Option<Vec<Target>> {
     let cluster = links.local.cluster()?;
     let hello = Hello { list: links.config.peers.to_string() };
@@ -70,7 +73,8 @@ async fn members_of_leader(running: &Running, links: &Links, other: Member) -> O
         Some(reply.established.filter(|known| known.cluster == Some(cluster))?.members)
     };
     let id = members().await?.into_iter().find(|member| member.member.name == unknown.member.name)?.id;
-    // Only a leader that a majority confirms has a read index. Its members are asked for again, now that they are known to be current.
+    // Only a leader that a majority confirms can return a read index. After that confirmation, ask for its
+    // members again, because they are now known to be current.
     let (leader, question) =
         (Target { id, ..unknown.clone() }, Question::new(wire::READ_INDEX, &(), DEADLINE));
     links.exchange::<ReadIndexReply>(running.id, &leader, Class::Request, &question).await.ok()?.ok()?;
@@ -83,7 +87,7 @@ pub(crate) fn clear_if_marked(dir: &std::path::Path, layout: &Layout) -> Result<
         return Ok(());
     }
     let clear = || {
-        // The mark must outlast the files.
+        // Sync first, so that the marker is durable before any file is deleted.
         sync_dir(dir)?;
         none_if_missing(std::fs::remove_file(&layout.log))?;
         none_if_missing(std::fs::remove_file(&layout.state))?;

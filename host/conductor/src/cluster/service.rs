@@ -1,4 +1,4 @@
-//! Answering other members.
+//! Handles requests from other members.
 
 use std::sync::Arc;
 
@@ -19,14 +19,14 @@ use crate::cluster::{steps, switch};
 use crate::command::logged::Logged;
 use crate::raft::TypeConfig;
 
-/// Answers for a member of a cluster.
+/// The request handler of a cluster member.
 pub(crate) struct Service {
     node: Arc<Node>,
     links: Arc<Links>,
     snapshots: Arc<Receiver>,
 }
 
-/// What became of a request: the answer's body, or why there is none.
+/// The result of a request: the body of the answer, or a refusal.
 type HandlerResult = Result<Payload, Response>;
 
 impl Service {
@@ -36,7 +36,8 @@ impl Service {
 
     async fn answer(&self, peer: &PeerIdentity, request: Request) -> HandlerResult {
         let path = request.path;
-        // A new disk reports why it may not join, but not why a hello failed.
+        // Do not refuse an outdated peer's hello. A new disk reports why a join was refused, but not why a
+        // hello failed.
         if path != wire::HELLO
             && let Some(problem) = switch::refusal(&self.node, peer)
         {
@@ -85,7 +86,7 @@ impl Service {
                         .await,
                 )
             }
-            // Only the leader answers: others would ask on, perhaps in a circle.
+            // Only the leader answers. A follower would forward the request, possibly in a circle.
             wire::READ_INDEX if running.leads() => encode(&running.rounds.index().await),
             wire::READ_INDEX => encode(&wire::ReadIndexReply::Err("the leader has changed".to_owned())),
             // A change of the membership takes several steps, and must go on even if the asking member gives up.
@@ -127,7 +128,8 @@ impl Service {
                 let problem = format!("this member belongs to the cluster {ours}, not to {theirs}");
                 return Err(Response::refuse(Refusal::Invalid, problem));
             }
-            // A member may not know the cluster's id yet: a new leader must commit the id before it knows it.
+            // A sender without a cluster id is accepted if it is a member or asks to join. A member may not
+            // know the id yet, because a new leader must first commit it.
             (None, Some(ours)) if path != wire::JOIN && !self.is_member(head.from) => {
                 let problem = format!("`{}` is no member of the cluster {ours}", peer.name);
                 return Err(Response::refuse(Refusal::Invalid, problem));
@@ -169,7 +171,7 @@ impl Service {
         let (piece, data): (SnapshotPiece, _) =
             postcard::take_from_bytes(bytes).map_err(|error| invalid(&error.to_string()))?;
         let (raft, snapshots, data) = (running.raft.clone(), self.snapshots.clone(), data.to_vec());
-        // In a task, so that no other snapshot takes this one's place before it is installed.
+        // Run this in its own task, so that no other snapshot replaces this one before it is installed.
         let taken = tokio::spawn(async move { snapshots.take(&raft, piece, data).await });
         let vote = taken.await.map_err(|error| failed(&error))?.map_err(|error| failed(&error))?;
         self.links.contacts.heard_leader();
@@ -196,7 +198,7 @@ impl Handler for Service {
 
 /// Commits a command of another member.
 async fn propose(node: &Node, running: &Running, command: Bytes) -> ProposeReply {
-    // All members apply what this one accepts.
+    // Check the command first, because every member will apply whatever this member accepts.
     match Logged::decode(&command).and_then(|logged| logged.check().map(|()| logged.proposal.is_new_work())) {
         Ok(true) if let Some(obstacle) = node.blobs.obstacle() => ProposeReply::NotNow(obstacle),
         Ok(_) => running.proposer.propose_for(command).await,
@@ -204,7 +206,7 @@ async fn propose(node: &Node, running: &Running, command: Bytes) -> ProposeReply
     }
 }
 
-/// Does all of the work, even if the asking member no longer waits for the answer.
+/// Runs the work in its own task, so that it completes even if the requesting member stops waiting.
 async fn whole<T: Serialize + Send + 'static>(
     work: impl Future<Output = T> + Send + 'static,
 ) -> HandlerResult {

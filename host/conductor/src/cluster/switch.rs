@@ -1,13 +1,15 @@
-//! Switching a cluster to a later data format.
+//! Switches a cluster to a later data format.
 //!
-//! A member announces the newest format that it reads in the handshake of every connection, as its newest protocol version.
-//! When a command needs a later format than the cluster has, the leader asks every member at that moment, learners too.
-//! Announcements are never stored, so a member that was rolled back counts as what it runs now. If all members read the
-//! format, the leader commits the switch: a log entry without commands that has the format's number. Only then is the command
-//! proposed, so it follows the switch in every log.
+//! In the handshake of every connection, a member announces the newest format that it reads, as its newest
+//! protocol version. When a command needs a later format than the cluster has, the leader asks every member
+//! at that moment, including learners. Announcements are never stored, so a member that was rolled back is
+//! judged by the release that it runs now. If all members read the format, the leader commits the switch,
+//! which is a log entry with the format's number and no commands. The command is proposed only after that, so
+//! it follows the switch in every log.
 //!
-//! A member can still be rolled back between its answer and the switch. An older program stops at that log entry, and so never
-//! applies a command that it would misread. Members that have switched refuse its requests and do not connect to it.
+//! A member can still be rolled back between its answer and the switch. An older program stops at the switch
+//! entry, so it never applies a command that it would misread. Members that have switched refuse its requests
+//! and do not connect to it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -78,7 +80,7 @@ impl Node {
 async fn ask_leader(links: &Links, running: &Running, leader: &Target, format: DataFormat) -> SwitchReply {
     let question = Question::new(wire::SWITCH_FORMAT, &format, COMMIT_TIMEOUT);
     links.exchange(running.id, leader, Class::Request, &question).await.unwrap_or_else(|error| match error {
-        // A leader that does not know this request is of the release before it.
+        // A leader that does not know this request runs a release that reads only data format 2.
         AskError::Peer(error)
             if matches!(error.kind(), ErrorKind::Remote { refusal: Refusal::UnknownPath, .. }) =>
         {
@@ -91,7 +93,8 @@ async fn ask_leader(links: &Links, running: &Running, leader: &Target, format: D
 /// The leader's side: commits the switch if every member reads the format.
 pub(crate) async fn switch(node: &Node, running: &Running, format: DataFormat) -> SwitchReply {
     let not_now = |why: &str| SwitchError::NotNow(why.to_owned());
-    // A new leader may not have applied an earlier switch yet, and that one holds whether or not all members answer now.
+    // Catch up first. A new leader may not have applied an earlier switch yet, and that switch is valid even
+    // if some members do not answer now.
     node.linearize().await.map_err(|error| not_now(&error.to_string()))?;
     if node.format() >= format {
         return Ok(());
@@ -153,8 +156,8 @@ pub(crate) fn refusal(node: &Node, peer: &PeerIdentity) -> Option<String> {
         .then(|| format!("the cluster has data format {format}; {}", too_old(peer.name.as_str(), newest)))
 }
 
-/// Keeps this member from connecting to members that do not read the cluster's format. Such a member then hears no leader,
-/// is not ready, and reports the [`refusal`]. Never returns.
+/// Prevents this member from connecting to members that cannot read the cluster's format. Such an outdated
+/// member then hears from no leader, is not ready, and reports the [`refusal`]. Never returns.
 pub(crate) async fn shun_older(node: Arc<Node>, links: Arc<Links>) {
     let mut format = node.published.format.subscribe();
     loop {

@@ -1,10 +1,12 @@
-//! Handing leadership over.
+//! Transfers the leadership to another member.
 //!
-//! openraft can do this only by an election, and members refuse to vote for another one within an election timeout of
-//! hearing their leader. The leader hears no other, so it can vote one election timeout after its own election. With up to
-//! three voters, its vote and the successor's are a majority, and the change takes two round trips. In larger clusters the
-//! leader stops its heartbeats, and the successor stands as soon as the others may vote, which is before they would stand
-//! themselves. Meanwhile nothing is proposed: the successor must have the whole log.
+//! openraft can do this only through an election, and a member refuses to vote for a new candidate within an
+//! election timeout of hearing from its leader. The leader itself hears from no other leader, so it can vote
+//! once an election timeout has passed since its own election. With up to three voters, the votes of the
+//! leader and the successor are a majority, and the transfer takes two round trips. In a larger cluster the
+//! leader stops its heartbeats. The successor then stands for election as soon as the others may vote, which
+//! is before they would stand themselves. Nothing is proposed during the transfer, because the successor must
+//! have the whole log.
 
 use std::time::Duration;
 
@@ -22,7 +24,7 @@ use crate::raft::Raft;
 const DEADLINE: Duration = Duration::from_secs(5);
 /// Added to the election timeout, so that the leader certainly votes for the successor.
 const MARGIN: Duration = Duration::from_millis(20);
-/// Voters among whom the leader and its successor are a majority.
+/// The most voters for which the leader and its successor together are a majority.
 const SMALL_CLUSTER: usize = 3;
 
 /// Where leadership went.
@@ -40,7 +42,7 @@ pub(crate) async fn transfer(node: &Node, running: &Running, to: Option<&str>) -
     if to == Some(links.local.name().as_str()) {
         return Ok(Handed::Over);
     }
-    // Without a majority, another change holds this lock for ever.
+    // Use a timeout, because without a majority another membership change would hold this lock for ever.
     let Ok(_changing) = timeout(DEADLINE, node.changing_members.lock()).await else {
         return Err("another change of the members is under way; try again later".to_owned());
     };
@@ -65,8 +67,8 @@ fn successor(running: &Running, to: Option<&str>) -> Result<Target, String> {
     }
 }
 
-/// Stops the leader's heartbeats until it is dropped, however the hand-over ends. Reads wait too, because the others would take the
-/// leader's question about a read for a heartbeat.
+/// A guard that stops the leader's heartbeats until it is dropped, however the transfer ends. Reads wait too,
+/// because followers would treat the leader's read confirmation as a heartbeat.
 struct Silence<'r> {
     raft: &'r Raft,
     _reads: MutexGuard<'r, ()>,

@@ -1,4 +1,4 @@
-//! Limits on the transfer of blobs between members, and what finished transfers have shown.
+//! Limits on blob transfers between members, and the record of which blobs a majority holds.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use tokio::sync::Semaphore;
 pub(crate) const MAX_TRANSFERS: usize = 8;
 /// Blobs that are sent to one member at a time, so that a slow one does not keep many waiting in memory.
 const MAX_GIVEN: usize = 64;
-/// Transfers under way, and what is known from those that are over.
+/// The transfers in progress, and the results of finished ones.
 pub(crate) struct Transfers {
     pub(crate) places: Semaphore,
     /// A lock for each blob that is being fetched, on which others wait.

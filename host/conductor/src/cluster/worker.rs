@@ -14,6 +14,8 @@ impl Slot {
         *self.0.lock() = Some(Arc::downgrade(worker));
     }
 
+    /// Returns the worker.
+    ///
     /// # Errors
     /// If there is no worker.
     pub(crate) fn worker(&self) -> Result<Arc<dyn Worker>, String> {

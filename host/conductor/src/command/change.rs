@@ -1,13 +1,15 @@
-//! Commands as the log stores them, and their conversion from the engine's.
+//! Commands as the log stores them, and their conversion from the engine's commands.
 //!
-//! Plans, records, findings and policies are only stored when a command is applied, not read. They are JSON that the
-//! proposer makes once and all members keep byte for byte. So their digests are the same on every member, whatever version
-//! it runs. It is JSON because those types are tagged enums and free-form parameters, which need a self-describing format;
-//! measured on a plan of a thousand steps, CBOR was 27 % smaller and took 1.7 times as long to write and read back. What
-//! members need to apply a command is beside the JSON, in typed fields, as postcard. Readings that are not finite have no
-//! JSON; such a command is refused before it is proposed.
+//! Applying a command stores its plans, records, findings and policies without reading them. The proposer
+//! encodes them as JSON once, and all members keep that JSON byte for byte. So their digests are the same on
+//! every member, whatever version it runs. JSON is used because those types are tagged enums and free-form
+//! parameters, which need a self-describing format. On a plan of a thousand steps, CBOR was 27 % smaller but
+//! took 1.7 times as long to write and read back. The values that members need in order to apply a command
+//! are stored beside the JSON, as typed fields in postcard. JSON cannot represent readings that are not
+//! finite, so such a command is refused before it is proposed.
 //!
-//! A change of these types needs a new data format, and an arm in [`Command::format`] for the commands that use it.
+//! A change of these types needs a new data format, and an arm in [`Command::format`] for the commands that
+//! use it.
 
 use bytes::Bytes;
 use inquisitor_journal::lineage::{LineageChange, Takeover};
@@ -27,18 +29,19 @@ use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
 use crate::storage::encoding::encode;
 
-/// Bytes of one encoded command. A plan of ten thousand steps has about four million; an entry is held in memory and sent
-/// to every member as a whole.
+/// The most bytes of one encoded command. A plan of ten thousand steps has about four million. The limit
+/// exists because a log entry is held in memory and sent to every member as a whole.
 pub const MAX_COMMAND_BYTES: usize = 32 << 20;
 
-/// What is proposed: a change, the decision that allowed it, or both. Both are recorded together or not at all.
+/// A proposal for the log: a change, an access decision, or both. A change and its decision are recorded
+/// together or not at all.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Proposal {
-    /// A change that nobody had to allow.
+    /// A change that needed no authorization.
     Plain(Change),
-    /// A change that somebody was allowed to make.
+    /// A change together with the access decision that allowed it.
     Authorized(Access, Change),
-    /// A decision that changes nothing.
+    /// An access decision without a change.
     Decided(Access),
     /// Gives the cluster this id, unless it has one. Not in the ledger, which is about inquiries and not about hosts.
     SetClusterId(Uuid),
@@ -182,7 +185,7 @@ pub(crate) enum Change {
 }
 
 impl Proposal {
-    /// Converts a command and checks that it can be kept: applying must never fail.
+    /// Converts a command and validates it, because applying a command must never fail.
     pub(crate) fn from_command(command: Command) -> Result<Self> {
         let proposal = match command {
             Command::Authorized { access, change } => {
@@ -334,7 +337,7 @@ impl Change {
         })
     }
 
-    /// When it was made, as its proposer says; nanoseconds since the Unix epoch.
+    /// Returns the time of the change according to its proposer.
     pub(crate) fn at(&self) -> Timestamp {
         match self {
             Self::Record { facts, .. } => facts.ended,

@@ -11,17 +11,18 @@ use crate::command::facts::{RecordFacts, TenantFacts};
 use crate::command::key::KeyFacts;
 use crate::error::{ConductorError, Result};
 
-/// Bytes of an inquiry's id; part of every key.
+/// The most bytes of an inquiry's id, which is part of every storage key.
 pub const MAX_INQUIRY_ID_BYTES: usize = 64;
-/// Reports of one inquiry, and its basis; all are named in one ledger entry.
+/// The most artifacts of one inquiry: its reports and its basis. They are all listed in one ledger entry.
 pub const MAX_ARTIFACTS: usize = inquisitor_manifest::MAX_REPORTS + 1;
-/// Bytes of rows that are pushed at once: they are a part of the log, and sent to every member.
+/// The most bytes of rows in one push. The rows become part of the log and are sent to every member.
 pub const MAX_PUSH_BYTES: usize = 1 << 20;
 /// Bytes of a tenant's name.
 const MAX_TENANT_BYTES: usize = 63;
-/// Bytes of names that are part of a key: a plugin's name and version, a key's id.
+/// The most bytes of a name that is part of a storage key: a plugin's name or version, or an API key's id.
 const MAX_NAME_BYTES: usize = 255;
-/// Bytes of a ledger entry without its texts of any length: names of fields, numbers, two digests, the time. Generous.
+/// A generous upper bound for the fixed parts of a ledger entry, in bytes: field names, numbers, two digests
+/// and the time. Texts of arbitrary length are not included.
 const LEDGER_ENTRY_FRAME_BYTES: usize = 1024;
 
 fn refuse<T>(problem: String) -> Result<T> {
@@ -29,7 +30,7 @@ fn refuse<T>(problem: String) -> Result<T> {
 }
 
 impl Proposal {
-    /// Refuses what could not be applied or would not fit.
+    /// Refuses a proposal that could not be applied, or that would exceed a size limit.
     pub(crate) fn check(&self) -> Result<()> {
         let (access, change) = match self {
             Self::Plain(change) | Self::Round { record: change, .. } => (None, Some(change)),
@@ -40,8 +41,8 @@ impl Proposal {
         if let Some(change) = change {
             change.check()?;
         }
-        // Mostly the encoded size is enough: it includes all texts of the ledger entries, and JSON needs at most six bytes
-        // for one byte of text.
+        // The encoded size usually proves that the ledger entries fit. It includes all their texts, and JSON
+        // needs at most six bytes for one byte of text.
         let size = postcard::experimental::serialized_size(self)
             .map_err(|error| ConductorError::Command(error.to_string()))?;
         if (size - change.map_or(0, Change::opaque_bytes)) * 6 <= MAX_ENTRY_BYTES - LEDGER_ENTRY_FRAME_BYTES {
@@ -104,7 +105,7 @@ impl Change {
         Ok(())
     }
 
-    /// Bytes that are only kept, and are in no entry of the ledger.
+    /// Returns the size of the payloads that are only stored and appear in no ledger entry.
     fn opaque_bytes(&self) -> usize {
         match self {
             Self::Submit { plan, bounds, .. } => plan.len() + bounds.len(),

@@ -1,4 +1,5 @@
-//! What the ledger says of each command: small values, and digests of what is large. Never the hash of a key's secret.
+//! Builds the ledger entry of each command. An entry holds small values directly, and digests of large ones.
+//! It never holds the hash of a key's secret.
 
 use inquisitor_findings::alarm::{Signature, Transition};
 use inquisitor_journal::lineage::LineageChange;
@@ -10,14 +11,14 @@ use serde_json::{Map, Value, json};
 use crate::command::change::Change;
 use crate::command::facts::TenantFacts;
 
-/// What the ledger entry says beyond the change itself.
+/// Additional facts for a ledger entry that are not part of the change itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Note {
     /// Nothing more.
     None,
     /// The records of this round were removed to make room.
     Pruned(u32),
-    /// What an inquiry's later rounds brought since the last such entry.
+    /// A summary of an inquiry's later rounds since the previous such entry.
     Gathered {
         /// Number of the first.
         first: u64,
@@ -31,7 +32,7 @@ pub(crate) enum Note {
     Removed { keys: u64, plugins: u64 },
 }
 
-/// The entry of a decision. `inquiry` is empty if the decision is about none.
+/// Builds the ledger entry of an access decision. `inquiry` is empty if the decision is not about an inquiry.
 pub(crate) fn access_entry(access: &Access, inquiry: Option<&InquiryId>, index: u64) -> Entry {
     let body = json!({
         "action": access.action,
@@ -182,7 +183,8 @@ fn rounds_entry(note: &Note) -> (&'static str, Value) {
     ("rounds-recorded", body)
 }
 
-/// The ledger has no fractions, so values are texts.
+/// Builds the kind and body of a lineage change's ledger entry. The ledger allows no fractional numbers, so
+/// values are written as text.
 fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static str, Value) {
     let text = |number: Option<f64>| number.map(|number| number.to_string());
     let signed = |mut body: Value, Signature { key, name, reason, .. }: &Signature| {

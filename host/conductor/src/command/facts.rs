@@ -1,5 +1,5 @@
-//! What members need to know of a command to apply it. The proposer extracts it once, so that no member has to decode plans,
-//! records and policies.
+//! The facts that members need in order to apply a command. The proposer extracts them once, so that no
+//! member has to decode plans, records or policies.
 
 use bytes::Bytes;
 use inquisitor_journal::{Attached, StepRecord, StepResult};
@@ -14,7 +14,7 @@ use sha2::{Digest as _, Sha256};
 use crate::command::parts::{RawDigest, RepeatedSteps, digest};
 use crate::error::{ConductorError, Result};
 
-/// What the state machine needs of a submission without decoding it.
+/// The facts about a submission that the state machine needs without decoding the plan.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PlanFacts {
     pub(crate) manifest_id: String,
@@ -38,7 +38,7 @@ pub(crate) struct PlanFacts {
     pub(crate) idempotency: Option<RawDigest>,
 }
 
-/// What the ledger and the search for unused blobs need of a record.
+/// The facts about a record that the ledger and the search for unused blobs need.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RecordFacts {
     /// `completed`, the failure's name, or `skipped`.
@@ -52,7 +52,8 @@ pub(crate) struct RecordFacts {
     pub(crate) ended: Timestamp,
 }
 
-/// A tenant. The limit is also beside the policy, since the state machine needs it.
+/// A tenant. The limit from its policy is also stored as a separate field, because the state machine needs
+/// it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TenantFacts {
     pub(crate) name: String,
@@ -114,7 +115,8 @@ impl TenantFacts {
     }
 }
 
-/// The JSON of a record. [`RecordFacts::of`] checks its readings, and only a summary or a file has other fractions.
+/// Encodes a record as JSON. It skips the read-back check if the record has no summary and no files. Its only
+/// floating-point numbers are then its readings, which [`RecordFacts::of`] checks.
 pub(crate) fn record_json(record: &StepRecord) -> Result<Bytes> {
     if record.memory.is_none()
         && record.files.is_empty()
@@ -133,8 +135,8 @@ pub(crate) fn to_json<T: Serialize + DeserializeOwned>(what: &str, value: &T) ->
         ))
     };
     let bytes = serde_json::to_vec(value).map_err(cannot)?;
-    // A number that is not finite is written as null, without an error. Reading it back fails here, and not later, where it
-    // would stop a member.
+    // serde_json silently writes a non-finite number as null. Read the JSON back, so that the failure happens
+    // here and not later, where it would stop a member.
     serde_json::from_slice::<T>(&bytes).map_err(cannot)?;
     Ok(bytes.into())
 }

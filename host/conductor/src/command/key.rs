@@ -1,7 +1,8 @@
 //! Keys as the log and the state store them.
 //!
-//! postcard has no field names, so a new field must come last in a command or a row. A key is not last in its command, so
-//! the fields that every format has are a type of their own.
+//! postcard has no field names, so a new field must come last in a command or a row. A key is not the last
+//! field of its command, so the key itself cannot grow. The fields that all data formats share are therefore
+//! a separate type.
 
 use inquisitor_policy::{KeyRecord, Role};
 use inquisitor_values::{Timestamp, default_at_end};

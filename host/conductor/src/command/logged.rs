@@ -1,8 +1,9 @@
-//! How the log stores proposals, also those that must take effect only once.
+//! The encoding of proposals in the log, including proposals that must take effect only once.
 //!
-//! A member that gets no answer sends the same bytes again, so they may be committed twice. When they are applied again,
-//! most commands find in the state that they were applied before. The others carry a request id. The state keeps the first
-//! answer under this id ([`crate::state::apply`]), and a repetition only returns that answer.
+//! A member that gets no answer sends the same bytes again, so a proposal may be committed twice. Most
+//! commands can tell from the state that they were already applied. The others carry a request id. The state
+//! keeps the first answer under this id ([`crate::state::apply`]), and a repeated command only returns that
+//! answer.
 //!
 //! A submission may contain its manifest's text, which is then kept in the state and not as a blob.
 
@@ -14,7 +15,7 @@ use crate::command::change::{Change, Proposal};
 use crate::command::facts::number;
 use crate::error::{ConductorError, Result};
 
-/// Drawn by the proposer, so that a command that is sent twice takes effect once.
+/// A random id that the proposer generates, so that a command that is sent twice takes effect once.
 pub(crate) type RequestId = [u8; 16];
 
 /// A proposal as the log stores it.
@@ -29,8 +30,8 @@ pub(crate) struct Logged {
 
 /// The first byte of a proposal with a request id; no other proposal begins with it.
 const ONCE: u8 = u8::MAX;
-/// The first byte, after the request id if there is one, of a submission with its manifest's text. Then come the text's
-/// length, four bytes, little-endian, and the text.
+/// The marker byte of a submission that includes its manifest's text. It comes first, or after the request id
+/// if there is one. It is followed by the text's length (four bytes, little-endian) and the text.
 const TEXT: u8 = u8::MAX - 1;
 
 /// Whether these bytes are a [`Proposal::Round`], by the number of its variant.
@@ -77,7 +78,7 @@ impl Logged {
         Ok(Self { request, text, proposal: Proposal::decode(rest)? })
     }
 
-    /// Refuses what could not be applied or would not fit.
+    /// Refuses a proposal that could not be applied, or that would exceed a size limit.
     pub(crate) fn check(&self) -> Result<()> {
         if let Some(text) = &self.text {
             let named = match &self.proposal {
@@ -91,8 +92,8 @@ impl Logged {
     }
 }
 
-/// Whether applying the command twice would do harm. Such a command gets a request id. The others recognise a repetition by
-/// the state.
+/// Returns whether applying the command twice would do harm. Such a command gets a request id. Other commands
+/// detect a repetition from the state.
 pub(crate) fn needs_request_id(command: &Command) -> bool {
     !matches!(
         command,

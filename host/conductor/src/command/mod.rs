@@ -1,8 +1,8 @@
-//! Commands: what is proposed and stored in the log.
+//! Commands, which are proposed and stored in the log.
 //!
-//! `change` has all commands, `facts` what members need to know of them, and `parts` and `key` what they share with the
-//! rows of the state. `check` refuses commands that cannot be applied, `logged` encodes them for the log, `entry` makes their
-//! ledger entries.
+//! `change` defines all commands. `facts` has the data that members need to apply them. `parts` and `key`
+//! have the types that commands share with the rows of the state. `check` refuses commands that cannot be
+//! applied, `logged` encodes commands for the log, and `entry` builds their ledger entries.
 
 pub(crate) mod change;
 pub(crate) mod check;

@@ -26,7 +26,7 @@ pub(crate) struct RepeatedSteps {
 }
 
 impl RepeatedSteps {
-    /// From the positions of the steps.
+    /// Creates the set from the indexes of the repeated steps.
     pub(crate) fn new(history: u32, steps: impl IntoIterator<Item = usize>) -> Self {
         let mut observing = Vec::new();
         for step in steps {
@@ -48,7 +48,7 @@ impl RepeatedSteps {
     }
 }
 
-/// [`Origin`], which has no form in postcard.
+/// The stored form of [`Origin`], which postcard cannot encode.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum OriginRow {
     Local,

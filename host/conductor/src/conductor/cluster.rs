@@ -30,7 +30,8 @@ use crate::storage::blocking::blocking;
 /// How long requests of others may take to finish when this member stops.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Requests at once on one connection. Each attempt is one, and those that wait for their turn at a device take no slot.
+/// The most concurrent requests on one connection. Each attempt is one request, and attempts that wait for
+/// their turn at a device do not use up an execution slot.
 const MAX_REQUESTS: u32 = 4096;
 
 /// The background tasks of a member of a cluster. They end when this is dropped.
@@ -112,7 +113,7 @@ pub(super) async fn start(
     Ok(Tasks { address, stop, tasks: Mutex::new(tasks), part })
 }
 
-/// Takes part in the cluster. A new disk, which brings its `parts`, first forms or joins one.
+/// Runs this member's cluster tasks. `parts` is `Some` for a new disk, which first forms or joins a cluster.
 async fn take_part(node: &Arc<Node>, links: &Arc<Links>, parts: Option<Parts>) -> Result<()> {
     if let Some(parts) = parts {
         begin(node, links, parts).await?;

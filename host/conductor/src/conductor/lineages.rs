@@ -63,7 +63,8 @@ impl Conductor {
         self.read(move |store| lineages::expiring(&View::new(store)?, &tenant, before, only_readings)).await
     }
 
-    /// Each lineage with readings outside periods, its tenant, and the time at which the oldest of them were archived.
+    /// Returns each lineage that has readings outside periods, with its tenant and the time at which the
+    /// oldest of those readings were archived.
     pub async fn oldest_series(&self) -> Result<Vec<(InquiryId, String, Timestamp)>> {
         self.read(|store| series::oldest(&View::new(store)?)).await
     }

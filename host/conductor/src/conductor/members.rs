@@ -85,7 +85,8 @@ impl Conductor {
             && self.last_contact(running).is_some_and(|contact| u128::from(contact) <= patience.as_millis())
     }
 
-    /// The id of the leader. A leader that is cut off from its majority still leads for Raft, but does not name itself.
+    /// Returns the id of the leader. A leader that is cut off from its majority is still the leader in Raft's
+    /// view, but does not report itself here.
     pub(super) fn named_leader(&self, running: &Running) -> Option<u64> {
         running.leader().map(|leader| leader.id).filter(|id| *id != running.id || self.has_leader(running))
     }
@@ -118,13 +119,15 @@ impl Conductor {
         self.node.links.is_none()
     }
 
-    /// Tells whether this member leads, and every change of it. For work that only one member should do, such as driving
-    /// inquiries. Two may believe for a moment that they lead; the tokens then make the wrong one's commands fail.
+    /// Returns a watch channel that reports whether this member is the leader. Use it for work that only one
+    /// member should do, such as driving inquiries. Two members may briefly both believe that they lead. The
+    /// lease tokens then make the stale leader's commands fail.
     pub fn leads(&self) -> watch::Receiver<bool> {
         self.node.leads()
     }
 
-    /// What keeps this member from working, in words for people; empty if all is well. Costs nothing.
+    /// Returns readable descriptions of the problems that keep this member from working. The list is empty if
+    /// all is well. The call is cheap.
     pub fn obstacles(&self) -> Vec<String> {
         let mut obstacles: Vec<String> = self.node.stage().obstacle().into_iter().collect();
         let Some(running) = self.node.running() else { return obstacles };
@@ -136,7 +139,8 @@ impl Conductor {
         obstacles
     }
 
-    /// Names the members that do not answer, as they are the reason why there is no leader.
+    /// Returns the message for a missing leader. It lists the problems with members that do not answer,
+    /// because those are the cause.
     fn no_leader(&self, running: &Running) -> String {
         let Some(links) = &self.node.links else { return "there is no leader".to_owned() };
         let contacts: Vec<Contact> =
@@ -156,7 +160,7 @@ impl Conductor {
         let metrics = running.metrics();
         let membership = metrics.membership_config.membership();
         let status = |id: u64, member: &crate::raft::Member| {
-            // With a leader, members talk to it alone, so what one knows of the others is old.
+            // A follower talks only to the leader, so its contact data for the other members are out of date.
             let contacts = self.node.links.as_ref().map(|links| &links.contacts);
             let contact = match metrics.current_leader {
                 Some(leader) if leader != running.id => Contact {

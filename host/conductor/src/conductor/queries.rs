@@ -1,4 +1,5 @@
-//! Queries beside the journal: lists, the ledger and its proofs, subscriptions, and the state of this member.
+//! Queries in addition to the journal's: lists, the ledger and its proofs, subscriptions, and the status of
+//! this member.
 
 use std::io::Write;
 use std::ops::RangeInclusive;
@@ -78,7 +79,7 @@ pub struct RaftStatus {
     pub newest_format: u16,
 }
 
-/// The format of a host whose status names none.
+/// The data format that is assumed for a host whose status reports none.
 fn unannounced_format() -> u16 {
     DataFormat::V2.0
 }
@@ -90,13 +91,15 @@ pub struct StoreSizes {
     pub ledger_entries: u64,
     /// Bytes of the Raft log's file.
     pub log_bytes: u64,
-    /// About the bytes of the entries in that file; the whole file before the first purge since the start.
+    /// The approximate size of the entries in the log file. Until the first purge after startup, this is the
+    /// size of the whole file.
     pub log_used_bytes: u64,
     /// Bytes of the applied state's file.
     pub state_bytes: u64,
     /// Bytes of the rows in that file.
     pub state_used_bytes: u64,
-    /// The part of these that stays for ever: the ledger, and what is needed to find and prove its entries.
+    /// The part of `state_used_bytes` that is never removed: the ledger, and the data needed to find and
+    /// prove its entries.
     pub ledger_bytes: u64,
     /// Bytes of all blobs.
     pub blob_bytes: u64,
@@ -110,9 +113,9 @@ pub struct StoreSizes {
     pub volume: Volume,
 }
 
-/// Queries. Where nothing else is said, they fail only when the state cannot be read.
+/// Queries. Unless documented otherwise, they fail only if the state cannot be read.
 impl Conductor {
-    /// What this member says of itself.
+    /// Returns this member's Raft status.
     pub async fn status(&self) -> Result<RaftStatus> {
         let head = self.read_few(read::head)?;
         let running = self.node.running();
@@ -149,7 +152,8 @@ impl Conductor {
         })
     }
 
-    /// The tenants, keys and uploaded plugins as they are applied here. Costs nothing; ask anew for each request.
+    /// Returns the tenants, keys and uploaded plugins as applied on this member. The call is cheap, so call
+    /// it again for each request.
     pub fn registry(&self) -> Arc<Registry> {
         self.node.published.registry.borrow().clone()
     }
@@ -164,8 +168,8 @@ impl Conductor {
         self.node.published.gathered.subscribe()
     }
 
-    /// Canonical bytes of the entries that a ledger entry `rounds-recorded` stands for, in their order: `count` of them,
-    /// beginning with the number `first`. Fewer if some are no longer kept.
+    /// Returns the canonical bytes of the entries that a `rounds-recorded` ledger entry summarizes, in order.
+    /// The result has `count` entries starting at number `first`, or fewer if some have been removed.
     pub async fn gathered_entries(&self, id: &InquiryId, first: u64, count: u64) -> Result<Vec<Vec<u8>>> {
         let id = id.to_owned();
         self.read(move |store| read::gathered_entries(store, &id, first, count)).await
@@ -178,10 +182,11 @@ impl Conductor {
         self.read(move |store| list::queued_before(store, &inquiry)).await
     }
 
-    /// Inquiries that pass the filter, newest first, at most `limit` (and at most [`crate::MAX_PAGE`]). They were submitted
-    /// before the one with the sequence number `before`; without it, the page begins with the newest. A page looks at no
-    /// more than [`crate::MAX_PAGE_SCAN`] inquiries (and less than one slice above it), so it may hold fewer than `limit`
-    /// and still say where to go on.
+    /// Returns a page of inquiries that pass the filter, newest first. The page has at most `limit`
+    /// inquiries, and at most [`crate::MAX_PAGE`]. With `before`, it has only inquiries that were submitted
+    /// before the one with that sequence number. A page scans at most [`crate::MAX_PAGE_SCAN`] inquiries,
+    /// plus less than one slice. So a page may hold fewer than `limit` inquiries and still have a
+    /// continuation.
     pub async fn inquiries(
         &self,
         filter: &InquiryFilter,
@@ -200,7 +205,7 @@ impl Conductor {
         self.read_few(|store| list::summary(store, id))
     }
 
-    /// What is left of a removed inquiry; `None` if it was not removed.
+    /// Returns the record of an inquiry's removal, or `None` if the inquiry was not removed.
     pub async fn removed(&self, id: &InquiryId) -> Result<Option<Removed>> {
         self.read_few(|store| read::removed(store, Table::RemovedInquiries, id))
     }
@@ -210,8 +215,8 @@ impl Conductor {
         self.read_few(|store| read::removed(store, Table::RemovedReadings, id))
     }
 
-    /// Inquiries of a tenant that ended before a time, in nanoseconds since the Unix epoch, and still have their readings.
-    /// The oldest first, at most `limit`.
+    /// Inquiries of a tenant that ended before a time and still have their readings. The oldest first, at
+    /// most `limit`.
     pub async fn with_old_readings(
         &self,
         tenant: &str,
@@ -222,8 +227,8 @@ impl Conductor {
         self.read(move |store| list::with_old_readings(store, &tenant, before, limit)).await
     }
 
-    /// Ended inquiries of a tenant that are not among the `keep` that ended last, or that ended before a time, in
-    /// nanoseconds since the Unix epoch. Those that ended first come first, at most `limit`.
+    /// Returns a tenant's expired inquiries, at most `limit`, ordered by their end. An ended inquiry has
+    /// expired if it is not among the `keep` that ended last, or if it ended before `before`.
     pub async fn expired(
         &self,
         tenant: &str,
@@ -240,14 +245,15 @@ impl Conductor {
         self.read(list::declared).await
     }
 
-    /// For each manifest of a tenant the newest unfinished inquiry, and the tenant's last inquiries of all; newest first, at
-    /// most `limit` of either.
+    /// Returns the newest unfinished inquiry of each of a tenant's manifests, together with the tenant's most
+    /// recent inquiries overall. The result is sorted newest first, and has at most `limit` of each kind.
     pub async fn recent(&self, tenant: &str, limit: usize) -> Result<Vec<Summary>> {
         let tenant = tenant.to_owned();
         self.read(move |store| list::recent(store, &tenant, limit)).await
     }
 
-    /// The inquiry that an idempotency key of a tenant has made of the manifest with this digest, as far as this member knows.
+    /// Returns the inquiry that a tenant created with this idempotency key and this manifest digest, as far
+    /// as this member knows.
     pub fn made_by(&self, tenant: &str, key: &str, manifest_digest: &str) -> Result<Option<InquiryId>> {
         let key = crate::command::facts::idempotency(tenant, key)?;
         let made = self.read_few(|store| read::made_by(store, &key))?;
@@ -308,7 +314,8 @@ impl Conductor {
         self.read(move |store| Ok(read::plan(store, &id)?.map(make))).await
     }
 
-    /// How an attempt at a step ended, by step, round and attempt; `None` if that is not kept, or no longer.
+    /// Returns the record of one attempt, identified by step, round and attempt number. Returns `None` if no
+    /// such record is stored.
     pub fn record(&self, id: &InquiryId, attempt: (u32, u32, u32)) -> Result<Option<StepRecord>> {
         self.read_few(|store| read::record(store, id, attempt))
     }
@@ -430,7 +437,8 @@ impl Conductor {
         self.read_few(read::checkpoint)
     }
 
-    /// Reads a few rows on this task. Mostly they are in memory, and reading them takes less time than a blocking thread.
+    /// Reads a few rows on the calling task. The rows are usually in memory, so this is faster than switching
+    /// to a blocking thread.
     pub(super) fn read_few<T>(&self, read: impl FnOnce(&StateStore) -> Result<T>) -> Result<T> {
         // redb may panic on a damaged file. This returns an error instead, as on a blocking thread.
         catch_unwind(AssertUnwindSafe(|| read(&self.node.state)))

@@ -21,7 +21,7 @@ impl Conductor {
         })
     }
 
-    /// The places and times of all values of a kind.
+    /// Returns the tenant, name and time of every value of a kind, without the values.
     pub async fn saved_names(&self, kind: SavedKind) -> Result<Vec<Saved<IgnoredAny>>> {
         self.read(move |store| list(&View::new(store)?, kind, &[])).await
     }

@@ -35,7 +35,7 @@ impl Conductor {
         Ok(SignedCheckpoint::new(&self.origin()?, checkpoint, &self.signer))
     }
 
-    /// The JSON of an inquiry's plan, in the bytes that the ledger has the digest of.
+    /// Returns the JSON of an inquiry's plan, in exactly the bytes whose digest is in the ledger.
     ///
     /// # Errors
     /// If the state cannot be read.
@@ -44,7 +44,8 @@ impl Conductor {
         self.read(move |store| read::stored_plan(store, &id)).await
     }
 
-    /// The next kept records of a step after a round and an attempt. `(0, 0)` comes before all of them.
+    /// Returns the next stored records of a step that follow the given round and attempt. Pass `(0, 0)` to
+    /// start at the first record.
     ///
     /// # Errors
     /// If the state cannot be read.

@@ -23,7 +23,7 @@ use crate::storage::blocking::blocking;
 use crate::storage::database::LITTLE;
 use crate::storage::volume::Volume;
 
-/// Bytes of the log that may stay for members that are behind, however small the state is.
+/// The log size that may be kept for lagging members even if the state is very small.
 const KEPT_LOG_BYTES: u64 = 64 << 20;
 
 /// What Raft is started with.
@@ -36,7 +36,7 @@ pub(super) struct Parts {
 }
 
 impl Parts {
-    /// Starts Raft under the id that the disk acts under.
+    /// Starts Raft with this disk's node id.
     pub(super) async fn start(self, node: &Node) -> Result<()> {
         let id = node.identity().node_id;
         if node.links.is_some() {
@@ -63,21 +63,22 @@ impl Parts {
 /// Writes the first membership.
 pub(super) async fn initialize(raft: &Raft, members: BTreeMap<u64, Member>) -> Result<()> {
     match raft.initialize(members).await {
-        // Not allowed: the cluster has begun in the meantime, which is as good.
+        // `NotAllowed` means that the cluster was initialized in the meantime, which is just as good.
         Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
         Err(error) => Err(ConductorError::Consensus(format!("cannot begin the cluster: {error}"))),
     }
 }
 
-/// Bytes of the log that stay for members that are behind. Beyond the size of the state, a snapshot is less to send. The log
-/// must not fill a small volume either.
+/// Returns how many bytes of the log are kept for lagging members. There is no point in keeping more than the
+/// size of the state, because a snapshot would then be less to send. The log must not fill a small volume
+/// either.
 fn most_kept(state: &StateStore) -> u64 {
     let room = Volume::of(state.file().path()).map_or(u64::MAX, |volume| volume.free / 8);
     state.file().size().unwrap_or(0).max(KEPT_LOG_BYTES).min(room)
 }
 
-/// While the volume is too full for new work, gives it the space of removed rows. Only for a small state: nobody can read
-/// while it is moved. Never returns.
+/// Compacts the state file while the volume is too full for new work, to free the space of removed rows. Only
+/// a small state is compacted, because compaction blocks all reads. Never returns.
 async fn relieve_volume(state: Arc<StateStore>) {
     const MOVED_ONLINE: u64 = 64 << 20;
     loop {
@@ -85,7 +86,7 @@ async fn relieve_volume(state: Arc<StateStore>) {
         let state = state.clone();
         let relieve = move || {
             let volume = Volume::of(state.file().path())?;
-            // A write that does not fit would stop this member.
+            // Flush only if there is room, because a write that does not fit would stop this member.
             if volume.obstacle().is_some() && volume.free >= LITTLE + state.unflushed_bytes() as u64 {
                 state.flush()?;
                 if state.row_bytes()?.all <= MOVED_ONLINE {

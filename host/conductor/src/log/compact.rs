@@ -1,9 +1,10 @@
 //! Keeps the log short.
 //!
-//! A snapshot costs little ([`crate::state::snapshot`]), so one is made whenever the log has grown by [`SNAPSHOT_BYTES`]. The
-//! log is then purged up to the snapshot before. A leader keeps more while another member lacks it. Otherwise a member could
-//! need the next snapshot each time that it has installed one. All bounds are in bytes: an entry may be small, or hold
-//! hundreds of commands.
+//! A snapshot is cheap ([`crate::state::snapshot`]), so one is made whenever the log has grown by
+//! [`SNAPSHOT_BYTES`]. The log is then purged up to the previous snapshot. A leader keeps more of the log
+//! while another member still needs it. Otherwise a member could need a new snapshot each time it has
+//! finished installing one. All bounds are in bytes, because an entry may be small or may hold hundreds of
+//! commands.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,7 +14,8 @@ use crate::log::Shared;
 use crate::raft::Raft;
 use crate::storage::blocking::blocking;
 
-/// Bytes of entries between two snapshots. The state goes to its file about as often anyway.
+/// The size of the log entries between two snapshots. The state is flushed to its file about this often
+/// anyway.
 const SNAPSHOT_BYTES: u64 = 2 << 20;
 /// The log's file is compacted only while it holds no more than this, so that appends wait less than an election timeout.
 const MOVED_ONLINE: u64 = 8 << 20;
@@ -41,7 +43,8 @@ pub(crate) async fn keep_short(raft: Raft, log: Arc<Shared>, most_kept: impl Fn(
         let latest = metrics.borrow().snapshot;
         let Some(made) = latest.filter(|_| latest != snapshot) else { continue };
         snapshot = latest;
-        // Nobody waits for a purge: openraft puts it off while it sends those entries.
+        // Check whether the last purge has finished, instead of waiting for it. openraft postpones a purge
+        // while it is sending those entries.
         let purged = metrics.borrow().purged.map(|id| id.index);
         if let Some(done) = purging.take_if(|mark| purged >= Some(mark.index)) {
             log.note_purged(done.appended);
@@ -68,7 +71,8 @@ async fn give_space_back(log: Arc<Shared>) {
     }
 }
 
-/// Removes the marks that the slowest member has passed, and those from before `oldest_kept` bytes. Returns the last of them.
+/// Removes the marks that the slowest member has passed, and the marks whose byte position is before
+/// `oldest_kept`. Returns the last removed mark.
 fn take_unneeded(marks: &mut VecDeque<Mark>, slowest: u64, oldest_kept: u64) -> Option<Mark> {
     let unneeded = marks.partition_point(|mark| mark.index <= slowest || mark.appended < oldest_kept);
     marks.drain(..unneeded).next_back()

@@ -1,14 +1,18 @@
 //! Decides when an entry that the leader appends counts as appended. Pure.
 //!
-//! openraft sends entries to others only once they are on the leader's disk, so a write takes the time of two disks. If
-//! every majority needs another member, the leader's entries count as appended at once, and are written and sent at the same
-//! time. openraft hears of another member's acknowledgement only once the entries are on the leader's own disk too
-//! ([`crate::cluster::network`]). So whatever is committed is on the disks of a majority, including the leader's.
+//! openraft sends entries to followers only once they are on the leader's disk, so a commit would wait for
+//! two disk writes in sequence. To avoid that, the leader's entries count as appended at once whenever every
+//! majority needs another member. They are then written and sent at the same time. A follower's
+//! acknowledgement is passed to openraft only once the entries are on the leader's own disk too
+//! ([`crate::cluster::network`]). So every committed entry is on the disks of a majority that includes the
+//! leader.
 //!
-//! Without this, three members took a fifth fewer submits a second from 1 and from 16 clients, and as many from 128.
+//! Without this optimization, three members accepted a fifth fewer submissions per second from 1 and from 16
+//! clients. With 128 clients there was no difference.
 //!
-//! A leader that crashes may therefore lose entries that others have in its term. It must never make other entries in that
-//! term. So after a restart it does not go on leading, as openraft would have it ([`crate::log::RaftLog::act_as`]).
+//! A leader that crashes may therefore lose entries of its term that followers already have. It must never
+//! create different entries in that term. So after a restart it does not resume leading, although openraft
+//! would let it ([`crate::log::RaftLog::act_as`]).
 
 use std::collections::BTreeSet;
 
@@ -26,7 +30,7 @@ pub(crate) struct Leading {
 #[derive(Clone, Copy)]
 struct Known {
     index: Option<u64>,
-    /// Whether every majority has another member than this one.
+    /// Whether every majority includes a member other than this one.
     needs_others: bool,
 }
 
@@ -36,8 +40,8 @@ impl Leading {
         self.id = Some(id);
     }
 
-    /// Called when another vote was saved. Forgets the membership: a follower may have to give up the entry that it came
-    /// from.
+    /// Called when a new vote was saved. Forgets the membership, because a follower may have to discard the
+    /// log entry that the membership came from.
     pub(crate) fn voted(&mut self) {
         self.membership = None;
     }
@@ -51,8 +55,9 @@ impl Leading {
         }
     }
 
-    /// Whether an entry counts as appended before it is on disk. It does if this member leads by this vote, made the entry
-    /// itself under it, and nothing can be committed without another member.
+    /// Returns whether an entry counts as appended before it is on disk. This is the case if this member is
+    /// the leader under `vote`, created the entry under that vote, and cannot commit anything without another
+    /// member.
     pub(crate) fn counts_at_once(&self, vote: Option<&Vote>, entry: &LogId) -> bool {
         let (Some(id), Some(vote)) = (self.id, vote) else { return false };
         let made_by = entry.leader_id;

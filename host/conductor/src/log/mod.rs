@@ -1,10 +1,13 @@
-//! The Raft log, in a redb file of its own so that its churn does not bloat the state's.
+//! The Raft log. It has its own redb file, so that its churn does not bloat the state file.
 //!
-//! One writer thread makes all changes to the file, in order ([`crate::log::writer`]). So appends, votes, truncation and
-//! purging neither overtake each other nor block the async runtime, and operations that arrive while one transaction is
-//! synced share the next. Entries can be read as soon as they are handed in: those that are not on disk yet stay in memory,
-//! with some of the latest that are, so applying them mostly needs no file. A leader of others does not wait for its appends
-//! ([`crate::log::leading`]); code that needs an entry on disk waits for its index.
+//! One writer thread makes all changes to the file, in order ([`crate::log::writer`]). So appends, votes,
+//! truncation and purging neither overtake each other nor block the async runtime. Operations that arrive
+//! while one transaction is being synced share the next transaction.
+//!
+//! Entries can be read as soon as they are appended. Entries that are not on disk yet stay in memory,
+//! together with some of the latest written ones, so applying them rarely reads the file. A leader with
+//! followers does not wait for its own appends ([`crate::log::leading`]). Code that needs an entry on disk
+//! waits for its index.
 
 pub(crate) mod compact;
 mod entries;
@@ -38,14 +41,15 @@ use crate::storage::database::{Commit, Store};
 use crate::storage::encoding::{decode, encode};
 
 const FORMAT_KEY: &str = "format";
-/// Format of the file: of entries and facts, not of the commands in the entries.
+/// The format version of the log file. It covers the entries and the facts, but not the commands inside the
+/// entries.
 const FORMAT: u32 = 1;
 
 /// redb's cache for the file, which is written and hardly read.
 const CACHE_BYTES: usize = 1 << 20;
 /// Entries that stay in memory once they are on disk, for members that are a little behind.
 const RECENT_ENTRIES: usize = 1024;
-/// Bytes of these entries.
+/// The most bytes of the entries that stay in memory once they are on disk.
 const RECENT_BYTES: usize = 4 << 20;
 /// Bytes of entries that one read for replication returns; always at least one entry.
 const MAX_READ_BYTES: usize = 4 << 20;
@@ -55,7 +59,7 @@ pub(crate) struct RaftLog {
     shared: Arc<Shared>,
 }
 
-/// What the log, its readers and the writer thread share.
+/// The state that is shared by the log, its readers and the writer thread.
 pub(crate) struct Shared {
     appended: watch::Sender<u64>,
     pub(crate) store: Store,
@@ -67,7 +71,7 @@ pub(crate) struct Shared {
     purged: AtomicU64,
 }
 
-/// What is known without reading the file.
+/// The end of the log and its metadata, kept in memory.
 #[derive(Default)]
 struct Tail {
     /// The latest entries without a gap, each with the size of its encoding; all that are not on disk yet are here.
@@ -83,7 +87,7 @@ struct Tail {
 }
 
 impl Tail {
-    /// What the file says; `None` if it is new.
+    /// Reads the log's metadata from the file. Returns `None` if the file is new.
     fn read(store: &Store) -> Result<Option<Self>> {
         let recent = store.read(FACTS, |facts| {
             let found: u32 = fact(store, &facts, FORMAT_KEY)?.unwrap_or_default();
@@ -136,7 +140,8 @@ impl Shared {
         });
     }
 
-    /// Bytes of appended entries, counted on from the size of the file at the start. Only grows.
+    /// Returns a watch channel with a byte counter. The counter starts at the file's size when it was opened,
+    /// and grows with each appended entry.
     pub(crate) fn appended(&self) -> watch::Receiver<u64> {
         self.appended.subscribe()
     }
@@ -156,7 +161,7 @@ impl Shared {
         }
     }
 
-    /// Notes under which membership this member leads, if it does.
+    /// Records the current membership if this member is the leader.
     pub(crate) fn observe(&self, metrics: &ServerMetrics) {
         let mut recent = self.recent();
         if metrics.state == ServerState::Leader && recent.vote == Some(metrics.vote) {
@@ -170,7 +175,8 @@ impl Shared {
         self.purged.store(bytes, Ordering::Relaxed);
     }
 
-    /// About the bytes of the entries in the file. Until the first purge, all that the file had at the start counts.
+    /// Returns the approximate size of the entries in the file. Until the first purge, the whole size of the
+    /// file at startup is counted.
     pub(crate) fn used(&self) -> u64 {
         self.appended.borrow().saturating_sub(self.purged.load(Ordering::Relaxed))
     }
@@ -181,8 +187,8 @@ impl Shared {
         self.store.close()
     }
 
-    /// Reads entries from the file, with the sizes of their encodings: as many from the first on as fit into `max_bytes`, and at
-    /// least one.
+    /// Reads entries from the file, each with its encoded size. Returns as many entries from the start of the
+    /// range as fit into `max_bytes`, but at least one.
     fn stored(&self, from: u64, to: u64, max_bytes: usize) -> Result<Vec<(Entry, usize)>> {
         let stored = self.store.read(ENTRIES, |table| {
             let (mut entries, mut bytes) = (Vec::new(), 0_usize);
@@ -278,7 +284,8 @@ impl RaftLog {
     pub(crate) fn begin_after(path: &Path, applied: LogId, node_id: u64) -> Result<()> {
         let log = Self::open(path)?;
         let store = &log.shared.store;
-        // Terms must only grow: what is leased and recorded from here on is later than all before.
+        // Keep the term of the last applied entry. Terms must only grow, so that new leases and records are
+        // ordered after all earlier ones.
         let vote = Vote::new(applied.leader_id.term, node_id);
         store.write(Commit::Durable, |transaction| {
             let mut facts = transaction.open_table(FACTS).map_err(store.error())?;
@@ -298,14 +305,14 @@ impl RaftLog {
         recent.last.is_none() && recent.vote.is_none()
     }
 
-    /// The last entry that the log no longer has; `None` if it has all.
+    /// Returns the last purged entry, or `None` if nothing was purged.
     pub(crate) fn purged(&self) -> Option<LogId> {
         self.shared.recent().purged
     }
 
-    /// Notes that this member takes part in a cluster, under this id. If it led when it stopped, it does not go on leading,
-    /// as openraft would have it: others may have entries of its term that its own disk has lost, and it would put different
-    /// ones in their places.
+    /// Records that this member takes part in a cluster under this id. If the member was the leader when it
+    /// stopped, it does not resume leading, although openraft would let it. Followers may have entries of its
+    /// term that its own disk has lost, and it would write different entries at those indexes.
     pub(crate) fn act_as(&self, id: u64) {
         let mut recent = self.shared.recent();
         recent.leading.act_as(id);
@@ -417,8 +424,9 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
         Ok(self.shared.recent().vote)
     }
 
-    /// Does not wait for the disk: the position is written with the next operation. After an unclean stop the file may have
-    /// an older position, which is correct too; the rest is committed again once there is a leader.
+    /// Saves the committed position without waiting for the disk. The position is written with the next
+    /// operation. After an unclean stop the file may have an older position. That is harmless, because the
+    /// remaining entries are committed again once there is a leader.
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), StorageError> {
         let Some(id) = committed else { return Ok(()) };
         let value = encode(&id)?;

@@ -1,4 +1,4 @@
-//! The log of a member of a cluster: what a leader must not forget, and must not take for granted.
+//! Tests of a cluster member's log, especially of a leader's appends and restarts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

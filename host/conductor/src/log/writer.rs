@@ -15,8 +15,8 @@ use crate::raft::TypeConfig;
 use crate::storage::blocking::panicked;
 use crate::storage::database::{Commit, Store};
 
-/// Most operations in one transaction. openraft waits for each of its own, so there are few; the limit bounds the time until
-/// the first is durable.
+/// The most operations in one transaction. There are usually few, because openraft waits for each of its
+/// operations. The limit bounds the time until the first one is durable.
 const MAX_OPS: usize = 256;
 
 type Done = oneshot::Sender<Result<(), String>>;
@@ -40,7 +40,7 @@ impl Op {
     }
 }
 
-/// The log that owns the writer thread: it has the file, and learns the result of each write.
+/// The log that owns the writer thread. It provides the file, and is notified of the result of each write.
 pub(crate) trait Owner: Send + Sync + 'static {
     /// The file to write.
     fn store(&self) -> &Store;
@@ -60,7 +60,8 @@ impl Writer {
     pub(crate) fn start(shared: Weak<impl Owner>) -> Self {
         let (ops, queue) = channel();
         let thread = std::thread::Builder::new().name("raft-log".into()).spawn(move || {
-            // redb may panic on a damaged file. A leader of others does not wait for its appends, so it must be told.
+            // redb may panic on a damaged file. Report the panic, because a leader with followers does not
+            // wait for its appends and would not notice it.
             if let Err(panic) = catch_unwind(AssertUnwindSafe(|| run(&shared, &queue)))
                 && let Some(shared) = shared.upgrade()
             {
@@ -81,7 +82,7 @@ impl Writer {
     pub(crate) fn stop(&self) {
         let thread = self.thread.lock().take();
         if let Some(thread) = thread {
-            // An error of either says that the thread is gone already.
+            // An error from either call means that the thread has already ended.
             let _ = self.ops.send(Op::Stop);
             let _ = thread.join();
         }
@@ -91,7 +92,8 @@ impl Writer {
 fn run(shared: &Weak<impl Owner>, queue: &Receiver<Op>) {
     let mut waiting: Vec<Op> = Vec::new();
     loop {
-        // `waiting` also keeps values that nobody waits for, until something else is written or the thread ends.
+        // Values that no caller waits for stay in `waiting` until something else is written or the thread
+        // ends.
         let Ok(op) = queue.recv() else { break };
         let mut stop = matches!(op, Op::Stop);
         let mut needed = op.waits();
@@ -113,7 +115,7 @@ fn run(shared: &Weak<impl Owner>, queue: &Receiver<Op>) {
     }
 }
 
-/// Writes operations in one durable transaction, then tells those who wait.
+/// Writes operations in one durable transaction, then notifies the waiting callers.
 fn write(shared: &impl Owner, ops: Vec<Op>) {
     let result = transaction(shared, &ops);
     if let Err(error) = &result {

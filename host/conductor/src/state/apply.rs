@@ -1,10 +1,11 @@
-//! Applies commands to the state, with the same result on every member. Reads and writes rows, knows neither Raft nor files.
+//! Applies commands to the state, with the same result on every member. This module reads and writes rows,
+//! and knows neither Raft nor files.
 //!
-//! - here: what happens in which order, and the ledger.
-//! - `submission`: taking an inquiry in; `steps`: leases and records; `ending`: findings and ends.
+//! - here: the order of operations, and the ledger.
+//! - `submission`: accepting an inquiry; `steps`: leases and records; `ending`: findings and ends.
 //! - `gathered`: one ledger entry for many rounds; `removal`: what retention removes.
-//! - `gating`: tenants and what they keep; `once`: commands that may arrive twice; `pushed`: rows that wait for
-//!   instruments; `lineages`: alarms, pauses, periods and takeovers.
+//! - `gating`: tenants and their keys, plugins and saved values; `once`: commands that may arrive twice;
+//!   `pushed`: rows that wait for instruments; `lineages`: alarms, pauses, periods and takeovers.
 
 mod effect;
 mod ending;
@@ -104,7 +105,7 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
 
 /// Applies a change and records it, together with the changes that it entails.
 fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Applied> {
-    // Before the end, because the end is the last entry that the inquiry writes.
+    // Close open alarms before the inquiry ends, because the end must be the inquiry's last ledger entry.
     if let Change::Conclude { inquiry, at, .. } | Change::Abort { inquiry, at, .. } = change {
         for transition in lineages::left_open(rows, inquiry, *at)? {
             let change = LineageChange::Alarm(transition);
@@ -148,7 +149,8 @@ fn tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change, note: &N
     append_to_ledger(rows, &mut progress.ledger, &change.ledger_entry(index, progress.term, note))
 }
 
-/// Adds the ledger entry for what was gathered, with the time of the change that makes it due.
+/// Appends the ledger entry for the inquiry's gathered entries. It gets the time of the change that triggers
+/// it.
 fn close_before(
     rows: &mut RowWriter,
     progress: &mut Progress,
@@ -161,7 +163,7 @@ fn close_before(
     append_to_ledger(rows, &mut progress.ledger, &close.ledger_entry(index, progress.term, &note))
 }
 
-/// Keeps the cluster's id. The first leader decides it.
+/// Stores the cluster's id, unless one is already stored. The first leader chooses the id.
 fn found(rows: &mut RowWriter, cluster: &Uuid) -> Result<Applied> {
     if rows.has(Table::Meta, CLUSTER)? {
         return Ok(Applied::AlreadyDone);

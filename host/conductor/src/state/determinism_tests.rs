@@ -1,5 +1,5 @@
-//! Members that apply the same log have the same state, to the last row: in whatever groups the entries come, with a restart
-//! in between, and when a member begins from a snapshot.
+//! Tests that members which apply the same log have exactly the same rows. This must hold however the entries
+//! are batched, across a restart, and for a member that starts from a snapshot.
 
 use bytes::Bytes;
 use inquisitor_journal::{Applied, Refusal};
@@ -176,7 +176,7 @@ fn everything(store: &StateStore) -> Vec<(u8, Vec<u8>, Vec<u8>)> {
     rows
 }
 
-/// All that a registry shows.
+/// Formats the registry's whole content, for comparison.
 fn shown(registry: &Registry) -> String {
     let by_hash: Vec<_> = (0..3).map(|key| registry.key_by_hash(&digest(key))).collect();
     let tenants: Vec<_> = registry.tenants().collect();

@@ -1,7 +1,7 @@
 //! Reads and writes the state's file.
 //!
-//! Beside the rows, the file holds two things that follow from them: how many rows name each blob, and how many bytes the
-//! rows take. Both change in the same transaction as the rows, and neither is part of a snapshot.
+//! Besides the rows, the file holds two derived values: the reference count of each blob, and the total size
+//! of the rows. Both change in the same transaction as the rows, and neither is part of a snapshot.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -26,7 +26,7 @@ use crate::storage::compression::Compressor;
 use crate::storage::database::Store;
 use crate::storage::encoding::decode;
 
-/// How many rows name a blob; by its digest. A blob that nothing names has no row.
+/// The number of rows that refer to each blob, by the blob's digest. A blob without references has no row.
 const REFERENCES: TableDefinition<'static, RawDigest, u64> = TableDefinition::new("references");
 /// One row: the two numbers of [`RowBytes`].
 const ROW_BYTES: TableDefinition<'static, (), (u64, u64)> = TableDefinition::new("row-bytes");
@@ -41,7 +41,7 @@ pub(crate) struct RowBytes {
 
 type ReadTable = ReadOnlyTable<&'static [u8], &'static [u8]>;
 
-/// The file at one moment. While this exists, redb reuses no page that it sees.
+/// A read transaction on the file. While it exists, redb cannot reuse any page that it can see.
 pub(crate) struct FileReader {
     path: PathBuf,
     transaction: ReadTransaction,
@@ -124,7 +124,8 @@ impl FileReader {
         Ok(rows.flatten_ok())
     }
 
-    /// Walks all rows of all tables. Values are as a snapshot has them ([`Table::value_of`]).
+    /// Calls `work` for every row of every table. Values are passed in the stored form that a snapshot uses
+    /// ([`Table::value_of`] decodes it).
     pub(crate) fn for_each(&self, mut work: impl FnMut(Table, &[u8], &[u8]) -> Result<()>) -> Result<()> {
         let mut compressor = Compressor::default();
         for &table in Table::ALL {
@@ -152,7 +153,7 @@ impl FileReader {
         Ok(counts)
     }
 
-    /// `None` if the file is new, or an earlier version wrote it.
+    /// Returns the size of the rows, or `None` if the file is new or was written by an earlier version.
     pub(crate) fn row_bytes(&self) -> Result<Option<RowBytes>> {
         let Some(open) = self.open(ROW_BYTES)? else { return Ok(None) };
         let row = open.get(()).map_err(self.error())?;
@@ -165,7 +166,8 @@ impl FileReader {
         Ok(open.get(blob).map_err(self.error())?.is_some())
     }
 
-    /// All blobs that rows name, ascending. A manifest that is stored in the state needs no blob.
+    /// Returns all blobs that rows refer to, in ascending order. A manifest that is stored in the state is
+    /// left out, because it needs no blob.
     pub(crate) fn named(&self) -> Result<Vec<RawDigest>> {
         let mut named = Vec::new();
         let Some(open) = self.open(REFERENCES)? else { return Ok(named) };
@@ -185,7 +187,8 @@ pub(crate) struct FileWriter<'txn> {
     transaction: &'txn WriteTransaction,
     // Opened when first used: each open table costs time at the commit.
     tables: [Option<WriteTable<'txn>>; Table::ALL.len()],
-    /// `None` for a table that could be packed, while the data format does not allow that.
+    /// The writers of the tables that can be packed. A value is `None` while the data format does not allow
+    /// packs.
     packed: BTreeMap<Table, Option<PackWriter<'txn>>>,
     compressor: Compressor,
     /// By how much the references to each blob have changed.
@@ -236,7 +239,7 @@ impl<'txn> FileWriter<'txn> {
         Ok(())
     }
 
-    /// Returns the row's value before.
+    /// Writes or removes a row that is not packed, and returns its previous value.
     fn write_single(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<Option<Vec<u8>>> {
         let (store, size) = (self.store, |stored: &[u8]| (key.len() + stored.len()) as i64);
         let stored = value.map(|value| table.stored(value, &mut self.compressor)).transpose()?;
@@ -276,7 +279,8 @@ impl<'txn> FileWriter<'txn> {
         Ok(self.packed.get_mut(&table).and_then(Option::as_mut))
     }
 
-    /// Writes what follows from the rows. Returns the blobs that lost their last reference.
+    /// Writes the derived data: the size of the rows and the reference counts. Returns the blobs that lost
+    /// their last reference.
     pub(crate) fn finish(mut self) -> Result<Vec<RawDigest>> {
         for packs in self.packed.into_values().flatten() {
             self.grown.0 += packs.finish()?;

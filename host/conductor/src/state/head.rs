@@ -42,9 +42,10 @@ impl Head {
         Ok(Frontier::from_parts(self.size, self.peaks.clone())?)
     }
 
-    /// Adds one applied entry to the hash: `SHA-256(hash so far ‖ index ‖ SHA-256(every row written and removed))`, 0 for
-    /// the empty state. Two members with the same hash at the same index wrote the same rows in the same order, from the
-    /// first entry on. A hash over the whole state would say no more, and cost a walk over it.
+    /// Adds one applied entry to the state hash: `SHA-256(hash so far ‖ index ‖ SHA-256(every row written and
+    /// removed))`. The hash of the empty state is 0. Two members with the same hash at the same index wrote
+    /// the same rows in the same order, from the first entry on. A hash over the whole state would prove no
+    /// more, and would need a full scan.
     pub(crate) fn step(&mut self, id: LogId, written: &Hash) {
         let hash = Sha256::new()
             .chain_update(self.state_hash.0)

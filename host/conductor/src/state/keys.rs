@@ -1,5 +1,5 @@
-//! The keys of the applied state's rows. They sort as the reads need them. Numbers are big-endian. Keys that belong to a
-//! text begin with the text and a zero byte, which no such text contains.
+//! The keys of the applied state's rows. They are laid out to sort in the order that reads need. Numbers are
+//! big-endian. A text in a key is followed by a zero byte, which the text itself never contains.
 
 use inquisitor_findings::alarm::{Pause, Topic};
 use inquisitor_ledger::Hash;
@@ -18,7 +18,7 @@ pub(crate) fn inquiry_prefix(inquiry: &InquiryId) -> Vec<u8> {
 
 /// Texts, each followed by a zero byte, which none of them contains.
 pub(crate) fn text_key(texts: &[&str]) -> Vec<u8> {
-    // With room for a number after them.
+    // Reserve room for a number after the texts.
     let mut key = Vec::with_capacity(texts.iter().map(|text| text.len() + 1).sum::<usize>() + 12);
     for text in texts {
         key.extend_from_slice(text.as_bytes());
@@ -91,7 +91,8 @@ pub(crate) fn plugin_key(tenant: Option<&str>, digest: &str) -> Vec<u8> {
     key
 }
 
-/// Subtrees of fewer than eight entries are hashed again when a proof needs them. They would be three of four rows.
+/// The lowest level of the ledger's tree whose hashes are stored. Subtrees of fewer than eight entries are
+/// hashed again when a proof needs them, because they would make up three quarters of the rows.
 pub(crate) const LOWEST_STORED_LEVEL: u8 = 3;
 
 /// Key of a subtree of the ledger.
@@ -120,6 +121,6 @@ pub(crate) fn prefix_end(prefix: &[u8]) -> Vec<u8> {
         }
         end.pop();
     }
-    // Longer than every key.
+    // No prefix end exists, so return a bound that sorts after every key.
     vec![u8::MAX; 256]
 }

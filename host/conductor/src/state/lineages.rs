@@ -39,7 +39,7 @@ pub struct Unsettled {
     pub stored: StoredAlarm,
     /// What each receiver has accepted, by the digest of its address.
     pub deliveries: BTreeMap<String, Delivery>,
-    /// Whether its topic has had no later alarm.
+    /// Whether this is the latest alarm of its topic.
     pub is_latest: bool,
 }
 
@@ -54,7 +54,7 @@ pub(crate) fn link(rows: &impl ReadRows, inquiry: &InquiryId) -> Result<Link> {
     Ok(rows.row(Table::Links, inquiry.as_bytes())?.unwrap_or_else(alone))
 }
 
-/// `id` is that of the lineage.
+/// Reads a lineage, or returns an empty one if it has no row. `id` is the lineage's id.
 pub(crate) fn lineage(rows: &impl ReadRows, id: &str) -> Result<Lineage> {
     let new = || Lineage {
         newest: InquiryId::new(id),
@@ -90,7 +90,7 @@ pub(crate) fn receipts(rows: &impl ReadRows, alarm: u64) -> Result<Vec<Receipt>>
     Ok(rows.row(Table::Receipts, &alarm.to_be_bytes())?.unwrap_or_default())
 }
 
-/// The alarm whose id is the end of a key.
+/// Reads the alarm whose id is in the last bytes of `key`.
 fn indexed(rows: &impl ReadRows, key: &[u8]) -> Result<StoredAlarm> {
     let id = number_of(key)?;
     alarm(rows, id)?.ok_or_else(|| ConductorError::damaged("the state", format!("alarm {id} is missing")))
@@ -171,7 +171,7 @@ pub(crate) fn list(
     Ok(page)
 }
 
-/// Oldest first.
+/// Returns the alarms that may still send notices, oldest first.
 pub(crate) fn unsettled(view: &View) -> Result<Vec<Unsettled>> {
     let one = |row: Result<Row>| {
         let (key, deliveries) = row?;
@@ -184,7 +184,7 @@ pub(crate) fn unsettled(view: &View) -> Result<Vec<Unsettled>> {
     view.iter(Table::Outbox, &[])?.map(one).collect()
 }
 
-/// Newest first.
+/// Returns at most `limit` periods of a lineage that end within `ends`, newest first.
 pub(crate) fn periods(
     rows: &impl ReadRows,
     lineage: &str,
@@ -205,12 +205,13 @@ pub(crate) fn of_period<T: DeserializeOwned>(
     view.row(table, &timed_key(&link(view, inquiry)?.lineage, until))
 }
 
-/// The time before which a lineage's rows expire. The newest period stays, because the next one begins with its end.
+/// Returns the time before which a lineage's rows expire. The newest period never expires, because its end
+/// defines the start of the next one.
 pub(crate) fn expiry(lineage: &Lineage, before: Timestamp) -> Timestamp {
     lineage.closed.as_ref().map_or(before, |(_, until)| before.min(*until))
 }
 
-/// Whether an alarm is over and answered, and ended before a time.
+/// Returns whether an alarm is closed and acknowledged, and ended before `before`.
 pub(crate) fn has_expired(alarm: &Alarm, before: Timestamp) -> bool {
     !alarm.needs_attention() && alarm.closing.is_some_and(|closing| closing.until < before)
 }
@@ -241,7 +242,8 @@ pub(crate) fn expiring(
     Ok(found)
 }
 
-/// The bytes of a lineage, which count for its newest inquiry.
+/// Returns the stored size of an inquiry's lineage. The size is attributed to the lineage's newest inquiry,
+/// so it is 0 for the others.
 pub(crate) fn bytes_of(view: &View, inquiry: &InquiryId) -> Result<u64> {
     let Some(link) =
         view.row::<Link>(Table::Links, inquiry.as_bytes())?.filter(|link| link.successor.is_none())

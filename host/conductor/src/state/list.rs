@@ -16,7 +16,8 @@ use crate::state::store::StateStore;
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
 
-/// Inquiries that one page looks at, however few it finds. So a call has a bounded cost, even with a filter that few pass.
+/// The most inquiries that one page scans, however few of them match. This bounds the cost of a call, even
+/// with a very selective filter.
 pub const MAX_PAGE_SCAN: usize = 5_000;
 
 /// Rows that are read at once.
@@ -27,7 +28,7 @@ const SLICE: usize = 250;
 pub struct Summary {
     /// Identifier.
     pub id: InquiryId,
-    /// Position in the order of submission, from 0; where to continue the list.
+    /// The position in the order of submission, from 0. It also serves as the cursor for paging.
     pub sequence: u64,
     /// Digest under which the manifest's text is stored.
     pub manifest: Digest,
@@ -47,9 +48,9 @@ pub struct Summary {
     pub origin: Origin,
     /// Whether some of its steps have more than one round.
     pub continuous: bool,
-    /// When it was submitted, nanoseconds since the Unix epoch.
+    /// When it was submitted.
     pub submitted: Timestamp,
-    /// When somebody asked to cancel it, nanoseconds since the Unix epoch.
+    /// When somebody asked to cancel it.
     pub cancel_requested: Option<Timestamp>,
     /// Steps of the plan.
     pub steps: u32,
@@ -73,14 +74,14 @@ pub enum SummaryStage {
     Concluded {
         /// The answer in a word.
         verdict: Verdict,
-        /// When, nanoseconds since the Unix epoch.
+        /// When it happened.
         at: Timestamp,
     },
     /// Ended without a finding.
     Aborted {
         /// Why in a word: `cancelled`, `timed-out`, `preflight`, `broken` or `no-finding`.
         reason: String,
-        /// When, nanoseconds since the Unix epoch.
+        /// When it happened.
         at: Timestamp,
     },
 }
@@ -97,7 +98,7 @@ pub enum InquiryState {
     Aborted,
 }
 
-/// Which inquiries to list; those that match everything given.
+/// A filter for lists of inquiries. An inquiry must match every field that is set.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct InquiryFilter {
     /// Of this tenant.
@@ -129,7 +130,7 @@ impl InquiryFilter {
             && self.verdict.is_none_or(|wanted| verdict == Some(wanted))
     }
 
-    /// Whether few may pass, so that a page may have to look at many.
+    /// Returns whether the filter may be selective, so that a page may have to scan many inquiries.
     pub(crate) fn is_narrow(&self) -> bool {
         let by_state =
             self.state.is_some_and(|state| state != InquiryState::Running || self.tenant.is_some());
@@ -155,11 +156,12 @@ impl InquiryFilter {
 pub struct Page<T> {
     /// The items; there may be none, if few pass the filter.
     pub items: Vec<T>,
-    /// Where to go on; `None` at the end of the list.
+    /// The cursor for the next page, or `None` at the end of the list.
     pub next: Option<u64>,
 }
 
-/// Newest first, those before `before` in the order of submission.
+/// Returns a page of inquiries, newest first. With `before`, only inquiries with a lower sequence number are
+/// listed.
 pub(crate) fn list(
     store: &StateStore,
     filter: &InquiryFilter,
@@ -175,7 +177,7 @@ pub(crate) fn list(
     let mut looked_at = 0;
     while looked_at < MAX_PAGE_SCAN {
         let to = [prefix.as_slice(), &next.to_be_bytes()].concat();
-        // One more than are wanted says whether there is a next page.
+        // Read one row more than needed, to find out whether there is a next page.
         let wanted = if filter.is_narrow() { SLICE } else { SLICE.min(limit - items.len() + 1) };
         let slice = view.range(table, &prefix, &to, wanted, true)?;
         let is_last = slice.len() < wanted;
@@ -283,8 +285,8 @@ pub(crate) fn declared(store: &StateStore) -> Result<Vec<Summary>> {
     Ok(found)
 }
 
-/// For each manifest of a tenant the newest unfinished inquiry, and the tenant's last inquiries of all; at most `limit` of
-/// either, newest first.
+/// Returns the newest unfinished inquiry of each of a tenant's manifests, together with the tenant's most
+/// recent inquiries overall. The result is sorted newest first, and has at most `limit` of each kind.
 pub(crate) fn recent(store: &StateStore, tenant: &str, limit: usize) -> Result<Vec<Summary>> {
     let view = View::new(store)?;
     let prefix = text_key(&[tenant]);
@@ -304,8 +306,8 @@ pub(crate) fn recent(store: &StateStore, tenant: &str, limit: usize) -> Result<V
     ids.into_values().rev().map(|id| listed(&view, id)).collect()
 }
 
-/// Ended inquiries of a tenant that are not among the `keep` that ended last, or that ended before a time. Those that ended
-/// first come first, at most `limit`.
+/// Returns a tenant's expired inquiries, at most `limit`, ordered by their end. An ended inquiry has expired
+/// if it is not among the `keep` that ended last, or if it ended before `before`.
 pub(crate) fn expired(
     store: &StateStore,
     tenant: &str,
@@ -324,7 +326,7 @@ pub(crate) fn expired(
     let mut ended = Vec::new();
     for one in each_of(&view, tenant)? {
         let one = one?;
-        // All from here on were submitted, and so ended, after `before`.
+        // All remaining inquiries were submitted after `before`, so none of them ended before it.
         if keep.is_none() && before.is_none_or(|before| one.submitted > before) {
             break;
         }
@@ -336,8 +338,8 @@ pub(crate) fn expired(
     Ok(ended.into_iter().take(surplus.max(old).min(limit)).map(|(_, _, id)| id).collect())
 }
 
-/// Inquiries of a tenant that ended before a time and still have their readings. Those that were submitted first come first,
-/// at most `limit`.
+/// Returns at most `limit` inquiries of a tenant that ended before `before` and still have their readings, in
+/// the order of submission.
 pub(crate) fn with_old_readings(
     store: &StateStore,
     tenant: &str,
@@ -348,7 +350,8 @@ pub(crate) fn with_old_readings(
     let mut found = Vec::new();
     for row in view.iter(Table::TenantOrder, &text_key(&[tenant]))? {
         let id = decode_id(row?.1)?;
-        // Most lost theirs long ago, and this is asked every few seconds.
+        // Do this cheap check first. Most inquiries lost their readings long ago, and this function runs
+        // every few seconds.
         if view.has(Table::RemovedReadings, id.as_bytes())? {
             continue;
         }

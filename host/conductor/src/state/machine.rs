@@ -43,11 +43,12 @@ pub(crate) struct StateMachine {
     snapshots: PathBuf,
     head: Head,
     published: Published,
-    /// Rows on their way from memory to the file.
+    /// The running flush of rows from memory to the file.
     flush: Option<JoinHandle<Result<()>>>,
 }
 
-/// What others may watch of the applied state. A value changes once the rows that it is about can be read.
+/// The channels through which other tasks watch the applied state. A value changes only once the rows behind
+/// it can be read.
 #[derive(Clone)]
 pub(crate) struct Published {
     /// Number of ledger entries.
@@ -63,7 +64,7 @@ pub(crate) struct Published {
     pub(crate) format: watch::Sender<DataFormat>,
 }
 
-/// What is read of the state when it is opened or replaced.
+/// The values that are read from the state when it is opened or replaced.
 struct Loaded {
     head: Head,
     registry: Registry,
@@ -83,7 +84,8 @@ impl Loaded {
 impl Published {
     fn set(&self, head: &Head, registry: Option<Registry>) {
         let size = head.size;
-        // The registry first: a task that is woken by the ledger then finds what the entries are about.
+        // Publish the registry first, so that a task woken by the ledger finds the tenants, keys and plugins
+        // that the new entries refer to.
         if let Some(registry) = registry {
             self.registry.send_replace(Arc::new(registry));
         }
@@ -110,8 +112,8 @@ impl StateMachine {
         self.published.clone()
     }
 
-    /// Starts to write rows to the file once there are enough in memory. Waits for the write before, so that memory never
-    /// holds more than twice as many.
+    /// Starts a flush to the file once enough rows are in memory. First waits for the previous flush, so that
+    /// memory never holds more than twice that amount.
     async fn flush_if_due(&mut self) -> Result<()> {
         if self.store.unflushed_bytes() < FLUSH_BYTES {
             return Ok(());
@@ -196,7 +198,8 @@ fn is_switch(entry: &Entry) -> bool {
     matches!(&entry.payload, EntryPayload::Normal(batch) if batch.format > COMMAND_FORMAT)
 }
 
-/// Goes over to the data format of the log entry with this number and index. Fails if this program does not read it.
+/// Switches to the data format of a log entry. `number` is the entry's format number, and `index` its log
+/// index. Fails if this program cannot read the format.
 fn switch_format(store: &StateStore, rows: &mut RowWriter, number: u16, index: u64) -> Result<()> {
     let format = LOG_ENTRY.readable(number.into(), || format!("the log entry {index}"))?;
     if format > read_format(rows)? {
@@ -221,8 +224,9 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         I::IntoIter: OptionalSend,
     {
         let entries: Vec<Entry> = entries.into_iter().collect();
-        // On this task, which openraft gives the state machine alone: writing to memory takes less time than a blocking
-        // thread. redb may panic on a damaged file, and openraft would not notice that this task has ended.
+        // Apply on this task, which openraft dedicates to the state machine, because writing to memory is
+        // faster than switching to a blocking thread. Catch panics, because redb may panic on a damaged file
+        // and openraft would not notice that this task has ended.
         let applied = catch_unwind(AssertUnwindSafe(|| self.apply_entries(&entries)));
         let applied = match applied.unwrap_or_else(|panic| Err(panicked(&*panic))) {
             Ok(answers) => self.flush_if_due().await.map(|()| answers),

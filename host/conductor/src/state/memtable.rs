@@ -1,8 +1,8 @@
-//! The newest rows of the applied state: in memory, sorted, and in versions.
+//! The newest rows of the applied state, kept in memory, sorted and versioned.
 //!
-//! A newer version of a row comes before the older ones, which stay as long as the memtable. So a reader sees the rows of
-//! one moment, and readers and writers do not wait for each other. LevelDB keeps the rows that it has not written to its
-//! files in the same way.
+//! A newer version of a row sorts before the older ones, which stay for the life of the memtable. So a reader
+//! sees the rows of one moment, and readers and writers do not wait for each other. LevelDB's memtable works
+//! in the same way.
 
 use std::cmp::Reverse;
 use std::ops::Bound;
@@ -13,10 +13,10 @@ use itertools::Itertools as _;
 
 use crate::state::table::{ChangedRow, Table};
 
-/// What a row takes beside its key and value: its place in the list, and two allocations.
+/// The memory that a row needs besides its key and value: its node in the skip list, and two allocations.
 const ROW_OVERHEAD: usize = 96;
 
-/// A version of a row, by table, key, and version, the newest first.
+/// The key of one version of a row. Keys sort by table, then by key, then by version with the newest first.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Key {
     table: Table,
@@ -25,7 +25,7 @@ struct Key {
 }
 
 impl Key {
-    /// Where the versions of the row begin that are not newer than `version`.
+    /// Returns the search key for the newest version of a row that is not newer than `version`.
     fn new(table: Table, key: &[u8], version: u64) -> Self {
         Self { table, key: key.to_vec(), version: Reverse(version) }
     }
@@ -53,8 +53,8 @@ impl Memtable {
         is_it.then(|| newest.value().clone())
     }
 
-    /// The rows of a table with keys from `from` on and below `to`, as they were at a version, in the order of their keys or
-    /// against it.
+    /// Returns the rows of a table with keys in `from..to`, as they were at `version`. They are in key order,
+    /// or in reverse order if `backwards` is set.
     pub(crate) fn range(
         &self,
         table: Table,
@@ -71,7 +71,8 @@ impl Memtable {
         let row = |entry: crossbeam_skiplist::map::Entry<'_, Key, Option<Vec<u8>>>| {
             (entry.key().key.clone(), entry.value().clone())
         };
-        // Newer versions come first. So the first version of each key counts; backwards, the last.
+        // Newer versions sort first. So take the first version of each key, or the last one when iterating
+        // backwards.
         if backwards {
             let seen = range.rev().filter(move |entry| entry.key().version.0 <= version);
             let newest = seen.coalesce(|older, newer| match older.key().key == newer.key().key {

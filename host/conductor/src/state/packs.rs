@@ -1,9 +1,10 @@
 //! Stores neighbouring rows of a table as one compressed value, which is called a pack.
 //!
-//! The records of successive rounds differ in a few digits. A pack of them takes a fraction of what they take one by one.
+//! The records of successive rounds differ in only a few digits, so a pack of them needs a fraction of the
+//! space that separate rows would.
 //!
-//! A pack lies under the key of its last row, so the first value at or after a key is the only one that can hold that key. Packs
-//! and single rows may alternate in a table.
+//! A pack is stored under the key of its last row. So the first value at or after a key is the only one that
+//! can contain that key. Packs and single rows may alternate in a table.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,8 @@ use crate::storage::compression::{Compressor, decompress};
 use crate::storage::database::Store;
 use crate::storage::encoding::encode;
 
-/// How a pack begins. The key of its first row and the compressed rows follow. No single row begins with a zero.
+/// The prefix that marks a pack. It is followed by the key of the first row and the compressed rows. No
+/// single row begins with a zero byte.
 const MAGIC: &[u8] = b"\0pack";
 /// The bytes of rows in a full pack. Reading one row decompresses all of them.
 const PACK_BYTES: usize = 32 << 10;
@@ -54,7 +56,8 @@ impl<'a> Stored<'a> {
     }
 }
 
-/// A key without its number, or without its round and attempt. A pack has the rows of one owner, so that new rows follow it.
+/// Returns the owner of a key, which is the key without its last eight bytes (a number, or a round and an
+/// attempt). A pack holds the rows of only one owner, so that new rows sort after the pack.
 fn owner(key: &[u8]) -> &[u8] {
     &key[..key.len().saturating_sub(8)]
 }
@@ -69,11 +72,11 @@ pub(super) struct PackWriter<'txn> {
     table: Table,
     open: WriteTable<'txn>,
     compressor: Compressor,
-    /// Rows that are not in the file, and between which the file has no other row.
+    /// Rows that are buffered for the next pack. The file has no row whose key lies between theirs.
     loose: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// The bytes that were written among them.
+    /// The bytes that were written to `loose`.
     loose_bytes: usize,
-    /// The first key of the file after them.
+    /// The first key in the file after the rows in `loose`.
     next: Option<Vec<u8>>,
     /// By how many bytes the table has grown.
     grown: i64,
@@ -93,7 +96,7 @@ impl<'txn> PackWriter<'txn> {
         }
     }
 
-    /// Writes or removes a row, and returns its value before.
+    /// Writes or removes a row, and returns its previous value.
     pub(super) fn write(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<Option<Vec<u8>>> {
         if !self.is_beside_loose(key) {
             self.pack()?;
@@ -119,7 +122,7 @@ impl<'txn> PackWriter<'txn> {
             && self.loose_bytes < PACK_BYTES
     }
 
-    /// Takes the value out of the file that spans this key, if there is one.
+    /// Moves the stored pack or row that covers this key, if there is one, from the file into `loose`.
     fn unpack(&mut self, key: &[u8]) -> Result<()> {
         (self.next, self.loose_bytes) = (None, 0);
         for entry in self.open.range(key..).map_err(self.store.error())? {

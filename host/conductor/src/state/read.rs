@@ -35,9 +35,10 @@ pub const MAX_PAGE: usize = 1000;
 
 /// An inquiry with up to this many steps is read without a blocking thread: that takes well below a millisecond.
 const SMALL_STEPS: u32 = 8;
-/// The same for the bytes of its finding, which lists up to 100,000 moments.
+/// The most bytes of a finding for the inquiry to be read without a blocking thread. A finding lists up to
+/// 100,000 moments.
 const SMALL_END: usize = 64 << 10;
-/// The same for the memory that its plan takes.
+/// The most memory that a plan may need for the inquiry to be read without a blocking thread.
 const SMALL_PLAN: usize = 256 << 10;
 
 /// An entry's index and canonical bytes.
@@ -64,11 +65,11 @@ pub(crate) fn outline(store: &StateStore, id: &InquiryId) -> Result<Option<Outli
     }))
 }
 
-/// An inquiry that was read at once, or is too large for that.
+/// The result of trying to read an inquiry without a blocking thread.
 pub(crate) enum Small {
     /// The inquiry; `None` if it does not exist.
     Read(Option<Box<Inquiry>>),
-    /// Nothing was read.
+    /// The inquiry is too large, and was not read.
     Large,
 }
 
@@ -130,7 +131,7 @@ pub(crate) fn stored_plan(store: &StateStore, id: &InquiryId) -> Result<Option<B
     Ok(View::new(store)?.row::<PlanRow>(Table::Plans, id.as_bytes())?.map(|row| row.plan))
 }
 
-/// The record of an attempt, in the bytes that the ledger has the digest of.
+/// The record of an attempt, in exactly the bytes whose digest is in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredRecord {
     /// The round, from 0.
@@ -141,7 +142,7 @@ pub struct StoredRecord {
     pub json: Bytes,
 }
 
-/// The kept records of a step that come after an attempt, given with its round.
+/// Returns the stored records of a step that follow the given round and attempt.
 pub(crate) fn stored_records(
     store: &StateStore,
     id: &InquiryId,
@@ -231,7 +232,7 @@ pub(crate) fn pushed(store: &StateStore, id: &InquiryId, step: u32) -> Result<Ve
     Ok(rows.into_iter().map(|(_, pushed)| pushed).collect())
 }
 
-/// What the idempotency key with this hash has made.
+/// Returns the inquiry that was created with the idempotency key that has this hash.
 pub(crate) fn made_by(store: &StateStore, key: &[u8]) -> Result<Option<MadeRow>> {
     View::new(store)?.row(Table::Idempotency, key)
 }
@@ -245,11 +246,11 @@ pub(crate) fn behind(store: &StateStore, id: &InquiryId) -> Result<Vec<usize>> {
 /// A finding as it is stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredFinding {
-    /// JSON of the finding, made when it was drawn.
+    /// The JSON of the finding, encoded when the finding was computed.
     pub json: Bytes,
     /// Whether the inquiry goes on.
     pub interim: bool,
-    /// When it was drawn, nanoseconds since the Unix epoch.
+    /// When the finding was computed.
     pub at: Timestamp,
 }
 
@@ -273,7 +274,7 @@ pub(crate) fn manifest(store: &StateStore, digest: &Hash) -> Result<Option<Vec<u
     View::new(store)?.get(Table::Manifests, &digest.0)
 }
 
-/// What is left of the inquiry in [`Table::RemovedInquiries`] or [`Table::RemovedReadings`].
+/// Returns the inquiry's removal record from [`Table::RemovedInquiries`] or [`Table::RemovedReadings`].
 pub(crate) fn removed(store: &StateStore, table: Table, id: &InquiryId) -> Result<Option<Removed>> {
     View::new(store)?.row(table, id.as_bytes())
 }
@@ -437,7 +438,7 @@ impl NodeReader for View {
     }
 }
 
-/// Refuses sizes that the ledger has not reached.
+/// Returns a view of the state, or an error if the ledger has fewer than `size` entries.
 fn view_with(store: &StateStore, size: u64) -> Result<View> {
     let view = View::new(store)?;
     let now = Head::read(&view)?.ledger()?.size();

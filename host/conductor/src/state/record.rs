@@ -25,7 +25,7 @@ pub(crate) struct InquiryRow {
     /// SHA-256 over all that was submitted, except the time.
     pub(crate) content: RawDigest,
     pub(crate) steps: u32,
-    /// How many of them have their first final record.
+    /// How many steps have the final record of their first round.
     pub(crate) recorded: u32,
     /// Rounds of all steps that were never leased.
     pub(crate) missed: u64,
@@ -44,18 +44,18 @@ pub(crate) struct InquiryRow {
     pub(crate) plan_memory: Option<usize>,
 }
 
-/// What is left of a removed inquiry, or of removed readings.
+/// The record of a removed inquiry, or of an inquiry's removed readings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Removed {
-    /// Whose it was.
+    /// The tenant that owned the inquiry.
     pub tenant: String,
-    /// By which rule, or on whose behalf.
+    /// The rule that caused the removal, or the party on whose behalf it was done.
     pub rule: String,
-    /// When, nanoseconds since the Unix epoch.
+    /// When it happened.
     pub at: Timestamp,
 }
 
-/// The parts of a submission that only running the inquiry needs. They never change.
+/// The parts of a submission that are needed only to run the inquiry. They never change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PlanRow {
     /// The blobs that the plan names, ascending: its components, and a file that came with it.
@@ -67,7 +67,7 @@ pub(crate) struct PlanRow {
     pub(crate) plan: Bytes,
 }
 
-/// An unfinished inquiry, and what it releases when it ends.
+/// An unfinished inquiry, with the resources that it releases when it ends.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct UnfinishedRow {
     pub(crate) inquiry: InquiryId,
@@ -77,7 +77,7 @@ pub(crate) struct UnfinishedRow {
     pub(crate) plugins: Vec<RawDigest>,
 }
 
-/// The inquiry that has a manifest's id or an idempotency key.
+/// The inquiry that currently holds a manifest id or an idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct MadeRow {
     /// SHA-256 of the manifest's text, as the plan says it.
@@ -89,7 +89,7 @@ pub(crate) struct MadeRow {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct TenantUseRow {
     pub(crate) unfinished: u64,
-    /// How many there may be.
+    /// The most unfinished inquiries that the tenant may have.
     pub(crate) limit: Option<u32>,
 }
 
@@ -145,7 +145,7 @@ pub(crate) struct StepRow {
     pub(crate) missed: u64,
     /// Rounds with a final record that are still kept.
     pub(crate) kept: u32,
-    /// When it was leased, in nanoseconds since the Unix epoch.
+    /// When it was leased.
     #[serde(deserialize_with = "default_at_end")]
     pub(crate) leased: Option<Timestamp>,
     /// The last round whose records were removed, from data format 9 on. The search for the oldest round begins after it.
@@ -153,15 +153,15 @@ pub(crate) struct StepRow {
     pub(crate) pruned: Option<u32>,
 }
 
-/// How far the rows that were pushed to an inquiry are read. Each push has a number.
+/// The read positions in the rows that were pushed to an inquiry. Each push has a number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PushCursorRow {
     /// Number of the next push.
     pub(crate) next: u64,
     /// Bytes of all rows that are kept.
     pub(crate) unread: u64,
-    /// For each step that reads them: its position, the first number that it has not read, and the end of what its current
-    /// round reads, exclusive.
+    /// One entry for each step that reads pushed rows: the step's index, the number of its first unread push,
+    /// and the exclusive end of the pushes that its current round reads.
     pub(crate) steps: Vec<(u32, u64, u64)>,
     /// The steps that failed to read rows.
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "BTreeMap::is_empty")]
@@ -171,28 +171,29 @@ pub(crate) struct PushCursorRow {
 /// The pushes that a step failed to read.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct Backlog {
-    /// The number that it must reach to have caught up.
+    /// The push number that the step must reach to have caught up.
     pub(crate) due: u64,
     /// How many pushes its next round reads; at least 1.
     pub(crate) part: u64,
-    /// Whether it gave up a push. Then it stays behind.
+    /// Whether the step has skipped a push. If so, it counts as behind from then on.
     pub(crate) has_skipped: bool,
 }
 
-/// The gathered entries of an inquiry, and how far the ledger has them. They are numbered from 0.
+/// The bookkeeping for an inquiry's gathered entries, which are numbered from 0. It tracks which of them the
+/// ledger already covers.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct GatheredRow {
     /// The first entry that is kept.
     pub(crate) oldest: u64,
-    /// The first entry that the latest `rounds-recorded` of the ledger stands for.
+    /// The first entry that the latest `rounds-recorded` ledger entry covers.
     pub(crate) before: u64,
-    /// The first entry that the ledger does not have.
+    /// The first entry that the ledger does not cover yet.
     pub(crate) first: u64,
     /// Number of the next entry.
     pub(crate) next: u64,
-    /// Peaks of the tree over the entries that the ledger does not have.
+    /// The peaks of the Merkle tree over the entries that the ledger does not cover yet.
     pub(crate) peaks: Vec<RawDigest>,
-    /// The last verdict that got a ledger entry of its own, and when it was drawn.
+    /// The last verdict that got its own ledger entry. `verdict_at` is the time at which it was computed.
     pub(crate) verdict: String,
     pub(crate) verdict_at: Timestamp,
 }
@@ -205,13 +206,14 @@ pub(crate) struct TopicRow {
     pub(crate) alarm: u64,
 }
 
-/// What each receiver has accepted of an alarm's notices, by the digest of its address.
+/// The delivery state of an alarm's notices for each receiver, by the digest of the receiver's address.
 pub(crate) type OutboxRow = BTreeMap<String, Delivery>;
 
 /// How an attempt ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RecordRow {
-    /// With the attempt, the token under which it was recorded.
+    /// The term of the lease. Together with the attempt number, it forms the token under which the record was
+    /// made.
     pub(crate) term: u64,
     pub(crate) is_final: bool,
     /// The blobs that the record names.

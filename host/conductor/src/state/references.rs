@@ -1,4 +1,4 @@
-//! Which blobs the rows of the state name.
+//! Finds the blobs that the rows of the state refer to.
 
 use std::collections::HashSet;
 
@@ -41,8 +41,9 @@ pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<RawDigest>> {
     })
 }
 
-/// Marks the blobs that one row names. A manifest that is stored in the state needs no blob, so its row removes the mark.
-/// Rows must come in the order of [`Table::ALL`], where those that name a manifest come first.
+/// Inserts into `named` the blobs that one row refers to. A manifest that is stored in the state needs no
+/// blob, so its row removes its digest from the set. Rows must come in the order of [`Table::ALL`], in which
+/// the rows that refer to a manifest come before the manifest.
 pub(crate) fn mark_row(table: Table, key: &[u8], row: &[u8], named: &mut HashSet<RawDigest>) -> Result<()> {
     if table == Table::Manifests {
         named.remove(key);

@@ -1,4 +1,4 @@
-//! Tenants, keys and uploaded plugins in memory: what every request asks for.
+//! An in-memory copy of the tenants, keys and uploaded plugins, which every request needs.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -16,7 +16,8 @@ use crate::storage::encoding::{decode, decode_json};
 /// The tenants, keys and uploaded plugins as they were applied here at one moment.
 #[derive(Debug, Clone, Default)]
 pub struct Registry {
-    /// Number of ledger entries that were applied when it was made; grows with every change.
+    /// The number of ledger entries that were applied when this registry was built. It grows with every
+    /// change.
     pub version: u64,
     // Each part is shared between one registry and the next until it changes.
     tenants: Arc<BTreeMap<String, Arc<Tenant>>>,
@@ -77,7 +78,7 @@ impl Registry {
         let mut next = Self { version, ..self.clone() };
         for (table, key, value) in changes {
             match table {
-                // The first change of a part copies it, the others change the copy.
+                // `make_mut` copies a part on its first change. Later changes modify that copy.
                 Table::Tenants => set_tenant(Arc::make_mut(&mut next.tenants), key, value)?,
                 Table::Keys => Arc::make_mut(&mut next.keys).set(key, value)?,
                 Table::Plugins => {
@@ -100,8 +101,8 @@ impl Registry {
     }
 }
 
-/// The default tenant before anybody changes it. It may read all of the host's substrate folder, as people who work at the
-/// host may.
+/// Returns the default tenant as it is before anybody changes it. It may read the host's whole substrate
+/// folder, just as people who work on the host machine can.
 fn default_tenant() -> Tenant {
     Tenant {
         name: DEFAULT_TENANT.to_owned(),

@@ -29,7 +29,7 @@ pub(crate) trait ReadRows {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>>;
     /// Rows with keys in `from..to`, at most `limit`, from the first or from the last.
     fn range(&self, table: Table, from: &[u8], to: &[u8], limit: usize, backwards: bool) -> Result<Vec<Row>>;
-    /// How many rows there are in the tables that are counted.
+    /// Returns the row counts of the tables in [`Table::COUNTED`].
     fn counts(&self) -> Counts;
 
     /// Number of rows. Reads them all if the table is not one of [`Table::COUNTED`].
@@ -58,7 +58,7 @@ pub(crate) trait ReadRows {
 /// Rows in the order of their keys or in reverse, with tombstones (`None`) for removed rows.
 type Rows<'a> = Box<dyn Iterator<Item = Result<ChangedRow>> + 'a>;
 
-/// Merges two of these. If both have a row, the newer one counts.
+/// Merges two row iterators. If both have a row with the same key, the newer row wins.
 fn merged<'a>(newer: impl Iterator<Item = ChangedRow> + 'a, older: Rows<'a>, backwards: bool) -> Rows<'a> {
     let order = move |newer: &Result<ChangedRow, _>, older: &Result<ChangedRow, _>| match (newer, older) {
         (Ok((newer, _)), Ok((older, _))) if backwards => older.cmp(newer),
@@ -131,13 +131,14 @@ impl ReadRows for View {
     }
 }
 
-/// A row of a table that the registry shows: written, or removed (`None`).
+/// A change to a row of one of the registry's tables. A value of `None` means that the row was removed.
 pub(crate) type RegistryChange = (Table, Vec<u8>, Option<Vec<u8>>);
 
 /// Rows of one table that are being written.
 type Written = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
-/// Writes rows on top of the existing ones, reads both, and hashes what one log entry writes.
+/// A write buffer on top of the existing rows. Reads see both. It also hashes the rows that each log entry
+/// writes.
 pub(crate) struct RowWriter {
     view: View,
     written: [Written; Table::ALL.len()],
@@ -171,7 +172,7 @@ impl RowWriter {
         self.put(table, key, &encode(row)?)
     }
 
-    /// Writes a row that follows from others, so it is not in the hash.
+    /// Writes a derived row, which is left out of the entry's hash.
     pub(crate) fn put_quietly(&mut self, table: Table, key: &[u8], value: &[u8]) -> Result<()> {
         self.write(table, key, Some(value.to_vec()))
     }

@@ -35,7 +35,7 @@ pub(crate) fn list<T: DeserializeOwned>(
         .collect()
 }
 
-/// The bounds with the saved secrets that they allow.
+/// Adds the values of the saved secrets that the bounds allow.
 pub(crate) fn with_secrets(view: &View, mut bounds: Bounds) -> Result<Bounds> {
     for name in bounds.secrets.iter().flatten().filter(|name| name.starts_with(SECRET_PREFIX)) {
         let found = list::<SavedSecret>(view, SavedKind::Secret, &[&bounds.tenant, name])?;

@@ -24,7 +24,8 @@ pub(crate) fn chunks(view: &View, inquiry: &InquiryId, wanted: &Chunks) -> Resul
     let Chunks::Touching(times) = wanted else {
         return Ok(StoredReadings { chunks: all(view, Table::Chunks, &own.lineage)?, links, lineage });
     };
-    // Late readings lie in later chunks, so no key tells where a range ends.
+    // Scan all chunks. Late readings are stored in later chunks, so the keys do not show where a time range
+    // ends.
     for table in [Table::PeriodReadings, Table::Series, Table::Chunks] {
         for row in view.iter(table, &text_key(&[&own.lineage]))? {
             let chunk: Chunk = match table {

@@ -1,21 +1,22 @@
 //! Snapshots: the whole applied state as a stream of rows.
 //!
-//! No snapshot is kept on the disk: the state's file is one. Building a snapshot only writes the newest rows to that file. The
-//! rows are read when a member needs them, and go straight to the network.
+//! No separate snapshot is kept on the disk, because the state's file serves as one. Building a snapshot only
+//! writes the newest rows to that file. The rows are read when a member needs them, and go straight to the
+//! network.
 //!
 //! # Format
-//! `INQSNAP` and a zero byte, the format as u32; the meta data's length as u32 and the meta data (postcard); then each row:
-//! table u8, key length u32, key, value length u32, value; at last 255, the number of rows as u64 and the SHA-256 of all
-//! bytes before it. Numbers are little-endian.
+//! `INQSNAP` and a zero byte, the format as u32; the meta data's length as u32 and the meta data (postcard);
+//! then each row: table u8, key length u32, key, value length u32, value; finally the byte 255, the number of
+//! rows as u64 and the SHA-256 of all bytes before it. Numbers are little-endian.
 //!
 //! # Long reads
-//! The rows must be of one moment, so they are read under one transaction. While it is open, redb reuses no page, and the
-//! file grows by what is written meanwhile. Memory does not grow with the state.
+//! The rows must be consistent, so they are read under one transaction. While it is open, redb reuses no
+//! page, and the file grows by what is written meanwhile. Memory does not grow with the state.
 //!
 //! # Crashes
-//! openraft purges the log up to a snapshot from another member before the snapshot's rows are in the state's file. So the
-//! whole snapshot is synced to `snapshots/received.snap` before openraft hears of it. If a crash follows, the next start
-//! installs it if the log no longer has its entries.
+//! openraft purges the log up to a snapshot from another member before the snapshot's rows are in the state's
+//! file. So the whole snapshot is synced to `snapshots/received.snap` before it is passed to openraft. If a
+//! crash follows, the next start installs it if the log no longer has its entries.
 
 use std::fs::File;
 use std::io::{BufReader, Read, Write};
@@ -44,7 +45,8 @@ use crate::storage::format::SNAPSHOT;
 const MAGIC: &[u8; 8] = b"INQSNAP\0";
 /// Marks the end of the rows; no table has this number.
 const END: u8 = u8::MAX;
-/// Bytes of the meta data: members' names and addresses. Larger is damage, not data.
+/// The most bytes of a snapshot's metadata, which hold the members' names and addresses. A larger length
+/// means that the snapshot is damaged.
 const MAX_META_BYTES: u32 = 1 << 20;
 /// A snapshot that came from another member and is not installed yet.
 const RECEIVED: &str = "received.snap";
@@ -59,7 +61,8 @@ impl RaftSnapshotBuilder<TypeConfig> for Builder {
     }
 }
 
-/// The snapshot that the state's file is. Rows in memory are left out, since the log may be purged up to a snapshot.
+/// Returns the state file's content as a snapshot. Rows that are only in memory are left out, because the log
+/// may be purged up to a snapshot, so the snapshot must be durable.
 pub(crate) fn of(file: FileReader) -> Result<Snapshot> {
     let file = Arc::new(file);
     let meta = meta(&file)?;
@@ -147,7 +150,7 @@ pub(crate) struct Reader<R> {
 }
 
 impl<R: Read> Reader<R> {
-    /// Reads the head.
+    /// Reads the snapshot's header.
     pub(crate) fn new(input: R) -> Result<(Self, SnapshotMeta)> {
         let input = Hashing::new(BufReader::with_capacity(1 << 20, input));
         let mut reader = Self { input, rows: 0, format: DataFormat::V2 };
@@ -256,10 +259,11 @@ pub(crate) fn install_received(store: &StateStore, dir: &Path) -> Result<()> {
     std::fs::remove_file(&received).map_err(ConductorError::io("remove", &received))
 }
 
-/// Called at a start: finishes an installation that a crash interrupted, and empties the folder. `purged` is the last entry
-/// that the log no longer has.
+/// Finishes a snapshot installation that a crash interrupted, and empties the snapshot folder. Called at
+/// startup. `purged` is the last entry that was purged from the log.
 pub(crate) fn resume_install(store: &StateStore, dir: &Path, purged: Option<LogId>) -> Result<()> {
-    // Otherwise the installation has ended, or openraft had not begun it and the log has all that follows the state.
+    // Install only if the state is behind the purged log. Otherwise the installation either finished or never
+    // began, and the log has every entry that follows the state.
     if dir.join(RECEIVED).exists() && Head::read(&View::new(store)?)?.applied < purged {
         tracing::info!("a snapshot of another member is installed, which an unclean stop had broken off");
         install_received(store, dir)?;

@@ -1,4 +1,4 @@
-//! Both stores under openraft's own conformance suite, and what the suite does not cover.
+//! Runs openraft's conformance suite against both stores, and tests the cases that the suite does not cover.
 
 use std::sync::Arc;
 
@@ -142,7 +142,7 @@ async fn a_reopened_log_is_the_log_that_was_closed() {
     assert_eq!(log.read_committed().await.unwrap(), Some(id(3, 4000)));
     let read = log.try_get_log_entries(0..u64::MAX).await.unwrap();
     assert_eq!(read, entries[100..4990]);
-    // Entries in memory and entries in the file read as one.
+    // A read returns entries from memory and from the file as one sequence.
     log.blocking_append([entry(4, 4990, vec![])]).await.unwrap();
     let read = log.get_log_reader().await.try_get_log_entries(4988..4991).await.unwrap();
     assert_eq!(
@@ -201,7 +201,7 @@ async fn a_snapshot_carries_everything_and_damage_is_refused_whole() {
     assert!(published.registry.borrow().tenant("pharma").is_some());
     assert_eq!(all(&target_store), all(&source_store));
     assert_eq!(target.get_current_snapshot().await.unwrap().unwrap().meta, snapshot.meta);
-    // Both go on alike.
+    // Both machines must stay identical after a further entry.
     for machine in [&mut source, &mut target] {
         machine.apply([entry(1, 1, vec![submission("next")])]).await.unwrap();
     }
@@ -209,7 +209,8 @@ async fn a_snapshot_carries_everything_and_damage_is_refused_whole() {
     assert_eq!(read::checkpoint(&target_store).unwrap().size, 52);
 }
 
-/// What a follower's disk goes through when it gets a snapshot. openraft purges the log while the state is still being written.
+/// The stages of installing a snapshot on a follower's disk. openraft purges the log while the state is still
+/// being written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Installed {
     Nothing,

@@ -1,14 +1,15 @@
-//! Stores the rows of the applied state: the newest in memory, the others in a redb file.
+//! Stores the rows of the applied state. The newest rows are in memory, and the others are in a redb file.
 //!
-//! Commands are applied in memory, which takes microseconds for each, and the file is written rarely, with many rows at
-//! once. Nothing is lost: rows that were not in the file at a crash are applied again from the log. The log is durable
-//! before anything is applied, and is never purged beyond what the file holds ([`crate::state::snapshot`]). etcd keeps its
-//! state in the same way.
+//! Commands are applied in memory, which takes microseconds each. The file is written rarely, with many rows
+//! at once. Nothing is lost in a crash, because rows that were not yet in the file are applied again from the
+//! log. The log is durable before anything is applied, and is never purged beyond what the file holds
+//! ([`crate::state::snapshot`]). etcd keeps its state in the same way.
 //!
-//! Transactions of redb that are not durable could replace the rows in memory, and save 300 lines. They were tried: a host
-//! took 5 to 44 % fewer submits a second (`cargo xtask bench server`), since each commit makes new pages for all its tables.
+//! Non-durable redb transactions could replace the rows in memory, and would save 300 lines. In a measurement
+//! with them, a host accepted 5 to 44 % fewer submissions per second (`cargo xtask bench server`), because
+//! each commit creates new pages for all its tables.
 //!
-//! [`StateStore::write`] lets one task write at a time. Readers see the rows of one moment and wait for nobody.
+//! [`StateStore::write`] lets one task write at a time. Readers see the rows of one moment and never wait.
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -26,8 +27,9 @@ use crate::state::table::{ChangedRow, Counts, Table};
 use crate::storage::database::{Commit, Store};
 use crate::storage::format::mark;
 
-/// From this size on, rows in memory are written to the file. A larger value means fewer transactions, which write the pages
-/// of rows that change often less often; but a start after an unclean stop has to apply as much again.
+/// The size at which the rows in memory are flushed to the file. A larger value means fewer transactions, so
+/// pages with frequently changed rows are rewritten less often. But a start after an unclean stop must apply
+/// up to this much again.
 pub(crate) const FLUSH_BYTES: usize = 32 << 20;
 /// redb's cache for the file. The hot rows are few and small; the operating system caches the file as well.
 const CACHE_BYTES: usize = 6 << 20;
@@ -35,11 +37,11 @@ const CACHE_BYTES: usize = 6 << 20;
 pub(crate) struct StateStore {
     file: Store,
     recent: Mutex<Unflushed>,
-    /// Held while rows are written, and while written rows are set apart for the file.
+    /// Held while rows are written, and while the active memtable is swapped out for a flush.
     writing: Mutex<()>,
     /// Held while the file is written.
     flushing: Mutex<()>,
-    /// Blobs that lost their last reference; `None` if any may have.
+    /// The blobs that lost their last reference. `None` if that is unknown, so that any blob may have.
     released: Mutex<Option<HashSet<RawDigest>>>,
 }
 
@@ -63,13 +65,13 @@ pub(crate) struct Unflushed {
     /// All rows up to this version are in the file.
     flushed: u64,
     counts: Counts,
-    /// Reads the file as of the last flush; `None` until somebody reads after a flush. While it is open, redb frees no page
-    /// that it sees.
+    /// A reader of the file as of the last flush. It is `None` until the first read after a flush. While it
+    /// is open, redb cannot free any page that it can see.
     file: Option<Arc<FileReader>>,
 }
 
 impl Unflushed {
-    /// No rows. `counts` are those of the file.
+    /// Creates an empty set of unflushed rows. `counts` are the row counts of the file.
     pub(crate) fn none(counts: Counts) -> Self {
         Self { counts, ..Self::default() }
     }
@@ -101,7 +103,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl StateStore {
-    /// Opens or creates the file. One of an earlier version is written anew.
+    /// Opens or creates the file. A file from an earlier version is rewritten in the current format.
     pub(crate) fn open(path: &Path) -> Result<Self> {
         let file = Store::open(path, CACHE_BYTES)?;
         let found = FileReader::new(&file)?;
@@ -132,7 +134,7 @@ impl StateStore {
         *lock(&self.released) = None;
     }
 
-    /// The file, for its data that are no rows of the state.
+    /// Returns the file, for access to the data in it that are not rows of the state.
     pub(crate) fn file(&self) -> &Store {
         &self.file
     }
@@ -144,7 +146,8 @@ impl StateStore {
 
     /// The rows of this moment: those in memory and those in the file.
     pub(crate) fn begin_read(&self) -> Result<(Unflushed, Arc<FileReader>)> {
-        // Under the lock, so that no row leaves memory before it is in the file that is read.
+        // Open the reader under the lock, so that every row is either in the returned memtables or in the
+        // file that the reader sees.
         let mut recent = lock(&self.recent);
         let file = match &recent.file {
             Some(file) => file.clone(),
@@ -218,7 +221,7 @@ impl StateStore {
 
     /// Replaces all rows, in one transaction of the file. Nobody may write meanwhile.
     pub(crate) fn replace<T>(&self, fill: impl FnOnce(&mut FileWriter<'_>) -> Result<T>) -> Result<T> {
-        // Rows in memory would be taken for newer ones.
+        // Flush first, because rows left in memory would override the replaced rows.
         self.flush()?;
         let value = self.file.write(Commit::DurableQuickRepair, |transaction| {
             let mut file = FileWriter::emptied(&self.file, transaction)?;
@@ -248,7 +251,7 @@ impl StateStore {
     /// Writes what is in memory and closes the file.
     pub(crate) fn close(&self) -> Result<()> {
         let flushed = match self.flush() {
-            // Closed before.
+            // The store was already closed.
             Err(ConductorError::Closed) => Ok(()),
             flushed => flushed,
         };
@@ -274,7 +277,7 @@ mod tests {
     enum Step {
         /// Rows that are written together; those without a value are removed.
         Write(Vec<(u8, Option<u8>)>),
-        /// The same, but then it fails.
+        /// Like `Write`, but the write fails at its end.
         Fail(Vec<(u8, Option<u8>)>),
         Flush,
         Reopen,

@@ -1,17 +1,18 @@
-//! Deletes blobs that the state does not name: those of records that made room for newer ones, of removed uploads, and of
-//! puts whose command was never proposed.
+//! Deletes the blobs that the state does not refer to. These come from pruned records, from removed uploads,
+//! and from puts whose command was never proposed.
 //!
-//! The first sweep after a start looks at every file. Later ones look only at blobs that were put, or lost their last
-//! reference ([`crate::state::file`]), since the sweep before.
+//! The first sweep after a start checks every file. Later sweeps check only the blobs that were put, or lost
+//! their last reference ([`crate::state::file`]), since the previous sweep.
 //!
 //! # Why nothing in use is deleted
-//! A blob is deleted if the state does not name it and its file's time is at least [`MIN_SWEEP_AGE`] old. That time is
-//! renewed when the blob is put, also repeatedly, and when a command that names it is proposed. So the blobs of commands
-//! under way are young, and those of applied commands are named by the state. A command in this member's log that is not
-//! applied yet could name an old blob, so a sweep begins only once the whole log is applied.
+//! A blob is deleted if the state does not refer to it and its file's modification time is at least
+//! [`MIN_SWEEP_AGE`] old. That time is renewed whenever the blob is put, and when a command that refers to it
+//! is proposed. So the blobs of commands in flight are young, and the blobs of applied commands are
+//! referenced by the state. A command that is in this member's log but not applied yet could refer to an old
+//! blob, so a sweep begins only once the whole log is applied.
 //!
-//! The names are those of one moment, and the state may change meanwhile. So a file's age is checked again before it is
-//! deleted.
+//! The references are read at one moment, and the state may change during the sweep. So a file's age is
+//! checked again just before it is deleted.
 
 use std::time::Duration;
 
@@ -25,7 +26,7 @@ use crate::storage::blobs::{Blobs, RENEW_AFTER};
 
 /// The least age of a blob that a sweep deletes. Much longer than a command takes from naming a blob to being applied.
 pub const MIN_SWEEP_AGE: Duration = Duration::from_secs(600);
-// A blob that a command on its way names is younger than this.
+// A blob that a command in flight refers to is younger than this sum, so it cannot be swept.
 const _: () = assert!(RENEW_AFTER.as_secs() + COUNTS_FOR.as_secs() < MIN_SWEEP_AGE.as_secs());
 
 /// What a sweep deleted.
@@ -56,13 +57,14 @@ pub(crate) fn sweep(
             "this member has not applied all that is in its log, which may name some; try again later".into(),
         ));
     }
-    // After an error nobody knows which files were looked at.
+    // After an error it is unknown which files were checked, so the next sweep must check all of them.
     delete_unnamed(store, blobs, older_than).inspect_err(|_| store.forget_released())
 }
 
 fn delete_unnamed(store: &StateStore, blobs: &Blobs, older_than: Duration) -> Result<Swept> {
     store.flush()?;
-    // Before the references are read: a blob that is released later is then left for the next sweep.
+    // Take the released blobs before reading the references. A blob that is released later is then left for
+    // the next sweep.
     let released = store.take_released();
     let mut candidates = blobs.take_candidates();
     match released {

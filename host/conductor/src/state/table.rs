@@ -15,11 +15,11 @@ use crate::storage::compression::{Compressor, decompress};
 #[strum(serialize_all = "kebab-case")]
 #[repr(u8)]
 pub(crate) enum Table {
-    /// Position in the log, membership, ledger's edge, hash of the state; by name.
+    /// The position in the log, the membership, the ledger's frontier and the state hash; by name.
     Meta = 0,
     /// The parts of inquiries that change, and those that lists show; by id.
     Inquiries = 1,
-    /// Plans as JSON, and the other parts of submissions that only running them needs; by id.
+    /// Plans as JSON, and the other parts of submissions that are needed only to run them; by id.
     Plans = 2,
     /// Findings and reasons of ended inquiries, the last finding of continuous ones; by id.
     Ends = 3,
@@ -45,8 +45,8 @@ pub(crate) enum Table {
     ManifestUse = 13,
     /// Unfinished inquiries; by plugin, tenant and sequence number.
     PluginUse = 14,
-    /// The inquiries that idempotency keys have made; by the SHA-256 of tenant and key. Also these hashes; by the inquiry's
-    /// id.
+    /// Two mappings: from the SHA-256 of a tenant and an idempotency key to the inquiry that they created,
+    /// and from the inquiry's id back to that hash.
     Idempotency = 15,
     /// Tenants and their policies; by name.
     Tenants = 16,
@@ -62,7 +62,8 @@ pub(crate) enum Table {
     Requests = 21,
     /// Ids of these requests in the order in which they were answered; by number.
     RequestOrder = 22,
-    /// Names of removed tenants: no values; by name. They stay, as the ledger's entry of the removal does.
+    /// The names of removed tenants, as keys without values. They are kept for ever, like the ledger entry of
+    /// the removal.
     RemovedTenants = 23,
     /// Texts of manifests, except large ones, which are blobs; by SHA-256. Removed with the last inquiry of the manifest.
     Manifests = 24,
@@ -70,19 +71,19 @@ pub(crate) enum Table {
     Pushed = 25,
     /// How far pushed rows are read; by id.
     PushCursor = 26,
-    /// The tenants of removed inquiries, and why they were removed; by id. They stay, as the ledger's entry of the removal
-    /// does.
+    /// The tenant of each removed inquiry, and the reason for the removal; by id. The rows are kept for ever,
+    /// like the ledger entry of the removal.
     RemovedInquiries = 27,
-    /// How many inquiries have a manifest whose text is stored in the state; by SHA-256. Texts that an earlier program
-    /// stored have no row, and stay.
+    /// The number of inquiries that use each manifest text stored in the state; by SHA-256. Texts that an
+    /// earlier release stored have no row here, and are never removed.
     ManifestInquiries = 28,
     /// Why the readings of an inquiry were removed; by id.
     RemovedReadings = 29,
     /// Entries about later rounds of continuous inquiries, which share entries of the ledger; by id and number.
     Gathered = 30,
-    /// How far the ledger has these entries; by id.
+    /// Which gathered entries the ledger already covers; by id.
     GatheredUntil = 31,
-    /// The places of inquiries in their lineages; by id. An inquiry without a row is alone in its lineage.
+    /// The position of each inquiry in its lineage; by id. An inquiry without a row is alone in its lineage.
     Links = 32,
     /// The states of lineages; by lineage.
     #[strum(serialize = "threads")]
@@ -120,7 +121,7 @@ impl Table {
     /// All tables, in the order of their numbers, which are part of the snapshot's format.
     pub(crate) const ALL: &[Self] = Self::VARIANTS;
 
-    /// The tables whose rows are counted as they come and go: there is a limit, or the number is shown.
+    /// The tables whose row counts are kept up to date, because the count has a limit or is displayed.
     pub(crate) const COUNTED: [Self; 4] = [Self::Unfinished, Self::Tenants, Self::Keys, Self::Plugins];
 
     /// The position of the table's count; `None` if its rows are not counted.
@@ -144,7 +145,7 @@ impl Table {
         matches!(self, Self::Records | Self::Gathered)
     }
 
-    /// The value of a row as the file or a snapshot has it.
+    /// Decodes a row's value from the form in which the file or a snapshot stores it.
     pub(crate) fn value_of(self, stored: &[u8]) -> Result<Cow<'_, [u8]>> {
         if self.is_compressed() { decompress(stored) } else { Ok(stored.into()) }
     }

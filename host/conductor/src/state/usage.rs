@@ -104,7 +104,8 @@ fn size_of(view: &View, blobs: &Blobs, id: &InquiryId, manifest: &str) -> Result
     if let Some(plan) = view.get(Table::Plans, id.as_bytes())? {
         bytes += plan.len() as u64;
         let plan: PlanRow = decode("a plan", &plan)?;
-        // Without components: uploaded ones count once, for the tenant that uploaded them.
+        // Components are not counted here. An uploaded component counts once, for the tenant that uploaded
+        // it.
         let plan: Plan = decode_json("a plan", &plan.plan)?;
         for sent in plan.sent_files().values() {
             bytes += blob(digest(&sent.blob)?)?;

@@ -1,4 +1,4 @@
-//! Content-addressed files: what is too large for the log, under the name of its SHA-256.
+//! Content-addressed files for data that are too large for the log. Each file is named by its SHA-256.
 //!
 //! `blobs/ab/cdef…` holds the bytes whose digest is `abcdef…`. A blob never changes, so writing one twice is the same as
 //! writing it once.
@@ -19,8 +19,9 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::error::{ConductorError, Result, chain};
 use crate::storage::volume::Volume;
 
-/// If a blob that is put again or named by a command is at least this old, its file's time is renewed, so that the blob is
-/// not swept. Younger files are left alone, so that this costs nothing for a blob that was just put.
+/// The age from which a blob's modification time is renewed when the blob is put again or a command refers to
+/// it. Renewing protects the blob from a sweep. Younger files are left alone, so a blob that was just put
+/// needs no extra work.
 pub(crate) const RENEW_AFTER: Duration = Duration::from_secs(60);
 /// Prefix of the name of a blob's file while it is written.
 const INCOMING: &str = ".incoming-";
@@ -28,14 +29,15 @@ const INCOMING: &str = ".incoming-";
 #[derive(Debug, Clone)]
 pub(crate) struct Blobs {
     dir: PathBuf,
-    // Also locked while a file's time is renewed, or a file is removed, so that the two do not overlap.
+    // This mutex is also held while a file's time is renewed and while a file is removed, so that the two
+    // cannot overlap.
     totals: Arc<Mutex<Totals>>,
-    /// Blobs that were put lately, and found to be whole. None of them is swept, whatever the clock says.
+    /// Blobs that were recently put and found intact. They are never swept, whatever their modification time.
     recent: Arc<RecentDigests<Hash>>,
-    /// Blobs whose names were on the disk when they were looked for.
+    /// Blobs whose directory entries were synced to disk when they were looked up.
     synced: Arc<RecentDigests<Hash>>,
-    /// Folders whose own names are known to be on the disk. Each is made for its first blob, because a short run would
-    /// spend a tenth of its time on making and removing all 256.
+    /// Folders whose own directory entries are known to be durable. A folder is created only for its first
+    /// blob, because a short run would spend a tenth of its time on creating and removing all 256.
     durable_folders: Arc<Mutex<HashSet<PathBuf>>>,
     /// Blobs that the next sweep has to look at: new ones, and those that were too young for the last.
     candidates: Arc<Mutex<HashSet<Hash>>>,
@@ -71,7 +73,8 @@ impl Blobs {
         self.totals.lock()
     }
 
-    /// Why the volume takes nothing new; `None` if it has room or cannot be asked.
+    /// Returns the reason why the volume accepts no new data. Returns `None` if the volume has room or cannot
+    /// be queried.
     pub(crate) fn obstacle(&self) -> Option<String> {
         Volume::of(&self.dir).ok()?.obstacle()
     }
@@ -125,7 +128,7 @@ impl Blobs {
         Ok(bytes)
     }
 
-    /// Whether the blob was put lately, so that it is there and stays.
+    /// Returns whether the blob was put recently, in which case it exists and will not be swept.
     pub(crate) fn is_recent(&self, digest: &Hash) -> bool {
         self.recent.has(digest)
     }
@@ -173,8 +176,8 @@ impl Blobs {
         }
         let path = self.path(&digest);
         if self.renew(&path).map_err(|error| failed(chain(&error)))? {
-            // A file under its final name was complete and on disk before it got the name. If a failing disk has damaged it
-            // since, it is written again: a put promises that the blob can be read.
+            // A file gets its final name only when it is complete and on disk. If a failing disk has damaged
+            // it since, write it again, because a put guarantees that the blob can be read.
             if std::fs::read(&path).is_ok_and(|stored| stored == bytes) {
                 // The task that wrote it may not have synced the folder yet, or may have failed to.
                 sync_dir(path.parent().unwrap_or(&self.dir)).map_err(|error| failed(chain(&error)))?;
@@ -208,7 +211,8 @@ impl Blobs {
         }
         let path = self.path(digest);
         let is_there = self.renew(&path)?;
-        // Syncing takes milliseconds even where nothing in the folder has changed.
+        // Remember which blobs were synced, because a sync takes milliseconds even if nothing in the folder
+        // has changed.
         if is_there && !self.synced.has(digest) {
             sync_dir(path.parent().unwrap_or(&self.dir))?;
             self.synced.note(*digest);
@@ -243,7 +247,7 @@ impl Blobs {
         Ok(file)
     }
 
-    /// Bytes of a blob; `None` if there is no blob with this digest. Blocking.
+    /// Returns the size of a blob in bytes, or `None` if there is no blob with this digest. Blocking.
     pub(crate) fn size(&self, digest: &Hash) -> Result<Option<u64>> {
         let path = self.path(digest);
         let metadata =
@@ -274,7 +278,7 @@ impl Blobs {
         let hash: Hash = digest.parse().map_err(|error| failed(chain(&error)))?;
         let read = self.read(&hash).map_err(failed);
         if read.is_err() {
-            // So the next put checks the file, and repairs it.
+            // Forget the blob, so that the next put checks the file and repairs it.
             self.recent.forget(&hash);
         }
         read
@@ -301,7 +305,7 @@ fn folders(dir: &Path) -> impl Iterator<Item = PathBuf> {
     (0..=u8::MAX).map(|first| dir.join(format!("{first:02x}")))
 }
 
-/// `None` if there is no such file.
+/// Turns a "not found" error into `None`.
 pub(crate) fn none_if_missing<T>(done: std::io::Result<T>) -> std::io::Result<Option<T>> {
     match done {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
@@ -313,7 +317,8 @@ fn modified(path: &Path) -> std::io::Result<Option<SystemTime>> {
     none_if_missing(std::fs::metadata(path).and_then(|metadata| metadata.modified()))
 }
 
-/// Zero if the time is in the future: a clock that was set back makes nothing old.
+/// Returns the time since `modified`. The result is zero for a time in the future, so setting the clock back
+/// does not make a file look old.
 fn age(modified: SystemTime) -> Duration {
     SystemTime::now().duration_since(modified).unwrap_or_default()
 }

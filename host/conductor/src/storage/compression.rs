@@ -1,7 +1,8 @@
 //! Compresses rows one by one, with Zstandard (RFC 8878).
 //!
-//! Most rows are a few hundred bytes of JSON: too little to repeat anything. But they repeat each other's field names. So
-//! every row may refer to `dictionary.txt`, which holds a typical row of each kind.
+//! Most rows are a few hundred bytes of JSON, which is too short to contain much repetition. But different
+//! rows share their field names. So every row is compressed with the dictionary `dictionary.txt`, which holds
+//! a typical row of each kind.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -11,20 +12,21 @@ use zstd::zstd_safe::{CCtx, CDict, DCtx, DDict, compress_bound, get_error_name, 
 
 use crate::error::{ConductorError, Result};
 
-/// Part of the format of files and backups: it must never change.
+/// The compression dictionary. It is part of the format of files and backups, so it must never change.
 const DICTIONARY: &[u8] = include_bytes!("dictionary.txt");
 /// The fastest level that still halves the hexadecimal digests.
 const LEVEL: i32 = 1;
-/// How a frame begins. No row that an earlier version stored begins like this.
+/// The magic number at the start of a Zstandard frame. No uncompressed row from an earlier version begins
+/// with these bytes.
 const MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
-/// Bytes of one key or value. A value is at most a part of a command.
+/// The most bytes of one key or value. A value is never larger than the command that it comes from.
 pub(crate) const MAX_ROW_BYTES: u32 = 64 << 20;
 
 static TO_COMPRESS: LazyLock<CDict<'static>> = LazyLock::new(|| CDict::create(DICTIONARY, LEVEL));
 static TO_DECOMPRESS: LazyLock<DDict<'static>> = LazyLock::new(|| DDict::create(DICTIONARY));
 
 thread_local! {
-    /// Making a context takes longer than decompressing a row.
+    /// A reusable context, because creating one takes longer than decompressing a row.
     static DECOMPRESSOR: RefCell<DCtx<'static>> = RefCell::default();
 }
 
@@ -40,7 +42,7 @@ impl Compressor {
     }
 }
 
-/// The row in these bytes. Earlier versions stored rows as they are.
+/// Decompresses a stored row. A row that an earlier version stored uncompressed is returned unchanged.
 pub(crate) fn decompress(stored: &[u8]) -> Result<Cow<'_, [u8]>> {
     if !stored.starts_with(&MAGIC) {
         return Ok(stored.into());

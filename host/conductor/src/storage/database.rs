@@ -14,7 +14,8 @@ use tokio::sync::SetOnce;
 use crate::error::{ConductorError, Result};
 use crate::storage::volume::Volume;
 
-/// Less waste than this is left alone, and a compaction itself may write about as much.
+/// The least wasted space that is worth a compaction. A compaction may itself write about this much, so it
+/// also needs this much free space.
 pub(crate) const LITTLE: u64 = 2 << 20;
 /// Files below this size are compacted only on a full volume.
 pub(crate) const LARGE: u64 = 64 << 20;
@@ -22,7 +23,8 @@ pub(crate) const LARGE: u64 = 64 << 20;
 /// A database and its file's name, for messages.
 pub(crate) struct Store {
     path: PathBuf,
-    // openraft's tasks may keep this after a shutdown, when the file's lock must be free. So closing takes the database out.
+    // openraft's tasks may still hold the `Store` after a shutdown, when the file's lock must be released. So
+    // closing takes the database out of the `Option`.
     database: RwLock<Option<Database>>,
     /// The first I/O error. After it, redb refuses all work until the file is opened again.
     failure: SetOnce<String>,
@@ -65,7 +67,8 @@ impl Store {
         }
     }
 
-    /// Returns the reason once the file must be opened again.
+    /// Waits until an I/O error has made the file unusable, and returns the error. The file must then be
+    /// reopened.
     pub(crate) async fn failed(&self) -> String {
         self.failure.wait().await.clone()
     }
@@ -113,16 +116,17 @@ impl Store {
             .map_err(ConductorError::io("read", &self.path))
     }
 
-    /// Gives free space back to the file system, if the `used` bytes of the rows are a third or less of what the file takes on
-    /// the disk. Everybody else waits meanwhile. Does nothing while a read transaction is open.
+    /// Compacts the file if the `used` bytes of the rows are a third or less of its size on disk. All other
+    /// access waits during the compaction. Does nothing while a read transaction is open.
     ///
-    /// redb reuses freed pages, but only cuts off those at the end. So a file may stay as large as it ever was. Even a full
-    /// file may take twice its rows, because pages may be half empty.
+    /// redb reuses freed pages, but it returns only those at the end of the file to the file system. So a
+    /// file may stay at its largest size. Even a file without free pages may be twice the size of its rows,
+    /// because pages may be half empty.
     pub(crate) fn compact_if_wasteful(&self, used: u64) -> Result<()> {
         let file = std::fs::metadata(&self.path).map_err(ConductorError::io("read", &self.path))?;
         let (begun, bytes, volume) = (Instant::now(), file.len(), Volume::of(&self.path)?);
         let matters = bytes >= LARGE || volume.obstacle().is_some();
-        // The length counts too, for file systems that compress.
+        // Count at least half of the file's length, because a compressing file system reports few blocks.
         let taken = (file.blocks() * 512).max(bytes / 2);
         if !matters || taken < 3 * used + LITTLE || volume.free < LITTLE {
             return Ok(());
@@ -145,11 +149,11 @@ impl Store {
     }
 }
 
-/// What a transaction writes beside its rows.
+/// The kind of commit, which decides what a transaction writes in addition to its rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Commit {
-    /// Nothing.
+    /// No additional data.
     Durable,
-    /// What redb needs to open the file after an unclean stop without walking it.
+    /// Also the data that let redb open the file after an unclean stop without scanning it.
     DurableQuickRepair,
 }

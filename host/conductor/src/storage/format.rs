@@ -1,7 +1,9 @@
-//! The data format on the disk: the file that marks a data directory, and the number that each part has in a format.
+//! The data format on disk: the marker file of a data directory, and the version number that each part has in
+//! each data format.
 //!
-//! Up to format 2, log entries, snapshots, backups and the protocol were numbered independently. Now they all count up with
-//! the data format, so that an older program refuses each of them by a check that it already has.
+//! Up to data format 2, log entries, snapshots, backups and the protocol have independent version numbers.
+//! From there on, each number rises by one with each data format. So an older program refuses each newer part
+//! through a version check that it already has.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -11,22 +13,25 @@ use inquisitor_values::DataFormat;
 use crate::error::{ConductorError, Result};
 use crate::storage::blobs::{none_if_missing, sync_dir};
 
-/// The file that marks a data directory. A first start writes it first, so that it can be repeated after an interruption.
+/// The file that marks a data directory. The first start writes it before anything else, so that an
+/// interrupted first start can be repeated.
 pub(crate) const MARKER: &str = "inquisitor-data";
 /// Prefix of the marker's temporary file, which may stay behind after an interrupted start.
 pub(crate) const MARKER_DRAFT: &str = ".inquisitor-data-";
 const MARKER_PREFIX: &str = "inquisitor data directory, format ";
 
-/// How one part is numbered: by its number in data format 2.
+/// The version numbering of one part. The value is the part's version in data format 2.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Numbering(u16);
 
-/// Log entries. 2 added the texts of manifests, 3 pushed rows, 4 the removal of inquiries, 5 small attachments inside records,
-/// the removal of readings and the count of inquiries by manifest, 6 one ledger entry for many rounds, 7 small reports inside
-/// the conclusion and the last two rules in [`crate::raft`].
+/// The versions of log entries. Version 2 added the texts of manifests, 3 pushed rows, and 4 the removal of
+/// inquiries. Version 5 added small attachments inside records, the removal of readings, and the count of
+/// inquiries by manifest. Version 6 added one ledger entry for many rounds. Version 7 added small reports
+/// inside the conclusion, and the last two rules in [`crate::raft`].
 pub(crate) const LOG_ENTRY: Numbering = Numbering(7);
-/// Snapshots. 2 added the table of manifests, 3 those of pushed rows, 4 those of inquiries by manifest and of removed readings,
-/// 5 those of gathered rounds. Since 6, values are compressed as in the file.
+/// The versions of snapshots. Version 2 added the table of manifests, and 3 the tables of pushed rows.
+/// Version 4 added the tables of inquiries by manifest and of removed readings, and 5 the tables of gathered
+/// rounds. Since version 6, values are compressed as in the state file.
 pub(crate) const SNAPSHOT: Numbering = Numbering(6);
 /// Backups.
 pub(crate) const BACKUP: Numbering = Numbering(1);
@@ -39,7 +44,8 @@ impl Numbering {
         self.0 + format.0.saturating_sub(DataFormat::V2.0)
     }
 
-    /// The data format of a part with this number. Earlier numbers count as format 2, into which they are read.
+    /// Returns the data format of a part with this version number. Older versions count as format 2, because
+    /// they are converted to it when they are read.
     pub(crate) const fn format(self, number: u16) -> DataFormat {
         DataFormat(DataFormat::V2.0.saturating_add(number.saturating_sub(self.0)))
     }

@@ -1,4 +1,5 @@
-//! The file with the private key of a ledger. It lies beside the log and the state, so no snapshot and no backup has it.
+//! The file with a ledger's private key. It is separate from the log and the state, so no snapshot or backup
+//! contains it.
 
 use std::io::{self, ErrorKind, Write as _};
 use std::path::Path;
@@ -31,7 +32,7 @@ fn create(folder: &Path, path: &Path) -> io::Result<()> {
     writeln!(file, "{key}")?;
     file.as_file().sync_all()?;
     match file.persist_noclobber(path) {
-        // Another process was quicker, and its key counts.
+        // `AlreadyExists` means that another process created the file first. Its key is then used.
         Err(error) if error.error.kind() != ErrorKind::AlreadyExists => Err(error.error),
         _ => sync_dir(folder),
     }

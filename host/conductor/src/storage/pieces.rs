@@ -1,4 +1,4 @@
-//! Hands what blocking code writes to async code, piece by piece.
+//! Streams the output of blocking code to async code, piece by piece.
 
 use std::io::{BufWriter, ErrorKind, Write};
 

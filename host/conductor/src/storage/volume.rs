@@ -1,8 +1,9 @@
-//! Room on the volume of the data directory.
+//! Free space on the data directory's volume.
 //!
-//! A member stops when its log cannot be written, so part of the volume is kept free. Once the free space falls into this
-//! part, nothing new is accepted. Accepted work may use the first half of it; the second half is for making room, as
-//! inquiries end and are removed.
+//! A member stops when its log cannot be written, so part of the volume is held in reserve. Once the free
+//! space is less than the reserve, no new work is accepted. Work that was already accepted may use the first
+//! half of the reserve. The second half is for the operations that free space, such as ending and removing
+//! inquiries.
 
 use std::path::Path;
 
@@ -10,9 +11,9 @@ use serde::Serialize;
 
 use crate::error::{ConductorError, Result};
 
-/// One fifth of the volume is kept for accepted work.
+/// The reserve is the volume's size divided by this number.
 const KEPT_PART: u64 = 5;
-/// No more than this is kept, however large the volume is.
+/// The largest reserve, however large the volume is.
 const KEPT_AT_MOST: u64 = 512 << 20;
 
 /// The volume that holds a folder.
@@ -20,7 +21,7 @@ const KEPT_AT_MOST: u64 = 512 << 20;
 pub struct Volume {
     /// Bytes that this process may still write.
     pub free: u64,
-    /// Bytes that it has.
+    /// The total size of the volume in bytes.
     pub size: u64,
 }
 

@@ -26,7 +26,8 @@ fn small_report() -> Digest {
     Digest::from_hex(inquisitor_ledger::Hash::digest(b"small").to_string())
 }
 
-/// Something of everything: ended and unfinished inquiries, a continuous one, keys, tenants, plugins, reports.
+/// Fills the conductor with every kind of data: ended and unfinished inquiries, a continuous inquiry, keys,
+/// tenants, plugins and reports.
 async fn fill(conductor: &Conductor) -> String {
     let manifest = manifest(conductor).await;
     done(conductor, create_tenant("acme", Some(5))).await;
@@ -35,7 +36,7 @@ async fn fill(conductor: &Conductor) -> String {
     done(conductor, revoke_key("k2")).await;
     run(conductor, "ended", &manifest, 3).await;
     done(conductor, submit_as("acme", "keyed", &manifest, plan("n", 1), Some("once"))).await;
-    // More than one piece.
+    // This blob is large enough to take more than one piece.
     let component = conductor.put_blob(vec![7; 600 << 10]).await.unwrap();
     done(conductor, install(&component, "1.0.0", Some("acme"))).await;
     done(conductor, submit("watch", &manifest, continuous(1, &component))).await;
@@ -53,7 +54,7 @@ async fn fill(conductor: &Conductor) -> String {
         at: Timestamp::from_nanos(1),
     };
     done(conductor, conclude).await;
-    // Named by nothing, so in no backup.
+    // Nothing refers to this blob, so no backup contains it.
     conductor.put_blob(b"forgotten".to_vec()).await.unwrap();
     component.to_string()
 }
@@ -102,7 +103,7 @@ async fn a_restored_host_has_everything_and_goes_on_as_a_cluster_of_its_own() {
     assert_eq!(again.sizes().await.unwrap().blobs, 4);
     assert_eq!(again.blob(&Digest::from_hex(&component)).await.unwrap(), vec![7; 600 << 10]);
     assert_eq!(again.artifact(&InquiryId::new("reported"), &small_report()).await.unwrap(), b"small");
-    // The same idempotency key is the same submission, and work goes on.
+    // The restored host still recognizes the idempotency key, and unfinished work continues.
     let repeated = submit_as("acme", "another", &manifest, plan("n", 1), Some("once"));
     let applied = again.propose(repeated).await.unwrap();
     assert!(!matches!(applied, Applied::Done), "{applied:?}");
@@ -136,7 +137,7 @@ async fn every_changed_or_missing_byte_is_noticed_and_says_where() {
     run(&conductor, "q", &manifest, 2).await;
     let bytes = bytes(conductor.backup(AT).await.unwrap()).await;
     verify(bytes.as_slice(), None).unwrap();
-    // Every seventh byte, each time another bit.
+    // Flip one bit in every seventh byte, a different bit each time.
     for at in (0..bytes.len()).step_by(7) {
         let mut changed = bytes.clone();
         changed[at] ^= 1 << (at % 8);
@@ -160,7 +161,7 @@ async fn every_changed_or_missing_byte_is_noticed_and_says_where() {
     assert!(named(sums).contains("SHA256SUMS"), "{}", named(sums));
     let entry = find(b"INQSNAP") + 1000;
     assert!(named(entry).contains("state.snap"), "{}", named(entry));
-    // The content of the blob, not its mention.
+    // Find the blob's content, not a place that merely mentions it.
     let blob = bytes.windows(9).position(|window| window == b"manifest\0").unwrap();
     assert!(named(blob).contains("blobs/"), "{}", named(blob));
 }

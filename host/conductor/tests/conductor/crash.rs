@@ -15,8 +15,8 @@ use crate::support::*;
 const CHILD_DIR: &str = "INQUISITOR_TEST_CRASH_DIR";
 const CHILD_ROUND: &str = "INQUISITOR_TEST_CRASH_ROUND";
 
-/// The child: runs inquiries until it is killed, and says which steps of them were acknowledged. Does nothing when run as a
-/// test.
+/// The child process. It runs inquiries until it is killed, and prints which of their steps were
+/// acknowledged. Does nothing when run as a test.
 #[test]
 fn child() {
     let Some(dir) = std::env::var_os(CHILD_DIR) else { return };
@@ -61,7 +61,7 @@ async fn what_was_acknowledged_survives_kill_9() {
             .unwrap();
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines().map_while(Result::ok);
         let mut seen = 0;
-        // A line may share its row with what the test harness prints.
+        // The test harness may print on the same line, so search for the marker anywhere in it.
         let mut take = |line: String, acknowledged: &mut Vec<(String, String)>| {
             if let Some(ack) = line.split_once("ack ").map(|(_, ack)| ack)
                 && let Some((what, id)) = ack.split_once(' ')

@@ -117,7 +117,8 @@ async fn the_log_is_purged_after_a_snapshot_and_nothing_is_lost() {
     }
     let checkpoint = conductor.checkpoint().await.unwrap();
     let status = loop {
-        // Snapshots are made beside the commands; each further command gives consensus a chance to see that one is done.
+        // Snapshots are made in the background. Each further command gives Raft a chance to notice that one
+        // is finished.
         let status = conductor.status().await.unwrap();
         if status.purged_index.is_some() {
             break status;

@@ -17,7 +17,8 @@ const ROUNDS: u32 = 100;
 const LARGE: u64 = 64 << 20;
 
 pub(crate) fn large(round: u32) -> StepRecord {
-    // Digests, so that compression hides no growth. Rows are compressed one by one, so all can have the same.
+    // Digests compress poorly, so compression cannot hide any growth. Rows are compressed one by one, so all
+    // rows can share the same digests.
     static DIGESTS: LazyLock<String> = LazyLock::new(|| {
         (0..RECORD / 64)
             .map(|part| inquisitor_ledger::Hash::digest(&part.to_le_bytes()).to_string())

@@ -151,7 +151,7 @@ async fn keys_are_taken_once_and_stay_listed_when_they_are_revoked() {
     assert!(!String::from_utf8(export).unwrap().contains(&secret_hash("a")));
 }
 
-/// As when a member lets a request in before it hears that the key was revoked.
+/// This simulates a member that authorizes a request before it learns that the key was revoked.
 #[tokio::test]
 async fn nothing_is_changed_for_a_key_that_was_revoked_before() {
     let dir = tempfile::tempdir().unwrap();
@@ -291,7 +291,7 @@ async fn an_idempotency_key_stands_for_one_manifest_of_one_tenant() {
     assert_eq!(refusal(&conductor, ask("pharma", "r", other.clone(), "k1")).await, reused);
     done(&conductor, ask("pharma", "r", other, "k2")).await;
     done(&conductor, ask(DEFAULT_TENANT, "s", plan("n", 1), "k1")).await;
-    // Also when it has ended.
+    // The idempotency key still finds the inquiry after the inquiry has ended.
     done(&conductor, abort("q", Abort::Cancelled)).await;
     let earlier = conductor.propose(ask("pharma", "t", plan("n", 1), "k1")).await.unwrap();
     assert_eq!(earlier, Applied::Earlier("q".into()));

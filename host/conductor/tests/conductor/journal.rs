@@ -12,7 +12,8 @@ use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
 use crate::support::*;
 
-/// The text with each digest as `#`: most change with every new field of a plan or a record.
+/// Replaces each digest in the text with `#`, because most digests change with every new field of a plan or a
+/// record.
 fn without_digests(text: &str) -> String {
     text.split('"')
         .map(|part| if part.parse::<Hash>().is_ok() { "#" } else { part })
@@ -116,7 +117,7 @@ async fn leases_follow_one_another_and_fence_the_earlier_ones() {
     let Command::Lease { inquiry, step, round, attempt, at, .. } = lease("q", 0, 1) else { unreachable!() };
     let other = Command::Lease { inquiry, step, round, attempt, executor: "other".into(), at };
     assert_eq!(refusal(&conductor, other).await, Refusal::AttemptOutOfOrder { asked: 1, last: 1 });
-    // The executor was taken for dead; its successor holds the step now.
+    // The first executor was presumed dead, and its successor now holds the lease.
     let held = leased(&conductor, "q", 0, 2).await;
     assert_eq!(refusal(&conductor, record("q", 0, lost, readings(1.0), true)).await, Refusal::LeaseLost);
     let forged = Token { term: held.term + 1, attempt: held.attempt };

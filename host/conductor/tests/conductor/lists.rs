@@ -21,7 +21,7 @@ async fn a_filter_passes_those_that_match_all_of_it() {
     let conductor = open(&dir.path().join("data")).await;
     let manifest = manifest(&conductor).await;
     done(&conductor, create_tenant("a", None)).await;
-    // A name that begins like another one.
+    // This tenant's name has another tenant's name as its prefix.
     done(&conductor, create_tenant("a-b", None)).await;
     for (number, tenant) in ["a", "a-b", "a", "default"].into_iter().enumerate() {
         let mut plan = plan("n", 0);
@@ -78,7 +78,7 @@ async fn a_page_looks_at_no_more_than_it_says_and_names_where_to_go_on() {
     assert_eq!((page.items.len(), page.next), (0, Some(1)));
     let page = conductor.inquiries(&audits, page.next, 10).await.unwrap();
     assert_eq!((page.items.len(), page.next), (1, None));
-    // A full page that ends with the last one is the last page.
+    // A full page that ends with the last inquiry has no next page.
     let page = conductor.inquiries(&InquiryFilter::default(), Some(2), 2).await.unwrap();
     assert_eq!((page.items.len(), page.next), (2, None));
     let page = conductor.inquiries(&InquiryFilter::default(), Some(3), 2).await.unwrap();

@@ -1,4 +1,4 @@
-//! Random commands against a model of a few lines.
+//! Runs random commands against both the conductor and a small reference model, and compares the results.
 
 use inquisitor_journal::{Abort, AttemptStore as _, Command, Journal, Token};
 use inquisitor_ledger::verify_export;
@@ -131,7 +131,7 @@ fn draw() -> impl Strategy<Value = (bool, Draw)> {
     (prop::bool::weighted(0.2), change)
 }
 
-/// What commands name.
+/// The blobs that the generated commands refer to.
 struct World {
     manifest: Digest,
     components: [Digest; 2],
@@ -233,7 +233,7 @@ async fn compare(draws: Vec<(bool, Draw)>) -> Result<(), TestCaseError> {
         }
         for mut command in commands(&draw, &world, &model) {
             let term = conductor.status().await.unwrap().term;
-            // This record follows the lease of the same draw, so its token has the current term.
+            // This record follows the lease of the same `Draw`, so its token has the current term.
             if let (Draw::Observe { .. }, Command::Record { token, .. }) = (&draw, &mut command) {
                 token.term = term;
             }

@@ -99,7 +99,7 @@ async fn the_oldest_round_makes_room_and_the_ledger_says_so() {
     let pruned: Vec<_> =
         gathered.iter().map(|entry| entry.body.get("pruned").and_then(serde_json::Value::as_u64)).collect();
     assert_eq!(pruned, [None, Some(0), Some(1)]);
-    // The record is gone, so nobody can tell whether this one is the same.
+    // The record was pruned, so the conductor cannot tell whether this one is a repetition.
     let gone = record_round("q", 0, 0, tokens[0], readings(0.0), true);
     assert_eq!(refusal(&conductor, gone).await, Refusal::StepDone);
 }
@@ -175,7 +175,8 @@ async fn what_rounds_brought_is_kept_about_as_long_as_the_rounds() {
         }
     }
     let kept = conductor.gathered_entries(&InquiryId::new("q"), 0, 100).await.unwrap().len();
-    // The entries behind the latest ledger entry, and those that the ledger does not have yet.
+    // The kept entries are those that the latest ledger entry covers, plus those that the ledger does not
+    // cover yet.
     assert_eq!(kept, 14);
 }
 
@@ -293,12 +294,12 @@ async fn pushed_rows_are_read_once_by_a_round_that_succeeds() {
     let conductor = watching(dir.path(), 10).await;
     assert_eq!(push(&conductor, "early\n").await, Applied::Done);
     let first = begun(&conductor, 0, 1).await;
-    // What comes while a round runs is for the next one.
+    // Rows that are pushed during a round are left for the next round.
     assert_eq!(push(&conductor, "late\n").await, Applied::Done);
     assert_eq!(pushed(&conductor).await, "early\n");
     done(&conductor, record_round("q", 0, 0, first, failed("silent"), true)).await;
 
-    // Nothing is lost with a round that fails, nor with a host that stops.
+    // No rows are lost when a round fails or the host stops.
     conductor.shutdown().await;
     let conductor = open(&dir.path().join("data")).await;
     let second = begun(&conductor, 1, 2).await;
@@ -315,7 +316,7 @@ async fn pushed_rows_are_read_once_by_a_round_that_succeeds() {
         rounds(&conductor, 0, 9).await.into_iter().rfind(|entry| entry.kind == "rows-pushed").unwrap();
     assert_eq!(entry.body["count"], 1);
 
-    // Rows wait up to a bound.
+    // Unread rows are accepted only up to a size limit.
     let large = "x".repeat(1 << 20);
     for _ in 0..16 {
         assert_eq!(push(&conductor, &large).await, Applied::Done);

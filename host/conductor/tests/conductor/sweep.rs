@@ -1,4 +1,4 @@
-//! A sweep deletes old blobs that nothing names, and no others.
+//! Tests that a sweep deletes exactly the old blobs that nothing refers to.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};

@@ -1,4 +1,4 @@
-//! Draws the final finding of an inquiry and commits it.
+//! Computes the final finding of an inquiry and commits it.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -26,15 +26,17 @@ use crate::history::load::{add_rounds, behind, read_history, readings_memory};
 use crate::history::{HistoryLocation, Occasion};
 use crate::signals::{Signals, Stop};
 
-/// The longest that drawing a finding may take. There is no partial finding, because its content must not depend on speed.
+/// The longest time that computing a finding may take. No partial finding is produced on a timeout, because a
+/// finding's content must not depend on speed.
 const DEADLINE: Duration = Duration::from_secs(600);
 
-/// Draws the findings of all inquiries that this host drives.
+/// Computes the findings of all inquiries that this host drives.
 pub(crate) struct Concluder {
     pub(crate) journal: Arc<dyn Journal>,
     pub(crate) executor: Arc<LocalExecutor>,
     pub(crate) destinations: Destinations,
-    /// Slots for drawing findings and archiving rounds. That work cannot be interrupted to let other work run.
+    /// Slots for computing findings and archiving rounds. That work cannot be interrupted to let other work
+    /// run.
     pub(crate) slots: Shares,
     pub(crate) clock: Clock,
 }
@@ -46,7 +48,7 @@ impl Concluder {
         artifact_root: Option<PathBuf>,
         clock: Clock,
     ) -> Self {
-        // A finding may take minutes, so each tenant can always draw one.
+        // Guarantee each tenant one slot, because another tenant's finding may take minutes.
         let slots = Shares::with_least((2 * executor.host().threads.processors()).max(4), 1);
         let destinations = Destinations::new(executor.host(), artifact_root);
         Self { journal, executor, destinations, slots, clock }
@@ -57,8 +59,9 @@ impl Concluder {
         self.destinations.artifact_root.as_deref()
     }
 
-    /// Draw the finding from the records, write the reports, and conclude. `history` is what the driver kept of them; it is read
-    /// from the journal where there is none. Returns the reason if the inquiry could not conclude.
+    /// Computes the finding from the records, writes the reports, and concludes the inquiry. `history` is the
+    /// driver's copy of the records. If the driver has none, they are read from the journal. Returns the
+    /// reason if the inquiry could not conclude.
     pub(crate) async fn conclude(
         &self,
         (id, tenant): (&InquiryId, &str),
@@ -66,7 +69,7 @@ impl Concluder {
         is_continuous: bool,
         signals: &Signals,
     ) -> Result<Option<Stop>, EngineError> {
-        // Before the readings are loaded: many inquiries may end at once.
+        // Take a slot before loading the readings, because many inquiries may end at once.
         let slot = tokio::select! {
             biased;
             stop = signals.stopped() => return Ok(Some(stop)),
@@ -114,7 +117,8 @@ impl Concluder {
         };
         let pauses = log.as_ref().map(|log| log.pauses.clone()).unwrap_or_default();
         let occasion = Occasion { now: self.clock.now(), has_ended: true, behind, watch: None, pauses };
-        // A successor has the same destinations, and must not overwrite these reports.
+        // Use a subfolder, because a successor has the same destinations and must not overwrite these
+        // reports.
         let subfolder = log.as_ref().map(|_| inquiry.id.as_str());
         let (checkpoint, signer) = (self.journal.checkpoint().await?, self.journal.verifier_key());
         let outcomes = outcomes(&inquiry);
@@ -122,7 +126,8 @@ impl Concluder {
         let (rendered, reports) = mpsc::channel::<Report>(1);
         let held = (room, guarded.clone());
         let draw = move |stop: &AtomicBool| {
-            // Held until the thread is done, also where nobody waits for it any more: its memory is taken so long.
+            // Hold the reservations until the thread ends, even if the caller has stopped waiting, because
+            // the thread uses the memory until then.
             let _held = held;
             let finding = history.conclude(&plan, occasion, stop)?;
             let input = ReportInput {
@@ -142,7 +147,8 @@ impl Concluder {
             (!stop.load(Ordering::Relaxed)).then(|| done.map(|()| finding))
         };
         let keep = reports::store(self.journal.as_ref(), reports);
-        // Nobody waits until the thread has noticed: it has nothing that is needed.
+        // On a stop, return without waiting for the thread to notice, because nothing that it holds is
+        // needed.
         let (drawn, kept) = tokio::select! {
             biased;
             stop = signals.stopped() => return Ok(Some(stop)),
@@ -151,8 +157,9 @@ impl Concluder {
         let kept = kept?;
         let Some(finding) = drawn? else { return Ok(Some(Stop::TimedOut)) };
         let finding = finding?;
-        // Written first, so that a host that is killed in between writes them next time. A folder that cannot be written
-        // holds back no finding: the reports are in the journal too, and the inquiry would never end.
+        // Deliver the reports before concluding, so that a host that is killed in between delivers them next
+        // time. A failed delivery does not block the finding. The reports are in the journal too, and the
+        // inquiry would otherwise never end.
         let written = tokio::select! {
             biased;
             stop = signals.stopped() => return Ok(Some(stop)),
@@ -186,7 +193,7 @@ impl Concluder {
         Ok(AlarmLog { period, alarms, pauses })
     }
 
-    /// Tells the crash guard that a finding is drawn from now on. An error ends the inquiry.
+    /// Tells the crash guard that the computation of a finding begins. An error ends the inquiry.
     pub(super) async fn begin_drawing(&self, tenant: &str, id: &InquiryId) -> Result<Guarded, Stop> {
         self.executor.crash_guard().begin(tenant, &["finding", id], 0).await.map_err(|times| {
             tracing::error!(times, "the host died while this finding was drawn");
@@ -194,7 +201,7 @@ impl Concluder {
         })
     }
 
-    /// Commits a change of the lineage in the name of the inquiry that is driven.
+    /// Commits a lineage change on behalf of the inquiry that is being driven.
     pub(crate) async fn change(
         &self,
         id: &InquiryId,
@@ -205,7 +212,7 @@ impl Concluder {
         commit(self.journal.as_ref(), doing, command).await.map(drop)
     }
 
-    /// Has the ledger commit to the rounds that were recorded since it last did.
+    /// Adds a ledger entry that covers the rounds recorded since the last such entry.
     pub(crate) async fn close_rounds(&self, id: &InquiryId) -> Result<(), EngineError> {
         commit(
             self.journal.as_ref(),
@@ -216,7 +223,8 @@ impl Concluder {
         .map(drop)
     }
 
-    /// Runs blocking work. Its flag tells it to give up: at `stop`, after [`DEADLINE`], or when this future is dropped.
+    /// Runs blocking work on a thread. The work gets a flag that tells it to give up. The flag is set when
+    /// `stop` completes, after [`DEADLINE`], or when this future is dropped.
     pub(crate) async fn draw<T: Send + 'static>(
         &self,
         work: impl FnOnce(&AtomicBool) -> T + Send + 'static,

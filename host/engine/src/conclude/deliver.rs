@@ -26,7 +26,7 @@ use url::Url;
 use super::reports::KeptReports;
 use crate::error::EngineError;
 
-/// How long all reports together may take to their destinations.
+/// The total time that delivering all reports to their destinations may take.
 const DELIVERY: Duration = Duration::from_secs(120);
 /// Attempts to upload a report, and the timeout of each part of an attempt.
 const ATTEMPTS: u64 = 4;
@@ -52,10 +52,12 @@ impl Destinations {
         }
     }
 
-    /// Write the reports to every destination, or to a subfolder of each. One that fails keeps them from no other.
+    /// Writes the reports to every destination, or to a subfolder of each. A failure of one destination does
+    /// not affect the others.
     ///
     /// # Errors
-    /// The first destination that cannot be written to. Its path is as in the manifest: the resolved one may hold a secret.
+    /// The error of the first destination that cannot be written to. It shows the path as written in the
+    /// manifest, because the resolved path may contain a secret.
     pub(crate) async fn deliver(
         &self,
         inquiry: &Inquiry,
@@ -82,7 +84,8 @@ impl Destinations {
                 None => self.store.blob(digest).await.map_err(|error| of_all(error.to_string()))?,
             };
             let bytes = Bytes::from(bytes);
-            // Each connection may hold a copy.
+            // Reserve memory for one copy of the report per destination, because each connection may hold
+            // one.
             let weight = (bytes.len() * destinations.len()) >> 20;
             let memory = &self.memory;
             let _room = memory.wait(Some(&inquiry.bounds.tenant), weight.min(memory.whole() / 2)).await;
@@ -116,7 +119,8 @@ impl Destinations {
         let written = async {
             match destination {
                 Destination::File { .. } => {
-                    // Two destinations may be the same folder.
+                    // Include the destination's number in the temporary name, because two destinations may be
+                    // the same folder.
                     let partial = format!(".{name}.{}.{number}.partial", inquiry.id);
                     self.write(
                         inquiry,
@@ -158,7 +162,7 @@ impl Destinations {
             .grants(&inquiry.plan, &inquiry.bounds, store.authority().unwrap_or_default())
             .map_err(|error| error.to_string())?;
         let place = folder.join(name).map_err(|error| error.to_string())?;
-        // A bucket with Object Lock refuses an upload without a checksum. Every store knows this one.
+        // A bucket with Object Lock refuses an upload without a checksum. Every store supports MD5.
         let checksum = BASE64_STANDARD.encode(Md5::digest(report));
         let mut attempts = 0;
         loop {

@@ -1,7 +1,7 @@
 //! Puts the verdicts of an inquiry into the queue of notices. The server sends them.
 //!
-//! No crash loses one. The last verdict is queued before the inquiry concludes, and the next driver of a continuous inquiry queues its
-//! stored verdict again.
+//! A crash never loses a verdict. The final verdict is queued before the inquiry concludes, and the next
+//! driver of a continuous inquiry queues the stored verdict again.
 
 use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::saved::{MAX_SAVED, Saved, VerdictNotice};
@@ -24,7 +24,8 @@ pub(crate) struct Notices<'a> {
 }
 
 impl Notices<'_> {
-    /// Queues a verdict with its time, if it has changed. `None` stands for the verdict with which the inquiry ends.
+    /// Queues a notice if the verdict has changed. `interim` is an interim verdict with its time. `None`
+    /// queues the notice of the inquiry's final verdict.
     pub(crate) async fn queue(&self, interim: Option<(Verdict, Timestamp)>) -> Result<(), EngineError> {
         let (Inquiry { id, plan, bounds, .. }, before, (verdict, at)) =
             (self.inquiry, *self.last.lock(), interim.unzip());

@@ -4,9 +4,9 @@ use inquisitor_findings::files::FileRead;
 use inquisitor_journal::{Inquiry, StepRecord, StepResult, StepState};
 use inquisitor_report::{StepOutcome, StepStatus};
 
-/// How each step ended, for reports and for whoever shows the inquiry. Of a step that was observed again and again, the
-/// outcome is that of its last round, the attempts are those of all rounds, and the readings those of the rounds that are
-/// kept; the message says how many rounds failed or were missed.
+/// Returns how each step ended, for reports and for displays of the inquiry. For a repeated step, the outcome
+/// is that of its last round. Its attempts are counted over all rounds, and its readings over the rounds that
+/// are kept. Its message says how many rounds failed or were missed.
 pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
     let steps = inquiry.plan.steps.iter().enumerate();
     steps

@@ -1,5 +1,5 @@
-//! Draws the finding of a running inquiry when somebody asks for it. A member keeps the history that it read for that, so the next
-//! request reads only the new rounds.
+//! Computes the finding of a running inquiry on request. The member caches the history that it read for this,
+//! so the next request reads only the new rounds.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,10 +19,12 @@ use crate::error::EngineError;
 use crate::history::load::{behind, catch_up, keep_history, read_history, readings_memory};
 use crate::history::{History, HistoryLocation, Occasion};
 
-/// A finding is reused for this many nanoseconds, or for [`REUSE`] times as long as drawing it took.
+/// A finding is reused for this time, or for [`REUSE`] times as long as it took to compute, whichever is
+/// longer.
 const FRESH: TimeSpan = TimeSpan::SECOND;
 const REUSE: u64 = 10;
-/// What nobody has asked for during this time is dropped. Prometheus asks once a minute by default.
+/// A cache entry is dropped if it was not requested for this long. Prometheus scrapes once a minute by
+/// default.
 const IDLE: Duration = Duration::from_secs(90);
 
 /// The finding of a running inquiry.
@@ -30,24 +32,25 @@ const IDLE: Duration = Duration::from_secs(90);
 pub struct Present {
     /// The finding as JSON.
     pub json: Bytes,
-    /// When it was drawn, in nanoseconds since the Unix epoch.
+    /// When the finding was computed.
     pub at: Timestamp,
 }
 
-/// Locked while its finding is drawn, so that other requests wait for that one.
+/// The cache entry of one inquiry. It is locked while its finding is computed, so that other requests wait
+/// for that result.
 type Entry = Arc<tokio::sync::Mutex<Followed>>;
 
 #[derive(Default)]
 struct Followed {
-    /// With the time until which it is reused.
+    /// The last computed finding, and the time until which it is reused.
     drawn: Option<(Present, Timestamp)>,
     kept: Option<(Arc<Inquiry>, Box<History>)>,
 }
 
 pub(crate) struct Presents {
-    /// By inquiry, with the time of the last request.
+    /// The cache entries by inquiry, each with the time of its last request.
     entries: Arc<Mutex<HashMap<String, (Instant, Entry)>>>,
-    /// KiB for the histories.
+    /// The memory budget for the cached histories, in KiB.
     memory: Shares,
 }
 
@@ -93,7 +96,8 @@ impl Presents {
         if inquiry.status != Status::Running {
             return Ok(None);
         }
-        // Before the rounds are read, because a step may catch up with its rows meanwhile.
+        // Check which steps are behind before reading the rounds, because a step may catch up with its rows
+        // in between.
         let occasion = concluder
             .occasion(&inquiry, behind(journal, concluder.executor.sources(), &inquiry, false).await?)
             .await?;

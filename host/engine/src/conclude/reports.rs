@@ -14,7 +14,8 @@ use crate::error::EngineError;
 /// A report: file name and bytes.
 pub(crate) type Report = (String, Vec<u8>);
 
-/// Bytes of all reports of an inquiry that are kept with its finding. The others are blobs.
+/// The most bytes of an inquiry's reports that are stored inline with its finding. Further reports are stored
+/// as blobs.
 const MAX_INLINE_REPORT_BYTES: usize = 32 << 10;
 
 /// The reports of an inquiry, as the journal keeps them.
@@ -62,7 +63,7 @@ pub(crate) fn names(plan: &Plan) -> Vec<String> {
     names
 }
 
-/// Renders the artifacts and charts whose names are wanted. Ends early when nobody takes them any more.
+/// Renders the artifacts and charts whose names are wanted. Stops early if the receiver is dropped.
 pub(crate) fn render(
     input: &ReportInput<'_>,
     numbers: &Numbers<'_>,
@@ -94,7 +95,8 @@ pub(crate) fn send_basis(basis: &impl Serialize, to: &mpsc::Sender<Report>) -> R
     Ok(())
 }
 
-/// The name, with `-2`, `-3`, … before its ending where an earlier artifact has it.
+/// Returns a unique file name. If an earlier artifact has the name, `-2`, `-3`, … is added before the
+/// extension.
 fn unused(taken: &[String], name: &str) -> String {
     let is_taken = |candidate: &str| taken.iter().any(|taken| taken == candidate);
     if !is_taken(name) {

@@ -19,11 +19,13 @@ use crate::history::load::{behind, read_history, readings_memory};
 use crate::history::{History, Occasion, Outlook};
 use crate::signals::Stop;
 
-/// Pauses that ended longer ago than this are not looked at, in nanoseconds. It only matters for readings that arrive so late.
+/// How long a pause is still considered after its end. The limit affects only readings that arrive later than
+/// this.
 const PAUSES_MATTER: TimeSpan = TimeSpan::from_days(31);
 /// A finding whose answers and states have not changed is stored again after this many intervals, within these bounds.
 const STORE_AGAIN: (u64, TimeSpan, TimeSpan) = (60, TimeSpan::MINUTE, TimeSpan::from_mins(10));
-/// The first finding after an edit waits this long at most for the predecessor's last rounds, and looks at this interval.
+/// How long the first finding after an edit waits at most for the predecessor's last rounds, and the polling
+/// interval during that wait.
 const PREDECESSOR: (TimeSpan, Duration) = (TimeSpan::from_secs(10), Duration::from_millis(50));
 
 /// The result of an update.
@@ -37,15 +39,16 @@ pub(crate) struct UpdateOutcome {
 /// An interim finding that was committed.
 pub(crate) struct Updated {
     pub(crate) verdict: Verdict,
-    /// Nanoseconds since the Unix epoch.
+    /// When it happened.
     pub(crate) at: Timestamp,
     pub(crate) states: Vec<SubjectState>,
     outlook: Outlook,
 }
 
 impl Concluder {
-    /// Judges the new rounds of the history, which is read where there is none. `last` is the finding that this driver stored last.
-    /// Gives the history back, or says why the inquiry has to end.
+    /// Evaluates the new rounds of the history. If `history` is `None`, it is read from the journal. `last`
+    /// is the finding that this driver stored last. Returns the history, or the reason why the inquiry has to
+    /// end.
     pub(crate) async fn update(
         &self,
         inquiry: &Inquiry,
@@ -58,9 +61,11 @@ impl Concluder {
         let unchanged = |history| Ok(Ok(UpdateOutcome { history, updated: None }));
         let (intervals, least, most) = STORE_AGAIN;
         let fresh = (plan.longest_interval() * intervals).clamp(least, most);
-        // Members of older releases show only stored findings.
+        // Skip storing an unchanged finding only if the cluster's format keeps series. Members of older
+        // releases can show only stored findings.
         let recent = last.filter(|last| journal.keeps_series() && Timestamp::now().abs_diff(last.at) < fresh);
-        // Before the wait: a step may catch up meanwhile, and this history would lack that round.
+        // Check which steps are behind before waiting. A step may catch up during the wait, and this history
+        // would lack that round.
         let behind = behind(journal, self.executor.sources(), inquiry, false).await?;
         if let Some(own) =
             history.take_if(|own| recent.is_some() && behind.is_empty() && own.has_lookout(self.clock.now()))
@@ -72,9 +77,9 @@ impl Concluder {
         }
         let waits = async {
             self.await_predecessor(inquiry).await?;
-            // Before the readings are loaded, where they are not here.
+            // Take a slot before loading the readings, in case they are not in memory.
             let slot = self.slots.wait(Some(tenant), 1).await;
-            // The driver's own copy is without the rounds.
+            // Load the inquiry again, because the driver's own copy does not contain the rounds.
             let stored = if history.is_none() { Some(load(journal, &inquiry.id).await?) } else { None };
             let of_stored = || stored.as_ref().map_or(0, readings_memory) >> 20;
             let weight = history.as_ref().map_or_else(of_stored, |history| history.weight());
@@ -96,14 +101,16 @@ impl Concluder {
         };
         let occasion = self.occasion(inquiry, behind).await?;
         let draw = move |stop: &AtomicBool| {
-            // Held until the thread is done, also if nobody waits for it any more: its memory is taken so long.
+            // Hold the reservations until the thread ends, even if the caller has stopped waiting, because
+            // the thread uses the memory until then.
             let _held = held;
             let finding = history.update(&plan, occasion, stop);
             (history, finding)
         };
         let (mut history, finding) = self.draw(draw, stop.cancelled()).await?;
         let Some(finding) = finding else { return unchanged(Some(history)) };
-        // Before the summary can be stored: the next driver replays only the readings after it.
+        // Commit the alarms before the summary can be stored, because the next driver replays only the
+        // readings that follow the summary.
         self.commit_alarms(&inquiry.id, std::mem::take(&mut history.transitions)).await?;
         let outlook = Outlook::of(&finding.requirements, &finding.silent);
         if recent.is_some_and(|last| last.verdict == finding.verdict && last.outlook == outlook) {
@@ -124,7 +131,8 @@ impl Concluder {
         }
     }
 
-    /// Returns the history, and whether its latest rounds change nothing.
+    /// Checks the latest rounds without computing a full finding. Returns the history, and whether those
+    /// rounds leave the finding unchanged.
     async fn look(
         &self,
         inquiry: &Inquiry,
@@ -147,7 +155,7 @@ impl Concluder {
         Ok((history, is_unchanged))
     }
 
-    /// The present moment of a running inquiry.
+    /// Collects the current time, alarm states and pauses for computing a running inquiry's finding.
     pub(super) async fn occasion(
         &self,
         inquiry: &Inquiry,

@@ -20,15 +20,17 @@ use crate::history::load::behind;
 use crate::run::{Progress, Recorded, Run};
 use crate::signals::{Signals, Stop};
 
-/// The longest time for the last rounds over pushed rows or messages. Nothing else stops those rounds.
+/// The time limit for the last rounds that read pushed rows or messages. Nothing else stops those rounds.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
-/// The same for rows that the host must ask for. Without them, the end of the record is a gap like any other.
+/// The time limit for the last rounds if the host must fetch the rows. Without those rows, the record simply
+/// ends with an ordinary gap.
 const LAST_FETCH_TIMEOUT: Duration = Duration::from_secs(10);
-/// Most last rounds of a step. It needs more than one if the rows that wait are too many for one.
+/// The most rounds that a step gets at the end. It needs several if more rows are waiting than one round can
+/// read.
 const MAX_DRAIN_ROUNDS: usize = 5;
 
-/// `None` means that every step has its record, and the inquiry can conclude.
-/// The steps at the positions in `passed` have left their connections to a successor.
+/// Ends a continuous inquiry. Returns `None` if every step has its record and the inquiry can conclude. The
+/// steps at the positions in `passed` have handed their connections to a successor.
 pub(super) async fn end(
     run: &Run<'_>,
     progress: &mut Progress,
@@ -47,7 +49,8 @@ pub(super) async fn end(
     match read {
         Some(Ok(None)) => wind_up(run, progress).await,
         Some(stopped) => stopped,
-        // A finding that has not seen all rows could confirm what they refute.
+        // Produce no finding, because a finding that has not seen all rows could confirm something that they
+        // refute.
         None => Ok(Some(Stop::NoFinding {
             message: format!(
                 "the instruments did not read the last rows within {} s",
@@ -57,8 +60,8 @@ pub(super) async fn end(
     }
 }
 
-/// Whether a step's instrument leaves messages in its connection between rounds. Stored plans may have a component of the
-/// `mqtt` plugin that does, because it connects to the broker itself.
+/// Returns whether a step's instrument lets messages queue up in its own connection between rounds. This
+/// applies to stored plans with a component of the `mqtt` plugin that connects to the broker itself.
 pub(super) fn has_waiting_messages(plan: &Plan, step: &PlannedStep) -> bool {
     let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
     instrument.is_some_and(|instrument| instrument.plugin == "mqtt")
@@ -76,7 +79,7 @@ pub(super) async fn last_rounds(
     if !(0..plan.steps.len()).any(&is_chosen) {
         return Ok(());
     }
-    // From the journal, where a restart may have left a lease.
+    // Reload the progress from the journal, which may hold a lease from before a restart.
     *progress = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
     for mut recorded in one_more_round(run, progress, is_chosen).await?.into_iter().flatten() {
         progress.note(&plan.steps[recorded.position], &mut recorded);
@@ -109,14 +112,14 @@ async fn one_more_round(
 /// Records the messages that wait in this host's memory, before another driver takes over.
 pub(super) async fn hand_over(run: &mut Run<'_>, progress: &Progress) -> Result<(), EngineError> {
     run.executor.sources().leave(&run.inquiry.id, Leaving::ToNextDriver);
-    // No attempt would begin under the signal that led here.
+    // Reset the signals, because no attempt would begin while the hand-back signal is set.
     run.signals = Signals::default();
     let plan = &run.inquiry.plan;
     one_more_round(run, progress, |position| keeps_listening(plan, &plan.steps[position])).await.map(drop)
 }
 
-/// Returns after [`DRAIN_TIMEOUT`] with room on the disk and a host that takes steps. Without either, the cluster itself holds the
-/// instruments back.
+/// Returns once [`DRAIN_TIMEOUT`] has passed with room on the disk and with a host that accepts steps.
+/// Otherwise the wait starts again, because the delay is then the cluster's fault and not the instruments'.
 async fn drain_deadline(run: &Run<'_>) {
     loop {
         run.executor.disk().wait_for_room().await;
@@ -150,13 +153,16 @@ async fn read_last_rows(
         return Ok(None);
     }
     if plan.pushed_source().is_some() {
-        // From here on the journal refuses rows, also if the inquiry ends because its time is over.
+        // Cancel the inquiry, so that the journal refuses further rows. This is needed even if the inquiry
+        // ends because its time is over.
         let end = Command::Cancel { inquiry: run.inquiry.id.clone(), at: Timestamp::now() };
         commit(run.journal, "refusing further rows", end).await?;
     }
-    // From the journal: rounds that were under way may have been leased or recorded.
+    // Reload the progress from the journal, because rounds that were in flight may have been leased or
+    // recorded.
     *progress = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
-    // A step that lacks a result which is never tried again has read nothing so far.
+    // Leave out a step that needs the missing result of a step which is never repeated. Such a step has read
+    // nothing so far.
     let is_blocked = |step| {
         progress.missing_need(step).is_some_and(|need| plan.probe_interval(&plan.steps[need]).is_none())
     };
@@ -166,7 +172,7 @@ async fn read_last_rows(
         for &position in &readers {
             let step = &plan.steps[position];
             if !progress.done.contains_key(&position) {
-                // A first round could wait for a whole window.
+                // Skip the first round, because it could wait for a whole window.
                 let mut recorded =
                     run.skip(position, 0, progress.of_step(position), SkipReason::InquiryStopped).await?;
                 progress.note(step, &mut recorded);
@@ -193,7 +199,8 @@ async fn read_last_rows(
 
 /// End a continuous inquiry: record the steps that never ran as skipped, then run the final phases.
 async fn wind_up(run: &Run<'_>, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
-    // From the journal: an attempt that was under way has already taken the next number.
+    // Reload the progress from the journal, because an attempt that was in flight has already taken the next
+    // attempt number.
     let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
     for (position, step) in run.inquiry.plan.steps.iter().enumerate() {
         if !is_final_step(step) && !progress.done.contains_key(&position) {

@@ -41,7 +41,7 @@ pub(crate) async fn work(
     };
     let stop = match stop {
         Stop::Asked | Stop::TimedOut => {
-            // Nobody needs the results of calls under way.
+            // Cancel the calls in flight, because their results are not needed.
             std::mem::take(&mut run.calls).cancel();
             let _ends_calls = run.calls.clone().drop_guard();
             run.signals = run.signals.while_ending();

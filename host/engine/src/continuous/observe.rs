@@ -20,8 +20,8 @@ use crate::run::{Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
 use crate::series::Archiver;
 use crate::signals::{Stop, past};
 
-/// The ledger is never removed, so one entry stands for many rounds. It is written once this many readings wait for it, within
-/// these bounds of time.
+/// The number of waiting readings from which their ledger entry is written early. The ledger is never pruned,
+/// so one entry covers many rounds. The time between two entries stays within `LEDGER_INTERVAL`.
 const LEDGER_READINGS: usize = 200;
 const LEDGER_INTERVAL: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::from_secs(1200);
 /// How long the rounds that are under way may go on when the inquiry ends.
@@ -29,8 +29,8 @@ const GRACE: Duration = Duration::from_secs(1);
 /// The longest sleep. The system's clock may be set while a timer runs, and then the next round is due at another time.
 const MAX_SLEEP: Duration = Duration::from_secs(30);
 
-/// Observe round after round until something stops it. Later rounds do not wait for the `first_rounds` of other steps: an
-/// instrument that does not answer must not silence the others.
+/// Runs round after round until the inquiry is stopped. Later rounds do not wait for the `first_rounds` of
+/// other steps, because an instrument that does not answer must not block the others.
 pub(super) async fn observe(
     run: &Run<'_>,
     progress: &mut Progress,
@@ -42,10 +42,11 @@ pub(super) async fn observe(
     let plan = &run.inquiry.plan;
     let (mut waiting, mut busy): (BTreeMap<usize, Rounds>, BTreeMap<usize, Rounds>) =
         repeated(run).into_iter().partition(|(position, _)| progress.done.contains_key(position));
-    // Nobody has listened for these steps since the last driver stopped, so their next round does not wait for its time.
+    // No listener has run for these steps since the last driver stopped, so their next round starts at once
+    // instead of at its scheduled time.
     let mut hurried: BTreeSet<usize> =
         waiting.keys().copied().filter(|position| keeps_listening(plan, &plan.steps[*position])).collect();
-    // Whoever drove it before may have left something.
+    // The previous driver may have recorded rounds that are not in the ledger yet.
     let (mut closed, mut unclosed) = (None, 0);
     let stop = 'observing: loop {
         let skipped = run.start_ready(&mut first_rounds, progress, &mut running).await?;
@@ -77,7 +78,8 @@ pub(super) async fn observe(
             let so_far = progress.of_step(position);
             let (leased, _) = so_far.leased;
             if leased > so_far.round && round > leased {
-                // No round begins before the one before it has its record.
+                // Record the interrupted round as skipped, because a round cannot begin until the previous
+                // one has its record.
                 let reason = "the host was interrupted while this round ran, and its time is over";
                 let mut recorded =
                     run.skip(position, leased, so_far, SkipReason::Other(reason.to_owned())).await?;
@@ -93,7 +95,7 @@ pub(super) async fn observe(
             hurried.remove(&position);
             if let Some(missing) = progress.missing_need(step) {
                 if plan.probe_interval(&plan.steps[missing]).is_none() {
-                    // What it needs will never have a result.
+                    // The step that this one depends on will never have a result.
                     continue;
                 }
                 emit_missed(run, position, so_far.round, round);
@@ -127,7 +129,7 @@ pub(super) async fn observe(
         biased;
         stop = run.signals.stopped() => break stop,
         Some(recorded) = running.next() => {
-            // None: handed back while it waited for another attempt.
+            // `None` means that the inquiry was handed back while the step waited for another attempt.
             let Some(mut recorded) = recorded? else { continue };
             let step = &plan.steps[recorded.position];
             if let Some(rounds) = busy.remove(&recorded.position) {
@@ -155,7 +157,8 @@ pub(super) async fn observe(
         () = archiver.has_room.notified() => {}
         }
     };
-    // A round that is cut off loses its reading, and closes its connection with the messages in it.
+    // Give running rounds time to finish. A round that is cut off loses its reading, and closes its
+    // connection together with any messages in it.
     let stopped = tokio::time::Instant::now();
     while !running.is_empty() && matches!(stop, Stop::HandedBack | Stop::Asked | Stop::TimedOut) {
         let has_messages = busy.keys().any(|position| has_waiting_messages(plan, &plan.steps[*position]));
@@ -176,7 +179,7 @@ pub(super) async fn observe(
     Ok(stop)
 }
 
-/// The rounds of every step that is observed again.
+/// Returns the round schedule of every repeated step.
 fn repeated(run: &Run<'_>) -> BTreeMap<usize, Rounds> {
     let plan = &run.inquiry.plan;
     let anchor = run.inquiry.submitted;

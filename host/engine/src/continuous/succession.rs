@@ -1,7 +1,8 @@
-//! Passes connections and the state of instruments to the inquiry that takes over at an edit.
+//! Passes connections and instrument state to the inquiry that takes over after an edit.
 //!
-//! Both inquiries run on the leader. The successor asks before its first round, and the predecessor answers after its last one. If they
-//! miss each other, as when the leader changes at that moment, the successor opens its instruments anew.
+//! Both inquiries run on the leader. The successor sends a request before its first round, and the
+//! predecessor answers after its last one. The exchange can fail, for example if the leader changes at that
+//! moment. The successor then opens its instruments again.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
@@ -23,7 +24,7 @@ use crate::run::{Inherited, Progress, Run};
 /// How long a predecessor waits for the request, and then for the last rounds of its listeners.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Where successors reach the inquiries that this host drives, by id.
+/// The channels through which successors reach the inquiries that this host drives, by inquiry id.
 #[derive(Default)]
 pub(crate) struct Successions(Mutex<HashMap<InquiryId, oneshot::Sender<Request>>>);
 
@@ -32,9 +33,9 @@ pub(crate) struct Request {
     answer: oneshot::Sender<Vec<Passed>>,
 }
 
-/// A step that the edit leaves alone.
+/// The state that is passed on for a step that the edit did not change.
 struct Passed {
-    /// In the successor's plan.
+    /// The step's position in the successor's plan.
     position: usize,
     state: Option<KeptState>,
     home: Option<Home>,
@@ -42,7 +43,7 @@ struct Passed {
 }
 
 impl Successions {
-    /// The request of this inquiry's successor, once there is one.
+    /// Registers an inquiry, and returns the receiver for the request of its future successor.
     pub(crate) fn expect(&self, id: &InquiryId) -> oneshot::Receiver<Request> {
         let ((sender, request), mut all) = (oneshot::channel(), self.0.lock());
         all.retain(|_, sender| !sender.is_closed());
@@ -50,7 +51,8 @@ impl Successions {
         request
     }
 
-    /// Takes over what the predecessor passes on, if the inquiry has one and has not begun.
+    /// Takes over the state that the predecessor passes on. Does nothing if the inquiry has no predecessor or
+    /// has already begun.
     pub(crate) async fn inherit(
         &self,
         run: &mut Run<'_>,
@@ -104,7 +106,8 @@ pub(super) async fn pass_on(
         Err(_) => unchanged.retain(|position, _| !listens(*position)),
     }
     for (own, step) in plan.steps.iter().enumerate() {
-        // Many devices take one client, so an open session must not be in the way of a new one.
+        // Pass the session on or close it. Many devices accept only one client, so an open session must not
+        // block a new one.
         if unchanged.contains_key(&own) && !is_tested(&successor.plan, step) {
             run.executor.pass_session(id, &successor.id, &step.name);
         } else if !has_waiting_messages(plan, step) {
@@ -137,7 +140,8 @@ fn is_tested(plan: &Plan, step: &PlannedStep) -> bool {
         })
 }
 
-/// The repeated steps that call the same instrument in the same way: their new positions by their old ones.
+/// Finds the repeated steps that call the same instrument in the same way in both plans. Returns a map from
+/// their old positions to their new ones.
 fn unchanged(before: &Inquiry, after: &Inquiry) -> HashMap<usize, usize> {
     let call = |Inquiry { plan, .. }: &Inquiry, step: &PlannedStep| {
         plan.probe_interval(step)?;
@@ -163,7 +167,8 @@ fn unchanged(before: &Inquiry, after: &Inquiry) -> HashMap<usize, usize> {
         let position = *positions.get(step.name.as_str())?;
         (call(before, step)? == call(after, &after.plan.steps[position])?).then_some((own, position))
     };
-    // An open session keeps its grants and limits. So an edit may add the address of a new device, and must take nothing away.
+    // An open session keeps its grants and limits. So sessions are passed on only if the edit keeps the
+    // limits and removes no grant. It may add grants, such as the address of a new device.
     let (old, new) = (&before.plan.capabilities, &after.plan.capabilities);
     let keeps_grants = new.only_add_to(old) && before.bounds.limits == after.bounds.limits;
     before.plan.steps.iter().enumerate().filter(|_| keeps_grants).filter_map(pair).collect()

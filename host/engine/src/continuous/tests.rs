@@ -1,4 +1,4 @@
-//! A continuous inquiry under a clock that stands still while anything works.
+//! Tests of a continuous inquiry under a paused clock, which advances only when all tasks are idle.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -17,7 +17,7 @@ use crate::engine::Engine;
 use crate::outcomes;
 use crate::testing::{IT, engine, engine_of, runtime};
 
-/// Position of the step that is observed again: after the self-test.
+/// The position of the repeated step, which follows the self-test.
 const OBSERVED: usize = 1;
 
 async fn drive_for(engine: &Engine, seconds: u64, stop: impl FnOnce(&Drive)) -> Inquiry {
@@ -97,7 +97,7 @@ async fn it_goes_on_with_the_round_of_the_hour_after_a_pause_and_the_others_are_
     assert_eq!(rounds(&left), [0, 1, 2]);
     tokio::time::sleep(Duration::from_secs(38)).await;
     let ended = drive_for(&engine, 20, |drive| drive.end.cancel()).await;
-    // 63 s after the submission the time of round 6 lasts still; 3, 4 and 5 have passed.
+    // At 63 s after the submission, round 6 is still current, and the times of rounds 3, 4 and 5 have passed.
     assert_eq!(rounds(&ended), [0, 1, 2, 6, 7, 8]);
     assert_eq!(ended.steps[&OBSERVED].missed, 3);
     assert!(outcomes(&ended)[OBSERVED].message.as_ref().unwrap().contains("3 rounds were missed"));
@@ -156,7 +156,7 @@ async fn no_round_is_forgotten_before_a_finding_has_seen_it() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
     submit(&journal, ", probeInterval: 1s", "execution: { history: 8 }");
-    // The first finding waits for others, so that it takes long.
+    // Take all slots, so that the first finding has to wait and takes long.
     let others = engine
         .driver
         .concluder
@@ -203,7 +203,7 @@ async fn once_means_once_also_with_an_interval() {
 async fn retries_end_where_the_next_round_begins() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
-    // Attempts of a round at 0, 2, 6 and 14 s, were there no next one after 5 s.
+    // A round would have attempts at 0, 2, 6 and 14 s if the next round were not due after 5 s.
     let more = "execution: { retry_policy: { max_attempts: 4, backoff_factor: 2.0 } }";
     submit(&journal, ", probeInterval: 5s", more);
     let ended = drive_for(&engine, 44, |drive| drive.end.cancel()).await;
@@ -281,7 +281,8 @@ async fn readings_of_all_rounds_enter_the_finding_and_an_instrument_keeps_its_st
     let plan = validated.plan.unwrap_or_else(|| panic!("{:?}", validated.diagnostics));
     let (journal, engine) = engine_of(runtime, Arc::default(), catalogue);
     journal.submit("it", "default", plan);
-    // A component runs on real threads, so the time is real too: it ends by what happened, not by the clock.
+    // A component runs on real threads, so this test uses real time. It ends after a number of calls, not
+    // after a duration.
     let drive = Drive::continuous();
     let rounds = Arc::new(EndAfter { calls: AtomicU32::new(0), limit: 7, end: drive.end.clone() });
     let ended = engine.drive(&IT, rounds.clone(), drive).await.unwrap();
@@ -297,7 +298,7 @@ async fn readings_of_all_rounds_enter_the_finding_and_an_instrument_keeps_its_st
     let Some(inquisitor_journal::KeptState::Inline(kept)) = &state.record.as_ref().unwrap().state else {
         panic!("{state:?}")
     };
-    // Behind a mark and a length comes the state, then the checkpoint.
+    // The bytes hold a marker and a length, then the state, then the checkpoint.
     assert_eq!(kept[13], u8::try_from(calls).unwrap(), "one for each round");
     let values: std::collections::BTreeSet<String> =
         finding.estimates[0].course.iter().map(|moment| moment.value.to_string()).collect();

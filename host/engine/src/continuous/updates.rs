@@ -1,4 +1,4 @@
-//! Decides when the finding of a continuous inquiry is drawn again, and runs one update at a time.
+//! Decides when the finding of a continuous inquiry is recomputed, and runs one update at a time.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -21,33 +21,37 @@ use crate::signals::Stop;
 /// The shortest time between two findings of one inquiry.
 const MIN_UPDATE: Duration = Duration::from_secs(1);
 
-/// A finding is drawn no sooner than this many times as long as the last one took, so that a long history does not keep a
-/// processor and the log busy.
+/// The time between two updates is at least this many times the duration of the last one. So a long history
+/// cannot keep a processor and the log busy.
 const UPDATE_SHARE: u32 = 20;
-/// The same while most updates draw no finding.
+/// The factor that replaces [`UPDATE_SHARE`] while most updates only check the latest rounds and compute no
+/// finding.
 const LOOK_SHARE: u32 = 4;
 
-/// After this many probe intervals without a recorded round, the finding is drawn anyway, so that it shows the silence.
+/// After this many probe intervals without a recorded round, the finding is recomputed anyway, so that it
+/// shows that the instruments are silent.
 const QUIET_INTERVALS: u64 = 4;
 
 type Drawing<'a> =
     Pin<Box<dyn Future<Output = Result<Result<UpdateOutcome, Stop>, EngineError>> + Send + 'a>>;
 
-/// When the finding is drawn again.
+/// Schedules the recomputation of an inquiry's finding.
 pub(super) struct Updates<'a> {
     run: &'a Run<'a>,
     pub(super) concluder: &'a Concluder,
     notices: &'a Notices<'a>,
     plan: Arc<Plan>,
-    /// Rounds of each step that no finding has seen.
+    /// For each step, the number of rounds that no finding has included yet.
     unseen: BTreeMap<usize, u32>,
-    /// Rounds of a step that may wait for a finding: half of what the history keeps, so that each is weighed, and enters the
-    /// summary of what is forgotten, before it is forgotten.
+    /// The most rounds of a step that may wait for a finding. This is half of the rounds that the history
+    /// keeps. So each round is evaluated and added to the summary of dropped rounds before the history drops
+    /// it.
     max_unseen: u32,
-    /// Whether a finding would only say that instruments are silent which nobody has asked yet.
+    /// Whether it is too early for a finding, which would only report instruments as silent that have not
+    /// been called yet.
     pub(super) is_early: bool,
     drawing: Option<Drawing<'a>>,
-    /// Cancelled when a finding that is being drawn is worth nothing more.
+    /// Cancelled when the finding that is being computed is not needed any more.
     stop: CancellationToken,
     begun: tokio::time::Instant,
     next: tokio::time::Instant,
@@ -84,17 +88,17 @@ impl<'a> Updates<'a> {
         }
     }
 
-    /// A round of this step was recorded.
+    /// Notes that a round of this step was recorded.
     pub(super) fn note(&mut self, position: usize) {
         *self.unseen.entry(position).or_default() += 1;
     }
 
-    /// Whether a finding must be drawn before this step is observed again.
+    /// Returns whether a finding must be computed before this step is observed again.
     pub(super) fn must_precede(&self, position: usize) -> bool {
         self.unseen.get(&position).is_some_and(|unseen| *unseen >= self.max_unseen)
     }
 
-    /// Draw the finding, where it is time for it.
+    /// Starts computing the finding if it is due.
     pub(super) fn begin(&mut self, progress: &mut Progress) {
         let now = tokio::time::Instant::now();
         if self.possible().is_none_or(|possible| now < possible) {
@@ -123,8 +127,8 @@ impl<'a> Updates<'a> {
         }));
     }
 
-    /// Waits until the finding that is being drawn is committed or given up, says so, and takes the history back. `Some` says why
-    /// the inquiry has to end.
+    /// Waits until the running update is committed or abandoned, emits its events, and takes the history
+    /// back. Returns `Some` with the reason if the inquiry has to end.
     pub(super) async fn drawn(&mut self, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
         let run = self.run;
         let Some(drawing) = &mut self.drawing else { return std::future::pending().await };
@@ -135,7 +139,8 @@ impl<'a> Updates<'a> {
             Ok(drawn) => drawn,
             Err(stop) => return Ok(Some(stop)),
         };
-        // The next update is probably a look at the latest rounds, however long this one took.
+        // Use the shorter pause if the next update will probably only check the latest rounds, however long
+        // this one took.
         let looks = history
             .as_ref()
             .is_some_and(|history| run.journal.keeps_series() && history.has_lookout(run.clock.now()));
@@ -174,7 +179,8 @@ impl<'a> Updates<'a> {
         }
     }
 
-    /// Stops a finding that is being drawn. The history is with that finding, so `progress` gets it back if `needs_history`.
+    /// Stops the running update. That update owns the history, so with `needs_history` this waits for it and
+    /// returns the history to `progress`.
     pub(super) async fn finish(
         mut self,
         progress: &mut Progress,
@@ -187,7 +193,8 @@ impl<'a> Updates<'a> {
         Ok(())
     }
 
-    /// When the next finding may be drawn: at once where so many rounds wait for it that the next ones soon could not.
+    /// Returns when the next finding may be computed, or `None` if it is too early or an update is running.
+    /// The finding is due at once if so many rounds are waiting that further rounds would soon be blocked.
     pub(super) fn possible(&self) -> Option<tokio::time::Instant> {
         let is_urgent = self.unseen.values().any(|unseen| *unseen >= self.max_unseen.div_ceil(2));
         (!self.is_early && self.drawing.is_none()).then(|| match (is_urgent, self.unseen.is_empty()) {

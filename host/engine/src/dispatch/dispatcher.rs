@@ -20,21 +20,23 @@ use crate::drive::Drive;
 use crate::engine::Engine;
 use crate::error::EngineError;
 
-/// An inquiry takes one more slot for every this many bytes of memory that its plan takes while it is driven.
+/// An inquiry takes one extra slot for each multiple of this many bytes that its plan occupies in memory
+/// while it is driven.
 const BYTES_PER_SLOT: usize = 100 << 10;
 
 /// The longest wait before an inquiry is driven again after the journal failed.
 const MAX_BACKOFF: Duration = Duration::from_secs(60);
 
-/// An inquiry is given up after so many failures in a row if driving it panics.
+/// If driving an inquiry panics after this many consecutive failures, the inquiry is aborted.
 const MAX_PANICS: u32 = 5;
 
-/// How much runs at once.
+/// Limits on the number of inquiries that run at the same time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DispatchConfig {
-    /// Inquiries that run once, driven at the same time; at least 1.
+    /// The maximum number of one-time inquiries that are driven at the same time. At least 1.
     pub max_running: usize,
-    /// Continuous inquiries at the same time; at least 1. More wait until one of them ends.
+    /// The maximum number of continuous inquiries that are driven at the same time. At least 1. Further
+    /// inquiries wait until one ends.
     pub max_continuous: usize,
 }
 
@@ -44,7 +46,7 @@ impl Default for DispatchConfig {
     }
 }
 
-/// How many inquiries there are that have not ended, as far as this dispatcher knows of them.
+/// The numbers of unfinished inquiries that this dispatcher knows of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 pub struct Counts {
     /// Waiting for a slot, or for another try after the journal failed.
@@ -55,7 +57,7 @@ pub struct Counts {
     pub continuous: usize,
 }
 
-/// Drives everything that has not ended. Clones are the same dispatcher.
+/// Drives all unfinished inquiries. Clones share the same state.
 #[derive(Clone)]
 pub struct Dispatcher(Arc<Shared>);
 
@@ -66,7 +68,7 @@ struct Shared {
     state: Mutex<State>,
     /// Slots for large inquiries that were cancelled while they waited. Ending one reads its plan.
     ending: Shares,
-    /// There is something to do for the loop.
+    /// Wakes the dispatch loop when it has work to do.
     changed: Notify,
     /// A drive has ended.
     ended: Notify,
@@ -96,11 +98,11 @@ impl Dispatcher {
         }
     }
 
-    /// Drive an inquiry that was submitted. One that is known already changes nothing.
+    /// Drives a newly submitted inquiry. Does nothing if the dispatcher already knows the inquiry.
     pub fn wake(&self, inquiry: &InquiryId) {
         let mut state = self.0.state();
         if state.stage == DispatcherState::Driving && !state.knows(inquiry) {
-            // If the journal is to be read anyway, this inquiry is found there, in its turn.
+            // If a reload from the journal is pending, the reload finds this inquiry in the right order.
             if !state.reload {
                 state.arrived.push_back((inquiry.to_owned(), 0));
             }
@@ -108,7 +110,8 @@ impl Dispatcher {
         }
     }
 
-    /// End an inquiry whose cancellation was committed: at once if it is being driven, else ahead of those that wait.
+    /// Ends an inquiry whose cancellation was committed. An inquiry that is being driven ends at once. Any
+    /// other goes to the front of the queue.
     pub fn cancel(&self, inquiry: &InquiryId) {
         let mut state = self.0.state();
         if state.stage != DispatcherState::Driving {
@@ -134,7 +137,7 @@ impl Dispatcher {
         }
     }
 
-    /// The longest time in which one of the inquiries that run once got no further.
+    /// Returns the longest time that any active one-time inquiry has currently gone without progress.
     pub fn longest_stall(&self) -> Duration {
         let state = self.0.state();
         let once = state.active.values().filter(|active| !active.continuous);
@@ -142,7 +145,8 @@ impl Dispatcher {
         stalls.max().unwrap_or_default()
     }
 
-    /// Stop driving at once: another member does it now. Calls under way are dropped, as their results could not be recorded.
+    /// Stops driving at once, because another member has taken over. Calls in progress are dropped, since
+    /// their results could not be recorded.
     pub fn pause(&self) {
         let mut state = self.0.state();
         if state.stage == DispatcherState::Driving {
@@ -154,7 +158,7 @@ impl Dispatcher {
         }
     }
 
-    /// Drive again what has not ended.
+    /// Resumes driving the unfinished inquiries after a pause.
     pub fn resume(&self) {
         let mut state = self.0.state();
         if state.stage == DispatcherState::Paused {
@@ -164,8 +168,9 @@ impl Dispatcher {
         }
     }
 
-    /// Stop for good: nothing new is started, and steps that run may be finished and recorded for as long as `deadline`; then
-    /// they are dropped. Everything is driven again after the next start.
+    /// Stops the dispatcher permanently. Nothing new is started. Running steps have until `deadline` to
+    /// finish and be recorded, and are dropped after that. Unfinished inquiries are driven again after the
+    /// next start.
     pub async fn stop(&self, deadline: Duration) {
         {
             let mut state = self.0.state();
@@ -227,7 +232,7 @@ impl Shared {
         }
     }
 
-    /// Look up everything that arrived, and put it into its queue.
+    /// Looks up each newly arrived inquiry in the journal, and puts it into its queue.
     async fn take_in(self: &Arc<Self>) -> Result<(), EngineError> {
         if self.state().take_refill() {
             let unfinished = self.engine.journal().unfinished().await.inspect_err(|_| {
@@ -244,7 +249,7 @@ impl Shared {
             let Some((id, failures)) = self.state().arrived.front().cloned() else { return Ok(()) };
             let inquiry = self.engine.journal().outline(&id).await?;
             let mut state = self.state();
-            // Unless the queue was cleared meanwhile.
+            // The inquiry is still at the front unless the queue changed during the lookup.
             let is_next = state.arrived.front().is_some_and(|(front, _)| *front == id);
             if is_next {
                 state.arrived.pop_front();
@@ -257,7 +262,8 @@ impl Shared {
         }
     }
 
-    /// Start an inquiry that only has to be ended, and put any other into its line. True if one more waits now.
+    /// Starts a cancelled inquiry at once so that it can end, and queues any other inquiry. Returns true if
+    /// the inquiry was added to a queue.
     fn sort_in(
         self: &Arc<Self>,
         state: &mut State,
@@ -273,7 +279,8 @@ impl Shared {
         }
         let mut waiting = Waiting { inquiry: id, tenant, failures, slots: 1 + plan_memory / BYTES_PER_SLOT };
         if cancel_requested {
-            // Started without a slot: ending it takes no time, and whoever asked for it waits.
+            // A cancelled inquiry starts without a slot, because ending it is quick and the client that
+            // cancelled it is waiting.
             if let Some(active) = state.active.get(&waiting.inquiry) {
                 active.drive.end.cancel();
                 return false;
@@ -331,7 +338,7 @@ impl Shared {
         let began = tokio::time::Instant::now();
         let driven = AssertUnwindSafe(self.engine.drive(&inquiry, observer, drive)).catch_unwind().await;
         drop(ending);
-        // One that went well for so long has recovered from earlier failures.
+        // A drive that ran this long counts as recovered, so its earlier failures are forgotten.
         let failures = if began.elapsed() >= MAX_BACKOFF { 0 } else { failures };
         let again = match driven {
             Ok(Ok(_)) => false,
@@ -365,7 +372,8 @@ impl Shared {
         }
     }
 
-    /// Free the slot while this inquiry waits for its next try. False if it is not to be driven any more.
+    /// Frees the inquiry's slot while it waits for its retry. Returns false if the inquiry should not be
+    /// driven any more.
     fn rest(&self, inquiry: &InquiryId, number: u64) -> bool {
         let mut state = self.state();
         let driving = state.stage == DispatcherState::Driving;
@@ -379,7 +387,7 @@ impl Shared {
         }
     }
 
-    /// Take note that a drive has ended. If it is to be tried again, `again` says how often it has failed.
+    /// Records that a drive has ended. If the inquiry is to be retried, `again` holds its number of failures.
     fn remove(&self, inquiry: &InquiryId, number: u64, again: Option<u32>) {
         let mut state = self.state();
         if state.active.get(inquiry).is_none_or(|active| active.number != number) {

@@ -38,7 +38,8 @@ impl Queue {
         self.tenants.contains_key(inquiry)
     }
 
-    /// Add one at the end of its tenant's line. One that waits already keeps its position.
+    /// Adds an inquiry to the end of its tenant's queue. An inquiry that is already queued keeps its
+    /// position.
     pub(super) fn push(&mut self, waiting: Waiting) {
         if self.contains(&waiting.inquiry) {
             return;
@@ -51,7 +52,7 @@ impl Queue {
         line.push_back(waiting);
     }
 
-    /// The next inquiry, of the first tenant in turn for which `may` is true.
+    /// Removes and returns the next inquiry of the first tenant, in turn order, for which `may` is true.
     pub(super) fn pop(&mut self, may: impl Fn(&str) -> bool) -> Option<Waiting> {
         let turn = self.turns.iter().position(|tenant| may(tenant))?;
         let tenant = self.turns.remove(turn)?;
@@ -66,7 +67,7 @@ impl Queue {
         Some(waiting)
     }
 
-    /// Take one out of its turn.
+    /// Removes the given inquiry from the queue, whatever its position.
     pub(super) fn take(&mut self, inquiry: &InquiryId) -> Option<Waiting> {
         let tenant = self.tenants.remove(inquiry)?;
         let line = self.by_tenant.get_mut(&tenant)?;

@@ -13,8 +13,9 @@ use tokio::task::AbortHandle;
 use super::queue::{Queue, Waiting};
 use crate::drive::Drive;
 
-/// Most ids in memory of inquiries that wait in one line. Each tenant has a line for inquiries that run once, and one for
-/// continuous ones. The rest of a line is read from the journal when half of this is free.
+/// The maximum number of waiting inquiries of one queue whose ids are kept in memory. Each tenant has one
+/// queue for inquiries that run once and one for continuous inquiries. The rest of a queue is read from the
+/// journal when half of this capacity is free.
 pub(super) const MAX_LINE: usize = 5_000;
 
 #[derive(Default)]
@@ -22,14 +23,15 @@ pub(super) struct State {
     pub(super) stage: DispatcherState,
     /// Ids of inquiries that are not looked up yet, with how often driving them has failed.
     pub(super) arrived: VecDeque<(InquiryId, u32)>,
-    /// Whether the journal may have unfinished inquiries of any tenant that are not here.
+    /// Whether the journal may hold unfinished inquiries, of any tenant, that are not in memory.
     pub(super) reload: bool,
-    /// Lines of which the journal has more: whether they are for continuous inquiries, and the tenant.
+    /// The queues that overflowed, so that some of their inquiries are only in the journal. Each entry is (is
+    /// continuous, tenant).
     pub(super) longer: BTreeSet<(bool, String)>,
     pub(super) once: Queue,
     pub(super) continuous: Queue,
     pub(super) active: HashMap<InquiryId, Active>,
-    /// The loop.
+    /// The task that runs the dispatch loop.
     pub(super) task: Option<AbortHandle>,
     pub(super) drives: u64,
 }
@@ -43,9 +45,9 @@ pub(super) enum DispatcherState {
     Stopped,
 }
 
-/// An inquiry that is being driven, or rests after its journal failed.
+/// An inquiry that is being driven, or that waits for a retry after a journal failure.
 pub(super) struct Active {
-    /// Tells this drive from an earlier one of the same inquiry.
+    /// Distinguishes this drive from an earlier drive of the same inquiry.
     pub(super) number: u64,
     pub(super) tenant: String,
     pub(super) slots: usize,
@@ -56,7 +58,7 @@ pub(super) struct Active {
     pub(super) task: AbortHandle,
 }
 
-/// Notes when an inquiry last got further, and passes its events on.
+/// Records when an inquiry last made progress, and forwards its events.
 pub(super) struct Activity {
     pub(super) observer: Arc<dyn Observer>,
     pub(super) last: Mutex<Instant>,
@@ -80,14 +82,15 @@ impl State {
         self.active.values().filter(|active| active.continuous == continuous && !active.resting).count()
     }
 
-    /// Take out the next inquiry whose tenant may have one of the `slots`. A tenant of which nothing runs always gets one:
-    /// others may keep their slots for as long as they like.
+    /// Removes and returns the next inquiry whose tenant may take one of the `slots`. A tenant with no
+    /// running inquiry always gets a slot, because other tenants may hold theirs indefinitely.
     pub(super) fn next(&mut self, continuous: bool, slots: usize) -> Option<Waiting> {
         let slots = slots.max(1);
         let driven = self.active.values().filter(|active| active.continuous == continuous && !active.resting);
         let mut tenants: HashMap<&str, usize> = HashMap::new();
         driven.for_each(|active| *tenants.entry(&active.tenant).or_default() += active.slots);
-        // A large inquiry may take more than its tenant's share, but counts for no more than that.
+        // A large inquiry may take more slots than its tenant's share, but only the share counts towards the
+        // total.
         let is_full = tenants.values().map(|has| (*has).min(share(slots))).sum::<usize>() >= slots;
         let queue = if continuous { &mut self.continuous } else { &mut self.once };
         queue.pop(|tenant| tenants.get(tenant).is_none_or(|has| !is_full && *has < share(slots)))
@@ -101,8 +104,8 @@ impl State {
         if continuous { &mut self.continuous } else { &mut self.once }
     }
 
-    /// Add an inquiry to its tenant's line. False if earlier ones of this line are only in the journal, where this one is found
-    /// after them.
+    /// Adds an inquiry to its tenant's queue. Returns false if the queue is full or has overflowed into the
+    /// journal. A later reload then finds this inquiry after the earlier ones.
     pub(super) fn line_up(&mut self, continuous: bool, waiting: Waiting) -> bool {
         let line = (continuous, waiting.tenant.clone());
         if self.longer.contains(&line) || self.queue(continuous).of(&waiting.tenant) >= MAX_LINE {
@@ -113,9 +116,11 @@ impl State {
         true
     }
 
-    /// Whether the journal is to be read now for inquiries that are not here.
+    /// Returns whether the journal should be read now for inquiries that are not in memory. If so, clears the
+    /// flags that asked for the read.
     pub(super) fn take_refill(&mut self) -> bool {
-        // Reading takes time for each inquiry that has not ended, so wait until half of a line is free.
+        // The cost of the read grows with the number of unfinished inquiries, so wait until half of a queue
+        // is free.
         let has_room = |(continuous, tenant): &(bool, String)| {
             let queue = if *continuous { &self.continuous } else { &self.once };
             queue.of(tenant) <= MAX_LINE / 2

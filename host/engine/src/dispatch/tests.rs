@@ -20,7 +20,7 @@ fn dispatcher(config: DispatchConfig) -> (tempfile::TempDir, Arc<MemoryJournal>,
     (cache, journal, Dispatcher::new(Arc::new(engine), Arc::new(Silent), config))
 }
 
-/// Waits, in the clock of the test, until this holds.
+/// Waits on the test's clock until `holds` returns true.
 async fn until(holds: impl Fn() -> bool) {
     for _ in 0..10_000 {
         if holds() {

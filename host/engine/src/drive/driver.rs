@@ -29,27 +29,27 @@ pub struct Drive {
     /// Whether instruments with a probe interval are observed again and again, until the inquiry is stopped. Otherwise every
     /// step runs once.
     pub continuous: bool,
-    /// Cancelled when the inquiry is to end: one that runs once is aborted as cancelled, a continuous one concludes with
-    /// what it has.
+    /// Cancel this token to end the inquiry. An inquiry that runs once is aborted as cancelled. A continuous
+    /// inquiry concludes with the readings that it has.
     pub end: CancellationToken,
-    /// Cancelled when this host is to hand the inquiry back: steps that run are finished and recorded, no other is started,
-    /// and the inquiry goes on when it is driven again.
+    /// Cancel this token to make this host hand the inquiry back. Running steps are finished and recorded,
+    /// and no new step starts. The inquiry continues when it is driven again.
     pub hand_back: CancellationToken,
 }
 
 impl Drive {
-    /// Every step once.
+    /// Runs every step once.
     pub fn once() -> Self {
         Self::default()
     }
 
-    /// As the manifest says: continuous where an instrument has a probe interval.
+    /// Follows the manifest: instruments with a probe interval are observed continuously.
     pub fn continuous() -> Self {
         Self { continuous: true, ..Self::default() }
     }
 }
 
-/// What all inquiries that this host drives have in common.
+/// The state that is shared by all inquiries that this host drives.
 pub(crate) struct Driver {
     /// Has the journal, the executor and the clock.
     pub(crate) concluder: Concluder,
@@ -105,10 +105,12 @@ impl Driver {
         observer.event(&id, Event::Started { steps: inquiry.plan.steps.len(), recorded });
 
         let continuous = drive.continuous && inquiry.plan.is_continuous();
-        // The history is read when the first finding is drawn, which waits for memory.
+        // The history is not read until the first finding is computed, because that computation waits for
+        // memory first.
         let mut progress = Progress::new(&inquiry, HistoryLocation::Stored);
         for (position, step) in &mut inquiry.steps {
-            // A listener must know since when nobody has read its messages.
+            // A listening step keeps its last completed record, which shows since when its messages have gone
+            // unread.
             let listens = keeps_listening(&inquiry.plan, &inquiry.plan.steps[*position]);
             let mut history = std::mem::take(&mut step.history).into_iter();
             step.history.extend(history.rfind(|(_, record)| listens && record.result.is_completed()));
@@ -118,8 +120,9 @@ impl Driver {
             end.cancel();
         }
         let deadline = inquiry.plan.execution.timeout.map(|seconds| {
-            // Time in the queue does not count, so the limit runs from the first attempt. A continuous inquiry forgets its first
-            // attempts and hardly waits: for it the limit runs from the submission.
+            // Time in the queue does not count, so the timeout starts at the first attempt. For a continuous
+            // inquiry the timeout starts at submission, because it forgets its first attempts and spends
+            // little time in the queue.
             let now = clock.now();
             let begun = if continuous { inquiry.submitted } else { first_attempt(&inquiry).unwrap_or(now) };
 
@@ -191,7 +194,7 @@ impl Driver {
         delivered.map(|()| ended)
     }
 
-    /// `None`: the inquiry can conclude.
+    /// Runs the preflight checks and the steps. Returns `None` if the inquiry can conclude.
     async fn run(
         &self,
         run: &mut Run<'_>,
@@ -202,7 +205,8 @@ impl Driver {
         if run.continuous {
             self.successions.inherit(run, progress).boxed().await?;
         }
-        // An inquiry that has begun passed its checks; after an interruption they would only repeat.
+        // An inquiry that has begun has already passed its preflight checks, so they are not repeated after
+        // an interruption.
         if run.inquiry.steps.is_empty() {
             let checked = tokio::select! {
                 biased;
@@ -216,7 +220,8 @@ impl Driver {
                         message: inquisitor_values::text::bounded(message),
                     })));
                 }
-                // The steps see the same signal. They know whether an inquiry of this kind aborts or concludes.
+                // Only a hand-back is handled here. The steps see any other stop signal too, and decide
+                // whether this kind of inquiry aborts or concludes.
                 Err(Stop::HandedBack) => return Ok(Some(Outcome::HandedBack)),
                 Err(_) => {}
             }
@@ -246,7 +251,7 @@ fn first_attempt(inquiry: &Inquiry) -> Option<Timestamp> {
     records.map(|record| record.started).min()
 }
 
-/// Drops what is kept for the next rounds when the drive ends, however it ends.
+/// Drops the state that the executor keeps for an inquiry's next rounds when the drive ends, however it ends.
 struct ForgetsAtEnd<'a> {
     executor: &'a LocalExecutor,
     inquiry: &'a InquiryId,

@@ -42,7 +42,8 @@ async fn instruments_open(
             break_on_failure: false,
             at_most_once: false,
         };
-        // Another host may have the port, or give out the turns at the device. Then the instrument's own steps show whether it opens.
+        // The serial port may be on another host, or another host may schedule access to the device. In those
+        // cases the check is skipped, and the instrument's own steps show whether it opens.
         let granted = inquiry.plan.capabilities_of_step(&step);
         if granted.serial.iter().any(|name| executor.serial_ports().get(name).is_none())
             || (!granted.exclusive.is_empty() && executor.offered_slots() == 0)

@@ -1,4 +1,5 @@
-//! Draws findings from a history, and moves its summary on. A finding may take seconds, so it does not belong on an async thread.
+//! Computes findings from a history, and advances the history's summary. A finding may take seconds, so do
+//! not compute it on an async thread.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -14,14 +15,14 @@ use super::History;
 use super::lookout::Lookout;
 use crate::basis::{JudgedRound, RoundsBasis};
 
-/// The moment for which a finding is drawn.
+/// The time and circumstances for which a finding is computed.
 #[derive(Default)]
 pub(crate) struct Occasion {
-    /// Nanoseconds since the Unix epoch.
+    /// The current time.
     pub(crate) now: Timestamp,
-    /// Whether it is the last finding.
+    /// Whether this is the inquiry's final finding.
     pub(crate) has_ended: bool,
-    /// From [`super::load::behind`].
+    /// Positions of the steps that have unread rows, from [`super::load::behind`].
     pub(crate) behind: Vec<usize>,
     /// The state of the alarms, if this finding opens and closes any.
     pub(crate) watch: Option<Watch>,
@@ -35,7 +36,7 @@ impl History {
         Some(self.draw(plan, occasion, stop)?.0)
     }
 
-    /// The finding, and the summary that would follow the present one.
+    /// Returns the finding and the summary that would replace the current summary.
     fn draw(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<(Finding, Carryover)> {
         let Occasion { now, has_ended, behind, watch, pauses } = occasion;
         self.note_unjudged(plan, &behind);
@@ -61,9 +62,10 @@ impl History {
         let (now, since) = (occasion.now, self.since?);
         let (finding, mut next) = self.draw(plan, occasion, stop)?;
         self.transitions = std::mem::take(&mut next.transitions);
-        // Replace the summary when the next one covers a third more of the time that the kept rounds span. That is seldom enough
-        // for the journal, and early enough that no round is forgotten first. More than a third may never settle in a short
-        // history. Of steps with different intervals, the one that forgets first decides.
+        // Replace the summary when the new one extends it by more than a third of the time that the kept
+        // rounds span. That is rare enough to spare the journal, and early enough that no round is forgotten
+        // before it is summarized. A larger fraction might never settle in a short history. If steps have
+        // different intervals, the step that forgets its rounds first decides.
         let mut oldest: BTreeMap<usize, Timestamp> = BTreeMap::new();
         for ((step, _), observed) in self.rounds.iter().zip(&self.observed) {
             oldest.entry(*step).and_modify(|time| *time = observed.time.min(*time)).or_insert(observed.time);
@@ -72,7 +74,8 @@ impl History {
         let signed =
             |later: Timestamp, earlier: Timestamp| later.as_nanos().saturating_sub(earlier.as_nanos());
         let third = signed(now, oldest.into_values().max().unwrap_or(since)) / 3;
-        // Counted from the summary, not from the oldest round: that jumps to now when a silent instrument comes back.
+        // Measure from the summary and not from the oldest round, whose time jumps to the present when a
+        // silent instrument comes back.
         let more = signed(next.settled().unwrap_or(since), self.memory.settled().unwrap_or(since));
         let is_judged = !plan.requirements.is_empty() || plan.belief.is_some();
         if is_judged && more > third {
@@ -85,12 +88,14 @@ impl History {
         Some(finding)
     }
 
-    /// Whether [`Self::is_unchanged`] can tell anything at this time.
+    /// Returns whether a lookout is valid at `now`, which [`Self::is_unchanged`] needs to give a useful
+    /// answer.
     pub(crate) fn has_lookout(&self, now: Timestamp) -> bool {
         self.lookout.as_ref().is_some_and(|lookout| now < lookout.until)
     }
 
-    /// Whether [`Self::is_unchanged`] takes less time than handing it to another thread would.
+    /// Returns whether calling [`Self::is_unchanged`] directly is faster than moving the call to another
+    /// thread.
     pub(crate) fn is_quick_to_look_at(&self, plan: &Plan) -> bool {
         const FEW: usize = 256;
         let has_formulas = !plan.derived.is_empty()
@@ -118,9 +123,9 @@ impl History {
         self.lookout.is_some()
     }
 
-    /// The summary with which a successor begins that took over at the time `at`.
+    /// Returns the initial summary for a successor inquiry that took over at the time `at`.
     pub(super) fn hand_over(mut self, before: &Plan, after: &Plan, at: Timestamp) -> Carryover {
-        // At this time, all readings up to the takeover have settled.
+        // Set the clock far enough ahead that all readings up to the takeover have settled.
         let clock = Clock { since: self.since.unwrap_or(at), now: at + before.settling(), has_ended: false };
         conclude_running(before, self.observed.make_contiguous(), &[], clock, &self.memory)
             .1

@@ -1,4 +1,5 @@
-//! Turns the journal's records into the rounds of a history, and decides whether that stays in memory.
+//! Converts the journal's records into the rounds of a history, and decides whether the history stays in
+//! memory.
 
 use futures::future::BoxFuture;
 use inquisitor_codec::decode_readings;
@@ -54,7 +55,8 @@ fn reported(plan: &Plan, step: &PlannedStep, record: &StepRecord, number: u32) -
     }
 }
 
-/// Keep a history in memory until the next finding if there is room. Otherwise it is read from the journal again.
+/// Keeps a history in memory until the next finding, if there is room. Otherwise the history is dropped and
+/// later read from the journal again.
 pub(crate) fn keep_history(memory: &Shares, tenant: &str, mut history: Box<History>) -> HistoryLocation {
     // Free the old share first: it was for fewer readings.
     history._share = None;
@@ -72,8 +74,8 @@ pub(crate) fn keep_history(memory: &Shares, tenant: &str, mut history: Box<Histo
     }
 }
 
-/// Positions of the steps that failed to read rows which have reached the host. Messages of a round that is under way look
-/// the same, so they count only once the inquiry `has_ended`.
+/// Returns the positions of the steps that have not read rows which reached the host. The messages of a round
+/// in progress also look unread, so messages count only once the inquiry `has_ended`.
 pub(crate) async fn behind(
     journal: &dyn Journal,
     sources: &Sources,
@@ -94,7 +96,8 @@ pub(crate) async fn behind(
     Ok(behind)
 }
 
-/// Reads the history of an inquiry from the journal. Until it has a summary of its own, it goes on from its predecessor's.
+/// Reads the history of an inquiry from the journal. An inquiry that has no summary of its own yet continues
+/// from its predecessor's summary.
 pub(crate) async fn read_history(
     journal: &dyn Journal,
     inquiry: &Inquiry,
@@ -107,7 +110,8 @@ pub(crate) async fn read_history(
     Ok(history)
 }
 
-/// Inquiries in a row that may be replaced before they have stored a summary.
+/// The maximum number of predecessors that are searched for a summary. An inquiry may be replaced before it
+/// has stored one.
 const MAX_QUICK_EDITS: usize = 8;
 
 fn inherit<'a>(
@@ -161,7 +165,7 @@ pub(crate) fn readings_memory(inquiry: &Inquiry) -> usize {
     records.map(|record| record.result.memory()).sum()
 }
 
-/// The history that an inquiry's own records give.
+/// Builds a history from the inquiry's own records, without inheriting from a predecessor.
 pub(crate) async fn read_rounds(
     journal: &dyn Journal,
     inquiry: &Inquiry,
@@ -192,7 +196,7 @@ pub(crate) async fn add_rounds(
     Ok(())
 }
 
-/// What the record of a round adds to the history of a continuous inquiry.
+/// Returns what the record of a round adds to the history of a continuous inquiry.
 pub(crate) async fn added(
     journal: &dyn Journal,
     plan: &Plan,
@@ -203,7 +207,8 @@ pub(crate) async fn added(
     if !counts(&plan.steps[position]) {
         return Ok(Added::Nothing);
     }
-    // Rows of a series take less at rest, and `HistoryLocation::add` counts them closely.
+    // This limit is generous because rows of a series take less memory between findings.
+    // `HistoryLocation::add` counts them more exactly.
     if record.result.memory() > 4 * MAX_HELD {
         return Ok(Added::InJournal);
     }
@@ -261,7 +266,7 @@ pub async fn outcome(
     Ok(observed(step, record, readings))
 }
 
-/// Like [`outcome`], with the record's readings at hand.
+/// Like [`outcome`], for a caller that has already loaded the record's readings.
 pub(crate) fn observed(
     step: &PlannedStep,
     record: &StepRecord,

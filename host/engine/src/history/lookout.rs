@@ -1,7 +1,9 @@
-//! Advances the requirements from the latest rounds alone, to tell whether a whole finding must be drawn.
+//! Evaluates the requirements incrementally from the latest rounds, to detect whether a full finding must be
+//! computed.
 //!
-//! A lookout decides nothing. When it sees a change, or a round that it cannot place, the driver draws the finding from the whole
-//! history. So alarms and summaries are the same with and without it.
+//! A lookout makes no decisions. When it sees a change, or a round that it cannot handle incrementally, the
+//! driver computes the finding from the whole history. Alarms and summaries are therefore the same with and
+//! without a lookout.
 
 use std::borrow::Borrow;
 use std::collections::HashSet;
@@ -14,7 +16,8 @@ use inquisitor_findings::{Advanced, Carryover, Clock, advance};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-/// The most memory of all rounds that a lookout takes, in bytes. More could push unsettled rounds out of the history.
+/// The maximum total memory, in bytes, of the rounds that a lookout accepts. More could push unsettled rounds
+/// out of the history.
 const MAX_MEMORY: usize = super::MAX_KEPT / 4;
 
 /// The answer and the state of each subject, and the silent instruments.
@@ -30,18 +33,19 @@ impl Outlook {
 }
 
 pub(super) struct Lookout {
-    /// When the history's own summary must move on, in nanoseconds since the Unix epoch.
+    /// The time at which the history's own summary must be advanced.
     pub(super) until: Timestamp,
     outlook: Outlook,
-    /// Unlike that summary, this one moves on at each look.
+    /// The lookout's own summary. Unlike the history's summary, it advances at every check.
     summary: Carryover,
     rounds: Vec<Observed>,
-    /// Of all rounds that it has taken.
+    /// The total memory of all rounds that the lookout has accepted, in bytes.
     memory: usize,
 }
 
 impl Lookout {
-    /// `summary` is the one that came with the finding. `None` if only a whole finding can tell what changes.
+    /// Creates a lookout from a finding and the `summary` that was computed with it. Returns `None` if only a
+    /// full finding can detect changes.
     pub(super) fn new(
         plan: &Plan,
         finding: &Finding,
@@ -67,7 +71,8 @@ impl Lookout {
         self.rounds.iter().map(|round| round.observation.len()).sum()
     }
 
-    /// Adds a round, unless it is too large or has a reading of settled time.
+    /// Adds a round and returns true, unless the round is too large or has a reading from a time that has
+    /// already settled.
     pub(super) fn takes(&mut self, round: &Observed) -> bool {
         self.memory += round.observation.memory();
         let fits = self.memory <= MAX_MEMORY && round.times().all(|time| Some(time) > self.summary.settled());
@@ -75,7 +80,8 @@ impl Lookout {
         fits
     }
 
-    /// The new readings of open alarms; `None` if anything else has changed.
+    /// Evaluates the latest rounds and returns the new readings of open alarms. Returns `None` if anything
+    /// else has changed.
     pub(super) fn advance(
         &mut self,
         plan: &Plan,
@@ -97,7 +103,8 @@ impl Lookout {
     }
 }
 
-/// The rounds that the summary lacks, those that axioms compare them with, and the last one of each step before those.
+/// Returns the rounds that are still needed: the rounds that the summary does not cover, the earlier rounds
+/// that axioms compare them with, and each step's last round before these.
 fn needed<R: Borrow<Observed>>(plan: &Plan, summary: &Carryover, mut rounds: Vec<R>) -> Vec<R> {
     let lead = if plan.falsification.axioms.is_empty() { TimeSpan::ZERO } else { plan.settling() };
     let from = summary.settled().map(|settled| settled - lead);

@@ -6,7 +6,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::reread::Beginning;
 
-/// What the record of a round says about losses.
+/// The losses that the record of a round reports.
 #[derive(Default)]
 pub(super) struct Reported {
     pub(super) instrument: String,
@@ -21,11 +21,12 @@ pub(super) struct Reported {
 /// The state of a step between two rounds.
 #[derive(Default)]
 pub(super) struct StepLosses {
-    /// When the last round began that read a whole answer, and whether that had readings.
+    /// The start time of the last round that read a complete response, and whether that response had
+    /// readings.
     last_read: Option<(Timestamp, bool)>,
     /// The instrument, and the data that a later round may still read.
     recoverable: Option<(String, Loss)>,
-    /// How many rounds ago a record last named that loss.
+    /// The number of rounds since a record last reported the recoverable loss.
     age: usize,
     unreadable: Option<Unreadable>,
 }
@@ -35,12 +36,13 @@ struct Unreadable {
     instrument: String,
     rows: Vec<Loss>,
     file: Beginning,
-    /// How many rounds ago that was.
+    /// The number of rounds since that completed round.
     age: usize,
 }
 
 impl StepLosses {
-    /// The instrument, and the losses that count now and that a later round may take back.
+    /// Returns, with their instrument, the losses that currently count but that a later round may still
+    /// recover.
     pub(super) fn pending(&self) -> impl Iterator<Item = (&str, Vec<Loss>)> {
         let rest =
             self.recoverable.iter().map(|(instrument, loss)| (instrument.as_str(), vec![loss.clone()]));
@@ -59,7 +61,8 @@ impl StepLosses {
         if let Some(observation) =
             observation.filter(|_| round.losses.iter().all(|loss| loss.what != Part::Page))
         {
-            // A listener knows whether its broker kept the messages, and reports them again if not.
+            // Only a lost page is checked here. A listener knows whether its broker kept the messages, and
+            // reports the loss again if the broker did not.
             let page = self.recoverable.take().map(|(_, loss)| loss).filter(|loss| loss.what == Part::Page);
             let page = page.filter(|page| !is_read_again(page, observation, had_readings));
             lost.extend(page.map(|page| Loss { is_recoverable: false, ..page }));
@@ -77,7 +80,7 @@ impl StepLosses {
             if !loss.is_recoverable {
                 lost.push(loss);
             } else if loss.what == Part::Page || loss.length() > TimeSpan::ZERO {
-                // A recoverable window without length only marks an orderly handover.
+                // A recoverable window of zero length is ignored, because it only marks an orderly handover.
                 self.recoverable = Some((round.instrument.clone(), loss));
                 self.age = 0;
             }
@@ -89,7 +92,8 @@ impl StepLosses {
         lost
     }
 
-    /// While a file goes on, only its latest round says which rows are unreadable. They are lost for good once it is begun anew.
+    /// Tracks the unreadable rows of a file. While the file keeps growing, only the latest round determines
+    /// which rows are unreadable. The rows are lost permanently once the file is started afresh.
     fn next_of_file(
         &mut self,
         instrument: &str,
@@ -123,7 +127,8 @@ impl StepLosses {
     }
 }
 
-/// Whether a whole answer reaches back far enough to contain the rows that an earlier answer lacked. Rows without times do.
+/// Returns whether a complete response reaches back far enough to contain the rows that an earlier response
+/// lacked. A response whose rows have no timestamps is assumed to contain them.
 fn is_read_again(page: &Loss, observation: &Observation, had_readings: bool) -> bool {
     let times = observation.series.iter().flat_map(|series| series.times.iter().copied());
     match times.chain(observation.readings.iter().filter_map(|reading| reading.time)).min() {

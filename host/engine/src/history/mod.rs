@@ -1,4 +1,4 @@
-//! Holds the readings that a finding is drawn from, for as many rounds as the inquiry keeps.
+//! Holds the readings that a finding is computed from, for as many rounds as the inquiry keeps.
 
 mod draw;
 pub(crate) mod load;
@@ -28,12 +28,13 @@ use self::lookout::Lookout;
 pub(crate) use self::lookout::Outlook;
 use crate::basis::RoundsBasis;
 
-/// Most memory, in bytes, of the readings that a finding is drawn from: a million readings. Beyond that the oldest rounds are
-/// forgotten, but never the last one of a step. So an inquiry that runs once keeps all its readings.
+/// The maximum memory, in bytes, of the readings that a finding is computed from. This is about a million
+/// readings. Beyond the limit the oldest rounds are forgotten, but never the last round of a step. An inquiry
+/// that runs once therefore keeps all its readings.
 const MAX_KEPT: usize = 256_000_000;
 
-/// Rounds whose readings together take more memory, in bytes, are not held until the next finding. They are read from the
-/// journal for it, which waits for memory first.
+/// The maximum memory, in bytes, of the new rounds that are held until the next finding. Beyond the limit,
+/// the next finding waits for memory and then reads the rounds from the journal.
 const MAX_HELD: usize = 4 << 20;
 
 /// The outcome of one round of a step whose readings enter the finding.
@@ -42,7 +43,8 @@ pub(crate) struct Round {
     number: u32,
     /// The readings, or why there are none.
     outcome: Result<Observed, String>,
-    /// When it failed on rows that had reached the host, if it would do so again.
+    /// The start time of the round, if it failed on rows that had reached the host and would fail on them
+    /// again.
     broken_at: Option<Timestamp>,
     reported: Reported,
 }
@@ -66,16 +68,18 @@ pub(crate) enum Added {
 pub(crate) struct History {
     /// Step and number of each round in `observed`.
     rounds: VecDeque<(usize, u32)>,
-    /// Their readings. A list of its own, because the finding is drawn from a slice.
+    /// The readings of each round. This is a separate list because the finding is computed from a slice.
     pub(crate) observed: VecDeque<Observed>,
     failed: Vec<(usize, u32, String)>,
-    /// For each step, the number after that of its last round.
+    /// For each step, the number of its last round plus one.
     next: BTreeMap<usize, u32>,
-    /// Follows the rounds since the last finding, as long as they cannot call for another one.
+    /// Tracks the rounds since the last finding, for as long as they do not require a new finding.
     lookout: Option<Lookout>,
-    /// Steps that had a broken round, each with the time of the first, and what the round before read.
+    /// For each step that had a broken round: the time of its first broken round, and how the file began in
+    /// the round before the break.
     broken: BTreeMap<usize, (Timestamp, Beginning)>,
-    /// For those with a good round since: whether the file was mended, and not begun anew.
+    /// For each broken step that has had a good round since: true if the file was repaired, false if it was
+    /// started afresh.
     mended: BTreeMap<usize, bool>,
     losses: BTreeMap<usize, StepLosses>,
     /// For each step, the time of the latest forgotten round that had readings.
@@ -88,10 +92,11 @@ pub(crate) struct History {
     rereads: Vec<bool>,
     /// Most rounds that are kept of one step.
     depth: usize,
-    /// Memory in bytes that the readings take while a finding is drawn, and between findings.
+    /// The memory, in bytes, that the readings take while a finding is computed (`memory_of_readings`) and
+    /// between findings (`at_rest`).
     memory_of_readings: usize,
     at_rest: usize,
-    /// The latter, when the history was kept for the next finding.
+    /// The value of `at_rest` at the moment when the history was put aside for the next finding.
     kept_with: usize,
     /// When a continuous inquiry began; `None` if every step runs once.
     since: Option<Timestamp>,
@@ -101,7 +106,7 @@ pub(crate) struct History {
     is_news: bool,
     /// The alarms that open and close with the last finding.
     pub(crate) transitions: Vec<Transition>,
-    /// What the last finding of a continuous inquiry was drawn from, once it is drawn.
+    /// The inputs of a continuous inquiry's final finding, once that finding is computed.
     pub(crate) basis: Option<RoundsBasis>,
     /// The host's memory that the history occupies between two findings.
     _share: Option<Share>,
@@ -183,7 +188,7 @@ impl History {
                 {
                     observed.time = before.time;
                 }
-                // A file that did not change is read again and again: that is one observation.
+                // An unchanged file is read again in every round. Those reads count as one observation.
                 let is_same = |known: &Observed| {
                     known.time == observed.time
                         && known.instrument == observed.instrument
@@ -215,7 +220,8 @@ impl History {
         while self.memory_of_readings > MAX_KEPT && self.forget_oldest() {}
     }
 
-    /// Add rounds that were recorded while the history was away, unless it has them already.
+    /// Adds the rounds that were recorded while the history was in use elsewhere, and skips rounds that it
+    /// already has.
     pub(crate) fn catch_up(&mut self, rounds: Vec<Round>) {
         for round in rounds {
             if round.number >= self.next_round(round.position) {
@@ -279,7 +285,7 @@ impl History {
         }
     }
 
-    /// MiB of memory that drawing the finding takes.
+    /// Returns the memory that computing the finding takes, in MiB.
     pub(crate) fn weight(&self) -> usize {
         self.memory_of_readings >> 20
     }
@@ -296,7 +302,7 @@ impl History {
         recoverable
     }
 
-    /// A summary that has only the data that were not read.
+    /// Returns a summary that describes only the lost and unread data.
     pub(crate) fn unread(mut self, plan: &Plan, behind: &[usize]) -> Carryover {
         self.note_unjudged(plan, behind);
         let mut unread = Carryover::default();
@@ -306,7 +312,7 @@ impl History {
         unread
     }
 
-    /// Tell the summary about data that reached the host and that no finding can see.
+    /// Records in the summary which data reached the host but cannot be included in any finding.
     fn note_unjudged(&mut self, plan: &Plan, behind: &[usize]) {
         let instrument = |position: &usize| {
             let step = plan.steps.get(*position).filter(|step| counts(step))?;
@@ -369,14 +375,16 @@ impl History {
 pub(crate) enum HistoryLocation {
     /// In memory, until the next finding.
     Here(Box<History>),
-    /// With the finding that is being drawn. These rounds were recorded in the meantime.
+    /// The history is in use by the finding that is being computed. The variant holds the rounds that were
+    /// recorded in the meantime.
     Drawing(Vec<Round>),
     /// Only in the journal, from which it is read when it is needed.
     Stored,
 }
 
 impl HistoryLocation {
-    /// Take note of a round that was recorded. Too many readings at once are left to the journal.
+    /// Adds a recorded round. If the new rounds take too much memory, the history is dropped and later read
+    /// from the journal.
     pub(crate) fn add(&mut self, added: Added) {
         let held = match (&mut *self, added) {
             (_, Added::Nothing) | (Self::Stored, _) => return,

@@ -3,7 +3,7 @@
 use inquisitor_findings::reading::{Observation, Series};
 use inquisitor_values::Timestamp;
 
-/// So many different values do not come again in the same order by chance.
+/// The number of distinct values from which a repeat of the same values in the same order cannot be chance.
 const MIN_DISTINCT: usize = 8;
 
 /// Enough of a round's readings to recognize its file after more rows were added.
@@ -25,19 +25,22 @@ impl Beginning {
         Self { readings: observation.len(), time, value }
     }
 
-    /// Whether a later observation is of the file that could not be read at `broken_at`, and not of one that was begun anew.
+    /// Returns whether a later observation comes from the same file that could not be read at `broken_at`,
+    /// and not from a file that was started afresh.
     pub(super) fn goes_on_in(&self, later: &Observation, broken_at: Timestamp) -> bool {
         let later = Self::of(later);
         if self.readings == 0 {
             return later.time.is_some_and(|first| first < broken_at);
         }
-        // A file with only the current value may show the same one again.
+        // A file that holds only the current value may repeat that value. So without timestamps, the file
+        // must have grown.
         let least = self.readings + usize::from(self.time.is_none());
         later.readings >= least && (later.time, later.value) == (self.time, self.value)
     }
 }
 
-/// Whether rows without times are those of the round before. As new measurements they would narrow the interval without end.
+/// Returns whether rows without timestamps repeat the rows of the previous round. Counting them as new
+/// measurements would narrow the uncertainty interval indefinitely.
 pub(super) fn is_read_again(before: &Observation, now: &Observation) -> bool {
     let is_unmistakable = |series: &Series| {
         let mut seen = std::collections::HashSet::new();

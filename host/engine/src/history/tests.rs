@@ -3,7 +3,7 @@ use inquisitor_values::TimeSpan;
 
 use super::*;
 
-/// Memory that a reading counts for.
+/// The memory that is accounted for one reading, in bytes.
 const READING: usize = 256;
 
 fn history(depth: usize) -> History {

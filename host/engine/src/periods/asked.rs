@@ -1,4 +1,4 @@
-//! Draws the period that has not ended, or any range of time, when somebody asks. Nothing is stored.
+//! Computes, on request, the finding of the current period or of any range of time. Nothing is stored.
 
 use std::ops::Range;
 
@@ -19,20 +19,20 @@ use crate::series::{Revisions, SeriesReader};
 /// A part of a lineage's series.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SeriesRange {
-    /// The name that reports give it.
+    /// The name of the range in reports.
     pub name: String,
-    /// Nanoseconds since the Unix epoch.
+    /// The range of time.
     pub times: Range<Timestamp>,
-    /// `None` stands for all instruments.
+    /// The instrument that the range is limited to. `None` means all instruments.
     pub instrument: Option<String>,
 }
 
-/// What a finding is drawn for.
+/// The purpose for which a finding is computed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Purpose {
-    /// For itself.
+    /// The caller wants the finding itself.
     Finding,
-    /// For a chart. The finding of a range then lacks the losses.
+    /// The caller wants a chart. The finding of a range then omits the losses.
     Chart,
     /// For the report with this file name.
     Report(String),

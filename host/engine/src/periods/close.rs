@@ -74,7 +74,7 @@ pub(super) async fn deliver(concluder: &Concluder, id: &InquiryId) -> Result<(),
     if periods.is_empty() {
         return Ok(());
     }
-    // The present manifest has the present destinations.
+    // Use the destinations of the current manifest.
     let inquiry = store.definition(id).await?.ok_or_else(|| EngineError::NoSuchInquiry(id.to_string()))?;
     let (mut outcome, mut until) = (Ok(()), None);
     for period in periods.into_iter().rev() {
@@ -83,7 +83,7 @@ pub(super) async fn deliver(concluder: &Concluder, id: &InquiryId) -> Result<(),
         };
         let folder = format!("{}_{}", period.name, period.inquiry);
         let reports = KeptReports { artifacts: period.artifacts, inline, bytes: period.report_bytes };
-        // The other destinations still get the later periods.
+        // Continue after a failure, so that the other destinations still get the later periods.
         outcome = outcome.and(concluder.destinations.deliver(&inquiry, &reports, Some(&folder)).await);
         until = outcome.is_ok().then_some(period.until).or(until);
     }

@@ -1,4 +1,4 @@
-//! Draws the finding of one period or range, and renders its reports.
+//! Computes the finding of one period or range, and renders its reports.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -31,44 +31,48 @@ use crate::series::SeriesReader;
 use crate::series::chunks::{problem, read_chunk};
 use crate::series::spans::Span;
 
-/// The most readings of a period. With more, it closes early, and another part of it begins.
+/// The maximum number of readings in a period. A period with more readings closes early, and continues in a
+/// new part.
 const MAX_READINGS: u64 = 3_000_000;
-/// Bytes of memory that a reading takes while its period is drawn, with its share of the lead-in.
+/// The bytes of memory that one reading takes while the finding of its period is computed, including its
+/// share of the lead-in.
 const READING_BYTES: u64 = 512;
 /// The most earlier periods from which the lead-in is read.
 const MAX_LEAD_IN_PERIODS: usize = 400;
 
-/// The most readings of a period on this host.
+/// Returns the maximum number of readings in a period, given this host's memory.
 pub(super) fn max_readings(concluder: &Concluder) -> u64 {
     MAX_READINGS.min(((concluder.executor.host().memory.whole() as u64) << 20) / READING_BYTES)
 }
 
-/// A period that is to be drawn.
+/// A period or range whose finding is to be computed.
 pub(super) struct Drawing {
     pub(super) span: Span,
     pub(super) reader: SeriesReader,
     pub(super) extent: Extent,
     /// Whether the span ends at the present. Readings from the future then belong to it, but cannot be judged.
     pub(super) reaches_now: bool,
-    /// A remark for the finding, if the span is not what its name says.
+    /// A remark for the finding, if the span covers a different time than its name suggests.
     pub(super) remark: Option<Remark>,
 }
 
-/// Which readings the reader of a drawing has.
+/// Which readings the reader of a [`Drawing`] provides.
 pub(super) enum Extent {
-    /// Those that are in no closed period. Readings outside `open` are late, or from a clock that is far ahead.
+    /// The readings that are in no closed period. Readings outside `open` arrived late, or come from a clock
+    /// that is far ahead.
     Period { open: Range<Timestamp> },
-    /// Those of the span and its lead-in. A chart shows no losses, and reading them takes long.
+    /// The readings of the span and of its lead-in. For a chart the losses are skipped, because charts do not
+    /// show them and reading them is slow.
     Range { instrument: Option<String>, is_chart: bool },
 }
 
-/// A period or a range that was drawn.
+/// A period or a range with its computed finding.
 pub struct DrawnPeriod {
-    /// Without sizes, and without the digests of its reports.
+    /// The summary of the period, without sizes and without the digests of its reports.
     pub period: Period,
     /// Its finding.
     pub finding: Finding,
-    /// The plan that judged it.
+    /// The plan that the readings were evaluated against.
     pub plan: Plan,
     /// The readings that were judged.
     pub observed: Vec<Observed>,
@@ -76,7 +80,7 @@ pub struct DrawnPeriod {
     pub readings: Archive,
 }
 
-/// Draws the finding, and sends the wanted reports to `rendered`. `id` is any inquiry of the lineage.
+/// Computes the finding, and sends the wanted reports to `rendered`. `id` is any inquiry of the lineage.
 pub(super) async fn draw(
     concluder: &Concluder,
     id: &InquiryId,
@@ -107,7 +111,7 @@ pub(super) async fn draw(
         usize::try_from((reader.at_most(&wanted).min(most) * READING_BYTES) >> 20).unwrap_or(usize::MAX);
     let room = memory.wait(Some(tenant), weight.min(memory.whole())).await;
     let mut log = concluder.alarm_log(id, Some(span.name.clone()), span.from, span.until).await?;
-    // Only a period is drawn again by itself after a crash.
+    // Only a period needs the crash guard, because only a period is recomputed automatically after a crash.
     let guard = match extent {
         Extent::Period { .. } => Some(executor.crash_guard().begin(tenant, &["period", id], 0).await),
         Extent::Range { .. } => None,
@@ -130,7 +134,8 @@ pub(super) async fn draw(
         (journal.checkpoint().await?, journal.verifier_key().filter(|_| open.is_some()));
     let checkpoint = open.is_some().then_some(checkpoint);
     let work = move |stop: &AtomicBool| {
-        // Held until the thread is done, also if nobody waits for it any more.
+        // Hold the slot, the memory and the crash guard until the thread is done, even if the caller has
+        // stopped waiting.
         let _held = held;
         let own = readings.filtered(|time| times.contains(&time));
         let (steps, mut unread) = (steps_of(steps, &own), unread_in(unread, &span, &question.plan, &own));
@@ -214,7 +219,8 @@ async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcom
     Ok((steps, unread))
 }
 
-/// The lead-in from closed periods, as far as they are kept and fit into memory, and those periods.
+/// Reads the lead-in from closed periods, as far as their readings are still stored and fit into memory. Also
+/// returns the periods that were read.
 async fn earlier_readings(
     concluder: &Concluder,
     id: &InquiryId,
@@ -245,7 +251,8 @@ async fn earlier_readings(
     Ok((lead, earlier))
 }
 
-/// The unread data that concern the span. Rows that a round failed on have no times, so they count where rounds failed.
+/// Returns the unread data that concern the span. Rows that made a round fail have no timestamps, so they
+/// count only for instruments with failed rounds in the span.
 fn unread_in(mut unread: Carryover, span: &Span, plan: &Plan, own: &Archive) -> Carryover {
     let failed: BTreeSet<&str> = own.failures().map(|(step, ..)| step).collect();
     let steps = plan.steps.iter().filter(|step| failed.contains(step.name.as_str()));

@@ -1,4 +1,4 @@
-//! The finding of a span of time from its readings. Pure.
+//! Computes the finding of a span of time from its readings. Pure.
 
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
@@ -12,13 +12,14 @@ use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 pub(crate) struct Judged {
-    /// Without the host's remarks on the bounds of the period.
+    /// The finding, without the host's remarks on the bounds of the period.
     pub(crate) draft: Draft,
     /// The readings of the span.
     pub(crate) own: Vec<Observed>,
 }
 
-/// The plan whose requirements cover the span. Their `until` is inclusive, so it is a nanosecond before the next period.
+/// Returns the combined plan with its requirements limited to the span. A requirement's `until` is inclusive,
+/// so it is set to one nanosecond before the next period.
 pub(crate) fn question(newest: &Plan, replaced: &[Replaced], span: &Range<Timestamp>) -> Combined {
     let mut question = Combined::of(newest, replaced);
     let plan = &mut question.plan;
@@ -39,7 +40,7 @@ pub(super) fn lead_from(plan: &Plan, span: &Range<Timestamp>) -> Timestamp {
     span.start - lead_in(plan)
 }
 
-/// The part of the lead-in that is among the readings of the earlier period that ends at `until`.
+/// Returns the readings of an earlier period, which ends at `until`, that belong to the span's lead-in.
 pub(crate) fn lead_in_of(
     plan: &Plan,
     span: &Range<Timestamp>,
@@ -65,7 +66,8 @@ pub(crate) fn judge(
     Some(Judged { draft: conclude_period(stop, question, &own, &longer, unread)?, own })
 }
 
-/// The readings under the ids that the question has for their instruments. Late readings of other instruments are left out.
+/// Returns the readings, labelled with the instrument ids that `question` uses. Late readings from
+/// instruments that are not in `question` are left out.
 pub fn observed(archive: Archive, question: &Combined) -> Vec<Observed> {
     let archive =
         question.renamed.iter().fold(archive, |archive, (id, until, name)| archive.renamed(id, *until, name));

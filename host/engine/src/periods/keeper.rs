@@ -21,7 +21,8 @@ const RETRY: Duration = Duration::from_secs(60);
 /// The wait for a predecessor to archive its last rounds.
 const PREDECESSOR: Duration = Duration::from_secs(1);
 
-/// Keeps the periods of one inquiry while it is driven. It does nothing for an inquiry without periods.
+/// Closes and delivers the periods of one inquiry while it is driven. Does nothing for an inquiry without
+/// periods.
 pub(crate) struct Keeper<'a> {
     pub(crate) concluder: &'a Concluder,
     pub(crate) inquiry: &'a Inquiry,
@@ -34,7 +35,8 @@ impl Keeper<'_> {
         if self.inquiry.plan.calendar().is_none() {
             return std::future::pending().await;
         }
-        // After a restart, the instruments first read what has waited for them.
+        // After a restart, give the instruments time to read the data that have accumulated before closing a
+        // period.
         let earliest = self.concluder.clock.now() + self.inquiry.plan.longest_interval() * 2;
 
         loop {
@@ -51,7 +53,7 @@ impl Keeper<'_> {
         }
     }
 
-    /// Closes the next period if it is due, and returns how long to wait before the next look.
+    /// Closes the next period if it is due, and returns how long to wait before checking again.
     async fn close_next(&self, earliest: Timestamp) -> Result<Duration, EngineError> {
         let (store, id) = (self.concluder.journal.lineages()?, &self.inquiry.id);
         let (link, lineage) = store.lineage(id).await?;
@@ -83,8 +85,9 @@ impl Keeper<'_> {
         Ok(Duration::ZERO)
     }
 
-    /// Whether an instrument has no reading from after the span, and `max_gap` still allows that. A logger that uploads in batches
-    /// may then hold the last readings of the span.
+    /// Returns whether to keep waiting for an upload: an instrument has no reading from after the span yet,
+    /// and `max_gap` has not passed. A logger that uploads in batches may then still hold the last readings
+    /// of the span.
     async fn awaits_upload(&self, span: &Span, now: Timestamp) -> Result<bool, EngineError> {
         let max_gap = span.revisions.newest.plan.requirements.iter().filter_map(|asked| asked.max_gap).max();
         if now >= span.until + max_gap.unwrap_or(TimeSpan::ZERO) {
@@ -100,7 +103,7 @@ impl Keeper<'_> {
         }))
     }
 
-    /// Closes all periods, unless a successor goes on with them. The last rounds must be archived.
+    /// Closes all periods, unless a successor continues them. The last rounds must already be archived.
     pub(crate) async fn finish(&self) -> Result<(), EngineError> {
         if self.inquiry.plan.calendar().is_none() {
             return Ok(());

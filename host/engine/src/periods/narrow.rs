@@ -1,4 +1,5 @@
-//! Turns the question of an inquiry into that of a range, which may be about one instrument. Pure.
+//! Adapts an inquiry's combined plan for the finding of a range, optionally limiting it to one instrument.
+//! Pure.
 
 use inquisitor_codec::archive::Archive;
 use inquisitor_findings::revisions::Combined;

@@ -15,7 +15,8 @@ use inquisitor_findings::legacy::changes::is_about;
 use crate::error::EngineError;
 use crate::series::spans::Span;
 
-/// Lists the edits within the span, and says so if one begins or ends it. `judged` may be narrowed to one instrument.
+/// Returns remarks that list the manifest edits within the span, and that note an edit which begins or ends
+/// the span. `judged` may be narrowed to one instrument.
 pub(super) async fn edits(
     store: &dyn LineageStore,
     span: &Span,
@@ -54,7 +55,7 @@ pub(super) async fn edits(
     Ok(remarks)
 }
 
-/// The instruments and requirements, as a change names them.
+/// Returns the names that descriptions of changes use for the plan's instruments and requirements.
 fn entries(plan: &Plan) -> impl Iterator<Item = String> {
     let instruments = plan.instruments.keys().map(|id| format!("instruments.{id}"));
     instruments.chain(plan.requirements.iter().map(|asked| format!("requirements.{}", asked.id)))

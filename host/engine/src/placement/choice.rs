@@ -10,9 +10,10 @@ pub(super) struct Candidate<'a> {
     /// `None` for this host.
     pub(super) name: Option<&'a str>,
     pub(super) free: usize,
-    /// How many continuous steps have their home there.
+    /// The number of continuous steps whose home is this executor.
     pub(super) homes: usize,
-    /// When it got its last attempt. Later ones have greater numbers.
+    /// The sequence number of the last attempt that this executor was chosen for. Later choices have greater
+    /// numbers.
     pub(super) chosen_at: u64,
 }
 
@@ -23,16 +24,16 @@ pub(crate) enum Affinity {
     Any,
     /// The step is continuous, and has no home.
     NewHome,
-    /// The step is continuous, and ran its last round there. `None` means this host.
+    /// The step is continuous, and ran its last round on the named executor. `None` means this host.
     Home(Option<String>),
 }
 
-/// Chooses by the first rule that applies:
-/// 1. A continuous step stays at its home, unless that is a worker with at least twice as many homes as another worker would have
-///    after the move.
-/// 2. A continuous step goes to the worker with the fewest homes.
-/// 3. Any step goes where most slots are free. In a tie this host wins, because it needs no network, and then the executor that has
-///    waited longest.
+/// Chooses an executor by the first rule that applies:
+/// 1. A continuous step stays at its home executor. The exception is a worker that is home to at least twice
+///    as many steps as another worker would be after the move.
+/// 2. A continuous step goes to the worker that is home to the fewest steps.
+/// 3. Any step goes to the executor with the most free slots. In a tie this host wins, because it needs no
+///    network. After that, the executor that has waited longest wins.
 pub(super) fn choose<'a>(candidates: &[Candidate<'a>], affinity: &Affinity) -> Option<Candidate<'a>> {
     let is_of_worker = |candidate: &&Candidate<'_>| candidate.name.is_some_and(is_worker);
     let emptiest = candidates.iter().filter(is_of_worker).min_by_key(|one| (one.homes, one.chosen_at));

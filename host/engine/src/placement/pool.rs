@@ -15,7 +15,8 @@ use tokio::time::{Instant, timeout_at};
 use super::choice::{Affinity, Candidate, choose};
 use super::ports::{Attached, Unplaced, host_of};
 
-/// How long an attempt waits for a member with its serial port. A new leader needs a moment to hear from the members.
+/// How long an attempt waits for a member that has the serial port it needs. A new leader needs a moment to
+/// hear from the members.
 const PORT_PATIENCE: Duration = Duration::from_secs(3);
 
 /// The other executors that attempts can be given to. While there are none, everything runs here, unless this host takes no steps.
@@ -36,20 +37,20 @@ struct State {
     offers: BTreeMap<String, (Arc<dyn Executor>, Offer)>,
     /// The names of the serial ports of each executor, also of those that take no attempts now.
     ports: BTreeMap<String, Vec<String>>,
-    /// Attempts under way by executor, also at executors that take no more.
+    /// The number of attempts in progress at each executor, including executors that accept no new attempts.
     given: BTreeMap<String, usize>,
     /// Attempts that run here.
     here: usize,
     /// Attempts that run anywhere, by tenant.
     tenants: BTreeMap<String, usize>,
-    /// Continuous steps by the executor that is their home.
+    /// For each executor, the number of continuous steps whose home it is.
     homes: BTreeMap<String, usize>,
-    /// The number of the last choice that fell on each executor.
+    /// For each executor, the sequence number of the last choice that selected it.
     chosen_at: BTreeMap<String, u64>,
     choices: u64,
-    /// The executor that gives out turns at exclusive addresses, if this host takes no steps.
+    /// The executor that schedules access to exclusive addresses, if this host runs no steps.
     turn_keeper: Option<String>,
-    /// The attempts that it has now.
+    /// The number of attempts in progress at the `turn_keeper`.
     at_turn_keeper: usize,
 }
 
@@ -62,7 +63,8 @@ pub struct Capacity {
     pub waiting: usize,
 }
 
-/// The executor that runs the rounds of a continuous step. It is counted until this is dropped.
+/// The executor that runs the rounds of a continuous step. The step counts towards that executor's homes
+/// until this value is dropped.
 pub(crate) struct Home {
     pool: Arc<Pool>,
     /// `None` for this host.
@@ -75,7 +77,7 @@ pub(crate) struct OwnSlots {
     pub(crate) slots: usize,
     /// Calls under way.
     pub(crate) in_flight: usize,
-    /// Whether the cluster has no other tenant for which slots must stay free.
+    /// Whether the cluster has only one tenant, so that no slots need to be kept free for other tenants.
     pub(crate) is_only_tenant: bool,
 }
 
@@ -95,7 +97,7 @@ pub(crate) struct Slot {
 enum Counted {
     /// The slots of its executor, and its tenant's share.
     Slots,
-    /// Only the attempts at the turn keeper.
+    /// Only the number of attempts at the executor that schedules exclusive access (`turn_keeper`).
     Turns,
     /// Nothing. An attempt that may wait for its turn at a device must not keep others from running meanwhile.
     Not,
@@ -113,7 +115,7 @@ impl Executors for Pool {
 
     fn withdraw(&self, name: &str) {
         if self.state().offers.remove(name).is_some() {
-            // Those who waited for one of its slots have to choose again.
+            // Attempts that were waiting for a slot of this executor have to choose again.
             self.changed.notify_waiters();
         }
     }
@@ -174,8 +176,10 @@ impl Pool {
         }
     }
 
-    /// Places an attempt that takes turns at an exclusive address. Each host gives out turns by itself, so all such attempts run on
-    /// one: this host if it takes steps, and else one other executor. Its successor begins only when its attempts have ended.
+    /// Places an attempt that needs its turn at an exclusive address. Each host schedules turns
+    /// independently, so all such attempts must run on a single host. That is this host if it runs steps, and
+    /// otherwise one other executor. A different executor takes over only after all attempts at the previous
+    /// one have ended.
     pub(crate) async fn in_turn(self: &Arc<Self>, own: OwnSlots) -> Slot {
         if own.slots > 0 {
             return self.uncounted(None, None);
@@ -207,8 +211,8 @@ impl Pool {
         Slot { pool: self.clone(), tenant: String::new(), elsewhere, refusal, counted: Counted::Not }
     }
 
-    /// Lets an attempt run on the host that has these serial ports, or refuses it if there is none. `here` is the name of this host,
-    /// and `own` are its ports.
+    /// Places an attempt on the host that has the `needed` serial ports, or refuses the attempt if there is
+    /// no such host. `here` is the name of this host, and `own` lists its ports.
     pub(crate) async fn with_ports(self: &Arc<Self>, needed: &[String], here: &str, own: &[String]) -> Slot {
         let deadline = Instant::now() + PORT_PATIENCE;
         loop {
@@ -241,8 +245,9 @@ impl Pool {
         Ok(self.uncounted(other.map(|(name, (executor, _))| (name.clone(), executor.clone())), None))
     }
 
-    /// Waits for a slot by the rules of [`choose`]. Of several tenants, none gets the last quarter. If this host takes steps and no
-    /// other does, the slot is here at once, and the attempt waits for its turn later.
+    /// Waits for a slot by the rules of [`choose`]. If there are several tenants, none may take more than
+    /// three quarters of the slots. If this host is the only one that runs steps, a local slot is returned at
+    /// once, and the attempt waits for its turn later.
     pub(crate) async fn slot(
         self: &Arc<Self>,
         tenant: &str,
@@ -252,7 +257,8 @@ impl Pool {
         self.wait_for(|| self.try_slot(tenant, own(), affinity)).await
     }
 
-    /// A slot at this executor as soon as it offers, even if none is free. `None` if it turns out to take no steps.
+    /// Waits until the named executor makes an offer, and returns a slot there even if none is free. Returns
+    /// `None` if the executor turns out to run no steps.
     pub(crate) async fn slot_at(self: &Arc<Self>, tenant: &str, name: &str) -> Option<Slot> {
         self.wait_for(|| {
             let mut state = self.state();
@@ -267,7 +273,7 @@ impl Pool {
         self.wait_for(|| (self.state().slots() > 0).then_some(())).await;
     }
 
-    /// Tries again after each change of the pool.
+    /// Calls `attempt` after each change of the pool, until it returns a value.
     async fn wait_for<T>(&self, attempt: impl Fn() -> Option<T>) -> T {
         let _waiting = self.waiting.clone();
         loop {
@@ -369,7 +375,7 @@ impl Drop for Slot {
             }
         }
         drop(state);
-        // Wake all who wait: the tenant of the first may already have its full share.
+        // Wake all waiters, because the first waiter's tenant may already have its full share.
         self.pool.changed.notify_waiters();
     }
 }

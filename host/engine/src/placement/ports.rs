@@ -29,7 +29,7 @@ pub(crate) enum Unplaced {
 }
 
 impl Unplaced {
-    /// Whether a member that starts or returns would help.
+    /// Returns whether the problem could go away when a member starts or comes back.
     pub(super) fn may_pass(&self) -> bool {
         matches!(self, Self::Unknown(_) | Self::Away { .. })
     }
@@ -45,8 +45,8 @@ impl From<Unplaced> for Failure {
     }
 }
 
-/// The host that has all of these ports; `None` if no port is needed. A member that is away does not make a name ambiguous, because
-/// its device may have been moved.
+/// Returns the host that has all of these ports, or `None` if no port is needed. An unavailable member does
+/// not make a port name ambiguous, because its device may have been moved.
 pub(super) fn host_of<'a>(needed: &[String], hosts: &[Attached<'a>]) -> Result<Option<&'a str>, Unplaced> {
     let mut found: Option<(&'a str, &String)> = None;
     for port in needed {

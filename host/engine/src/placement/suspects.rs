@@ -1,8 +1,8 @@
-//! Tracks the steps whose executor fell silent, and which may therefore have crashed it.
+//! Tracks the steps whose executor stopped responding. Such a step may have crashed the executor.
 //!
-//! Only that executor's crash guard knows whether the step was running during a crash. So the step waits for its executor to restart,
-//! rather than crashing one host after another. If the executor does not return, that counts as a crash of the step, and the next executor
-//! is told the count.
+//! Only that executor's crash guard knows whether the step was running during a crash. So the step waits for
+//! its executor to restart, rather than crashing one host after another. If the executor does not return,
+//! that counts as a crash of the step, and the count is passed to the next executor.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,19 +15,19 @@ use tokio::time::Instant;
 /// How long a step waits for its executor to come back: a container that died twice is started again after ten seconds.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The suspects among the steps of an inquiry, by position.
+/// The steps of an inquiry that may have crashed their executor, by position.
 pub(crate) struct Suspects(Mutex<BTreeMap<usize, Suspect>>);
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Suspect {
     /// The executor that may have crashed, and until when the step waits for it.
     pub(crate) executor: Option<(String, Instant)>,
-    /// The hosts that crashed on the step or did not return.
+    /// The number of hosts that crashed while running the step or did not return.
     pub(crate) crashes: u32,
 }
 
 impl Suspects {
-    /// For a new driver, each step whose last attempt left no record is a suspect.
+    /// Creates the suspects for a new driver: every step whose last attempt left no record.
     pub(crate) fn new(inquiry: &Inquiry) -> Self {
         let until = Instant::now() + RESTART_TIMEOUT;
         let steps = inquiry.steps.iter();
@@ -40,7 +40,7 @@ impl Suspects {
         self.all().get(&position).cloned().unwrap_or_default()
     }
 
-    /// The executor of the step fell silent.
+    /// Records that the step's executor stopped responding.
     pub(crate) fn lost(&self, position: usize, executor: &str) {
         self.all().entry(position).or_default().executor =
             Some((executor.to_owned(), Instant::now() + RESTART_TIMEOUT));
@@ -53,7 +53,7 @@ impl Suspects {
         suspect.crashes += u32::from(suspect.executor.take().is_some());
     }
 
-    /// Its executor brought a record.
+    /// Notes that the step's executor returned a record.
     pub(crate) fn recorded(&self, position: usize, record: &StepRecord) {
         match crashes(record) {
             Some(crashes) => self.all().insert(position, Suspect { executor: None, crashes }),
@@ -68,7 +68,7 @@ impl Suspects {
 
 fn suspect(step: &StepState, until: Instant) -> Option<Suspect> {
     let is_open = step.record.as_ref().is_none_or(|record| {
-        // The driver's own records, where nobody else brought one.
+        // The driver writes these kinds of record itself when no executor has returned one.
         matches!(record.result, StepResult::Skipped { .. } | StepResult::Failed(Failure::Host { .. }))
     });
     match step.record.as_ref().and_then(crashes) {

@@ -1,4 +1,4 @@
-//! A driver whose executors do what a test wants.
+//! Tests of a driver with executors whose behavior each test scripts.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -22,7 +22,7 @@ use crate::drive::Drive;
 use crate::engine::Engine;
 use crate::testing::{IT, engine};
 
-/// What an executor makes of an attempt.
+/// How a test executor handles an attempt.
 enum Does {
     Record(StepResult),
     Lose,
@@ -104,7 +104,7 @@ fn records(journal: &MemoryJournal, step: usize) -> usize {
     journal.count(&format!("record it {step} "))
 }
 
-/// The self-test, and what comes after the observation.
+/// The positions of the self-test step and of the step that follows the observation.
 const FIRST: usize = 0;
 const ANALYSIS: usize = 2;
 
@@ -194,7 +194,7 @@ async fn what_was_lost_too_often_runs_here() {
     let ended = driven(&engine, Arc::new(Silent)).await;
     assert_eq!(last(&ended, FIRST), ("test", 4));
     let calls: Vec<usize> = remotes.iter().map(|remote| remote.calls()).collect();
-    // The fourth had its turn with the next step.
+    // The fourth executor got its call from the next step.
     assert_eq!(calls, [1, 1, 1, 1]);
     assert_eq!(last(&ended, 1).0, "test");
 }
@@ -218,7 +218,7 @@ async fn an_attempt_elsewhere_ends_when_the_inquiry_does() {
 
 #[tokio::test(start_paused = true)]
 async fn a_record_that_comes_after_the_lease_was_given_to_another_is_refused() {
-    /// While it works, the late record of the lost executor arrives.
+    /// An executor that delivers the late record of the lost executor while its own attempt runs.
     struct Late {
         journal: Arc<MemoryJournal>,
         lost: Arc<Remote>,
@@ -261,7 +261,7 @@ async fn a_round_whose_executor_is_lost_when_its_time_is_over_is_recorded_as_fai
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
     journal.submit("it", "default", plan(", probeInterval: 10s", ""));
-    // Gets observations only: it is offered after the self-test.
+    // This executor gets only observations, because it is offered after the self-test.
     let b = Remote::that(Does::LoseAfter(Duration::from_secs(25)));
     let drive = Drive::continuous();
     let play = async {

@@ -23,10 +23,11 @@ pub(crate) struct Run<'a> {
     pub(crate) pool: &'a Arc<Pool>,
     pub(crate) log_lines: &'a LogLines,
     pub(crate) clock: Clock,
-    /// As it stood when the drive began, without the histories of its steps. A listener keeps its last completed round.
+    /// The inquiry as it was when the drive began, without the histories of its steps. A listening step keeps
+    /// its last completed round.
     pub(crate) inquiry: &'a Inquiry,
     pub(crate) observer: Arc<dyn Observer>,
-    /// Whether it observes again and again.
+    /// Whether the inquiry observes in repeated rounds.
     pub(crate) continuous: bool,
     pub(crate) signals: Signals,
     /// Ends the calls that are under way.
@@ -35,13 +36,13 @@ pub(crate) struct Run<'a> {
     pub(crate) memory: Mutex<Option<Box<Carryover>>>,
     pub(crate) leases: Leases,
     pub(crate) suspects: Suspects,
-    /// The homes of continuous steps, by position.
+    /// The home executor of each continuous step, by position.
     pub(crate) homes: Mutex<BTreeMap<usize, Home>>,
     /// The steps that the predecessor has passed to this driver, by position.
     pub(crate) inherited: BTreeMap<usize, Inherited>,
 }
 
-/// Where the connections of a step come from.
+/// The predecessor inquiry from which a step took over its connections.
 pub(crate) struct Inherited {
     pub(crate) predecessor: InquiryId,
     /// See [`Inquiry::subscription`].
@@ -66,7 +67,7 @@ impl Run<'_> {
         }
     }
 
-    /// Steps that run at once.
+    /// Returns the maximum number of steps that run at the same time.
     pub(crate) fn workers(&self) -> usize {
         usize::try_from(self.inquiry.plan.execution.max_workers).unwrap_or(1).max(1)
     }

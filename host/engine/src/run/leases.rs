@@ -9,7 +9,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// The rounds of all inquiries are proposed at multiples of this many nanoseconds, so that they share a commit.
+/// The rounds of all inquiries are proposed at multiples of this time, so that they share a commit.
 const TICK: TimeSpan = TimeSpan::from_millis(500);
 
 #[derive(Default)]
@@ -21,8 +21,10 @@ pub(crate) struct Leases {
     freed: Notify,
 }
 
-/// Whether a round may run before the journal knows of it. Losing such a round must cost no more than a missed poll. The lease of a
-/// round also fixes which pushed rows it reads, and proves that its host may use a broker's session or an exclusive device.
+/// Returns whether the step is a poll, whose rounds may run before the journal knows of them. Losing such a
+/// round must cost no more than a missed poll. Other steps need a lease for each round, because the lease
+/// fixes which pushed rows the round reads, and proves that its host may use a broker's session or an
+/// exclusive device.
 pub(super) fn is_poll(plan: &Plan, step: &PlannedStep) -> bool {
     plan.probe_interval(step).is_some()
         && !step.at_most_once
@@ -54,7 +56,7 @@ impl Leases {
         Arc::strong_count(&self.waiting) - 1
     }
 
-    /// Returns when that number has grown.
+    /// Waits until another round begins to wait for its tick, which frees a worker.
     pub(crate) async fn freed_worker(&self) {
         self.freed.notified().await;
     }

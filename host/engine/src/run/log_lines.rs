@@ -26,7 +26,7 @@ impl Default for LogLines {
 }
 
 impl LogLines {
-    /// An attempt at a step failed. `is_final` if this round gets no other.
+    /// Logs that an attempt at a step failed. `is_final` is true if the round will not be retried.
     pub(crate) fn failed(&self, inquiry: &Inquiry, step: &PlannedStep, failure: &Failure, is_final: bool) {
         if self.failures.check().is_err() {
             return;

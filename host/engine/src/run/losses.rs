@@ -8,7 +8,8 @@ use inquisitor_sources::keeps_listening;
 use inquisitor_values::Timestamp;
 
 pub(super) struct RoundLosses {
-    /// Whether each attempt listens to a broker for a window of its own. No later attempt gets those messages.
+    /// Whether each attempt listens to a broker during its own time window. A later attempt cannot receive
+    /// the messages of that window.
     has_windows: bool,
     submitted: Timestamp,
     earlier: Vec<Loss>,

@@ -1,4 +1,5 @@
-//! How far each step of an inquiry is. The driver reads this from the journal once, and then keeps it up to date.
+//! The progress of each step of an inquiry. The driver reads it from the journal once, and then keeps it up
+//! to date.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,7 @@ use inquisitor_values::Timestamp;
 
 use crate::history::{Added, HistoryLocation};
 
-/// How far a step is.
+/// The progress of one step.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct StepProgress {
     /// Its last recorded round; 0 also before the first.
@@ -19,12 +20,13 @@ pub(crate) struct StepProgress {
     pub(crate) leased: (u32, u32),
     /// Whether an earlier driver leased that round and left no final record.
     pub(crate) is_unrecorded: bool,
-    /// When its last record ended, in nanoseconds since the Unix epoch.
+    /// When its last record ended.
     pub(crate) ended: Timestamp,
 }
 
 impl StepProgress {
-    /// Whether the step must not be repeated, and an attempt at this round may have run without leaving a record.
+    /// Returns whether the round must not be attempted again: the step may run at most once, and an earlier
+    /// attempt at this round may have run without leaving a record.
     pub(crate) fn is_spent(&self, step: &PlannedStep, round: u32) -> bool {
         step.at_most_once && self.is_unrecorded && self.leased.0 == round
     }
@@ -71,7 +73,7 @@ impl Progress {
         let mut progress =
             Self { done: BTreeMap::new(), states: LastStates::new(inquiry), steps: BTreeMap::new(), history };
         for (position, state) in &inquiry.steps {
-            // A round that was leased and not recorded is taken up again while its time lasts.
+            // A round that was leased but not recorded is resumed, provided that its time has not passed.
             let last = match &state.record {
                 Some(_) => state.round,
                 None => state.round.saturating_sub(1),
@@ -99,7 +101,7 @@ impl Progress {
         self.steps.get(&position).copied().unwrap_or_default()
     }
 
-    /// The state that the step's instrument kept last.
+    /// Returns the state that the step's instrument saved most recently.
     pub(crate) fn state(&self, step: &PlannedStep) -> Option<KeptState> {
         self.states.of(step)
     }
@@ -131,7 +133,7 @@ impl Progress {
     }
 }
 
-/// The state that each instrument kept last.
+/// The state that each instrument saved most recently.
 struct LastStates(BTreeMap<String, KeptState>);
 
 impl LastStates {

@@ -19,13 +19,13 @@ pub(crate) fn skip_reason(steps: &[PlannedStep], missing: usize) -> String {
     format!("it depends on `{}`, which has no result", steps[missing].name)
 }
 
-/// Steps that run at once.
+/// The steps that are currently running.
 pub(crate) type RunningSteps<'a> =
     FuturesUnordered<Pin<Box<dyn Future<Output = Result<Option<Recorded>, EngineError>> + Send + 'a>>>;
 
 impl Run<'_> {
-    /// Run the first round of the steps that are `wanted` and not done, in the plan's order. Nothing waits for the other steps.
-    /// `Some` says why the inquiry goes no further.
+    /// Runs the first round of the steps that are `wanted` and not done, in the plan's order. Steps that are
+    /// not wanted block nothing. Returns `Some` with the reason if the inquiry must stop.
     pub(crate) async fn schedule(
         &self,
         progress: &mut Progress,
@@ -75,7 +75,8 @@ impl Run<'_> {
         })
     }
 
-    /// Start the first round of the steps that are ready, as far as there are workers. Returns the steps that were skipped.
+    /// Starts the first round of the steps that are ready, while workers are free. Returns the steps that
+    /// were skipped.
     pub(crate) async fn start_ready<'s>(
         &'s self,
         ready_steps: &mut ReadySteps,

@@ -10,12 +10,14 @@ use crate::placement::{Affinity, OwnSlots, Slot};
 
 /// Attempts in a row that may be lost with their executors before the next one runs here.
 const MAX_LOST: u32 = 3;
-/// The same before a step fails, if this host takes no steps. A rollout may hand a long step back several times.
+/// If this host runs no steps, a step fails after this many consecutive lost attempts. The limit is higher
+/// because a rollout may hand a long step back several times.
 const MAX_LOST_ELSEWHERE: u32 = 10;
 
 impl Run<'_> {
-    /// Where the next attempt runs, after `lost` attempts in a row were lost. A step without an instrument runs here and waits for
-    /// no slot. A step that may have crashed its executor goes back to that one.
+    /// Returns the slot for the next attempt, after `lost` consecutive attempts were lost. A step without an
+    /// instrument runs here without waiting for a slot. A step that may have crashed its executor goes back
+    /// to that executor.
     pub(super) async fn slot(&self, position: usize, lost: u32) -> Slot {
         let tenant = &self.inquiry.bounds.tenant;
         let step = &self.inquiry.plan.steps[position];
@@ -28,7 +30,7 @@ impl Run<'_> {
             return self.slot_with_ports(step, &granted.serial, lost).await;
         }
         if keeps_listening(&self.inquiry.plan, step) {
-            // Its messages wait here.
+            // A listening step runs on this host, because its messages are buffered here.
             return self.pool.here(tenant);
         }
         if let Some(slot) = self.slot_at_suspect(position).await {
@@ -54,7 +56,8 @@ impl Run<'_> {
             .get(&position)
             .map_or(Affinity::NewHome, |home| Affinity::Home(home.executor.clone()));
         let slot = self.pool.slot(tenant, || self.own_slots(), &affinity).await;
-        // On a member, a step has a reason to stay only if its instrument may still be connected.
+        // A step keeps its home on a worker. It keeps its home on a member only if its instrument may still
+        // have a connection open.
         let stays = granted.may_connect() || slot.elsewhere.as_ref().is_some_and(|(name, _)| is_worker(name));
         let mut homes = self.homes.lock();
         match stays {
@@ -72,7 +75,8 @@ impl Run<'_> {
         }
     }
 
-    /// A slot at the executor that the step may have crashed, if that returns in time and takes steps.
+    /// Returns a slot at the executor that the step may have crashed, if that executor comes back in time and
+    /// runs steps.
     async fn slot_at_suspect(&self, position: usize) -> Option<Slot> {
         let tenant = &self.inquiry.bounds.tenant;
         let (executor, until) = self.suspects.get(position).executor?;

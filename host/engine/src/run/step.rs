@@ -36,8 +36,8 @@ struct Attempted {
 }
 
 impl Run<'_> {
-    /// Run attempts at one round of a step until it has its final record. No attempt begins at or after `until`, in nanoseconds
-    /// since the Unix epoch. `None` if the inquiry was handed back before another attempt.
+    /// Run attempts at one round of a step until it has its final record. No attempt begins at or after
+    /// `until`. `None` if the inquiry was handed back before another attempt.
     pub(crate) async fn step(
         &self,
         position: usize,
@@ -109,7 +109,8 @@ impl Run<'_> {
                         );
                         Failure::Host { message }
                     };
-                    // Every round needs a record, so the driver writes it: it still holds the lease.
+                    // Every round needs a record. The driver still holds the lease, so it writes the record
+                    // itself.
                     let at = Timestamp::now();
                     StepRecord::without_call(StepResult::Failed(failure), at, at)
                 }
@@ -123,7 +124,8 @@ impl Run<'_> {
                 _ => None,
             };
             let wait = wait.filter(|wait| until.is_none_or(|until| self.begins_before(*wait, until)));
-            // The round that left the state may be forgotten soon, and a blob that no record names is deleted.
+            // Refer to the earlier state again in this record. The round that saved the state may be
+            // forgotten soon, and a blob that no record refers to is deleted.
             let named = record
                 .state
                 .clone()
@@ -171,7 +173,7 @@ impl Run<'_> {
         slot.elsewhere.as_ref().map_or(self.executor.name(), |(name, _)| name)
     }
 
-    /// `kept` is the term of a lease that covers the attempt.
+    /// Runs one attempt. If an existing lease already covers the attempt, `kept` is the term of that lease.
     async fn attempt(
         &self,
         position: usize,
@@ -234,13 +236,13 @@ impl Run<'_> {
             }
         };
         if outcome.is_err() {
-            // It may have been the executor's fault, so it gets no more attempts until its next offer.
+            // The executor may be at fault, so it gets no more attempts until its next offer.
             self.pool.withdraw(&executor);
         }
         Ok(Attempted { token, executor, outcome })
     }
 
-    /// What an attempt at the step may use.
+    /// Returns the tenant and the blobs that an attempt at the step may use.
     fn scope(&self, step: &PlannedStep, state: Option<&Digest>) -> Scope {
         let plan = &self.inquiry.plan;
         let plugin = step.action.instrument().and_then(|id| plan.instruments.get(id)).map(|one| &one.digest);
@@ -250,7 +252,7 @@ impl Run<'_> {
         Scope { tenant: self.inquiry.bounds.tenant.clone(), blobs }
     }
 
-    /// Passes on to the observer what the instrument of a step says on another host.
+    /// Returns a callback that forwards the messages of an instrument on another host to the observer.
     fn on_message(&self, step: &PlannedStep) -> OnMessage {
         let (observer, inquiry, name) = (self.observer.clone(), self.inquiry.id.clone(), step.name.clone());
         Arc::new(move |said| observer.event(&inquiry, said.into_event(name.clone())))
@@ -269,8 +271,8 @@ impl Run<'_> {
         self.clock.now() + wait < until
     }
 
-    /// A skipped round is leased and recorded like any other, so that its one record says why it never ran. A round that has
-    /// spent its only attempt is recorded as failed instead.
+    /// Skips a round. The round is leased and recorded like any other, so that its record explains why it
+    /// never ran. A round that has already used its only attempt is recorded as failed instead.
     pub(crate) async fn skip(
         &self,
         position: usize,
@@ -293,7 +295,7 @@ impl Run<'_> {
         self.recorded(position, round, number, record).await
     }
 
-    /// Report that a round has its record, and return what the driver needs of it.
+    /// Reports that a round has been recorded, and returns the data that the driver needs about the round.
     async fn recorded(
         &self,
         position: usize,
@@ -355,7 +357,8 @@ impl Run<'_> {
         commit(self.journal, "recording a step", command).await.map(|_| ())
     }
 
-    /// A final record with the summary that waits to be stored. A history is read from the steps that count.
+    /// Attaches the pending summary to a final record. Only steps that count get it, because a history is
+    /// read from those steps only.
     fn with_summary(&self, position: usize, mut record: StepRecord) -> Box<StepRecord> {
         if counts(&self.inquiry.plan.steps[position]) {
             record.memory = self.memory.lock().take();
@@ -382,7 +385,7 @@ fn recorded_event(step: &PlannedStep, round: u32, record: &StepRecord) -> Event 
     Event::StepRecorded { step: step.name.clone(), round, readings, failure: failure.map(bounded), took_ms }
 }
 
-/// When the next attempt at a step begins after a failed one, in nanoseconds since the Unix epoch; `None` if no retry is due.
+/// When the next attempt at a step begins after a failed one; `None` if no retry is due.
 pub fn next_attempt(plan: &Plan, step: &StepState) -> Option<Timestamp> {
     let (last, before) = step.earlier.split_last().filter(|_| step.record.is_none())?;
     let StepResult::Failed(failure) = &last.result else { return None };

@@ -17,9 +17,10 @@ use crate::conclude::Concluder;
 use crate::error::EngineError;
 use crate::history::counts;
 
-/// Rounds of the history that stay free for those that end an inquiry.
+/// The number of rounds in the history that are kept free for the final rounds of an inquiry.
 const RESERVE: u32 = MIN_PERIOD_HISTORY / 2;
-/// Chunks are merged when the first is a day old, in nanoseconds, or when there are so many chunks or readings.
+/// Chunks are merged when the first chunk is `SEAL_AFTER` (a day) old, when there are `SEAL_CHUNKS` chunks,
+/// or when they hold `SEAL_READINGS` readings.
 const SEAL_AFTER: TimeSpan = TimeSpan::DAY;
 const SEAL_CHUNKS: usize = 256;
 const SEAL_READINGS: u64 = 250_000;
@@ -28,19 +29,20 @@ const SEAL_READINGS: u64 = 250_000;
 pub(crate) struct Archiver<'a> {
     concluder: &'a Concluder,
     inquiry: &'a Inquiry,
-    /// For each step that is archived, by position.
+    /// The backlog of each archived step, by position.
     backlogs: Mutex<BTreeMap<usize, Backlog>>,
     /// Notified when a backlog is half of the history.
     is_due: Notify,
     is_hurried: AtomicBool,
-    /// Notified when rounds were archived: one for the loop that starts rounds, and one for the loop that closes periods.
+    /// Both are notified after rounds were archived. `has_room` wakes the loop that starts rounds, and
+    /// `has_grown` wakes the loop that closes periods.
     pub(crate) has_room: Notify,
     pub(crate) has_grown: Notify,
     /// Locked while rounds are archived.
     turn: tokio::sync::Mutex<()>,
 }
 
-/// The number of the first round that is not archived, and of the first one that is not recorded.
+/// The rounds of a step that are recorded but not archived: from `first` up to, but not including, `end`.
 #[derive(Clone, Copy, Default)]
 struct Backlog {
     first: u32,
@@ -72,17 +74,19 @@ impl<'a> Archiver<'a> {
         Ok(archiver)
     }
 
-    /// The cluster may switch its format while the inquiry runs.
+    /// Returns whether rounds are archived. This is checked each time, because the cluster may switch its
+    /// data format while the inquiry runs.
     fn is_active(&self) -> bool {
         self.inquiry.plan.calendar().is_some() || self.concluder.journal.keeps_series()
     }
 
-    /// Whether archiving also writes the ledger's entry for the rounds. The bundle of a period rests on those entries.
+    /// Returns whether archiving also writes a ledger entry for the rounds. The bundle of a period depends on
+    /// those entries.
     pub(crate) fn commits(&self) -> bool {
         self.inquiry.plan.calendar().is_some() && self.concluder.journal.keeps_series()
     }
 
-    /// Has the recorded rounds archived, however few they are.
+    /// Requests that the recorded rounds be archived now, however few they are.
     pub(crate) fn hurry(&self) {
         self.is_hurried.store(true, Ordering::Relaxed);
         self.is_due.notify_one();
@@ -92,7 +96,8 @@ impl<'a> Archiver<'a> {
         self.inquiry.plan.execution.history.div_ceil(2)
     }
 
-    /// Whether the next round of a step must wait, because it could push a round out of the history that is not archived.
+    /// Returns whether the next round of a step must wait, because it could push an unarchived round out of
+    /// the history.
     pub(crate) fn holds_back(&self, position: usize, last_round: u32) -> bool {
         let mut backlogs = self.backlogs.lock();
         let Some(backlog) = backlogs.get_mut(&position).filter(|_| self.is_active()) else { return false };
@@ -132,12 +137,13 @@ impl<'a> Archiver<'a> {
         Ok(())
     }
 
-    /// Returns whether no further rounds are left.
+    /// Archives one batch of rounds. Returns true if no further rounds are left.
     async fn archive_batch(&self) -> Result<bool, EngineError> {
         let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
         let (link, lineage) = journal.lineages()?.lineage(id).await?;
         let (batch, mut archived) = (link.batches, link.archived.clone());
-        // Inquiries that started together are due together, and their batches must not all be in memory at once.
+        // Wait for a slot. Inquiries that started together are due together, and their batches must not all
+        // be in memory at once.
         let slot = self.concluder.slots.wait(Some(&self.inquiry.bounds.tenant), 1).await;
         let Collected { archive, is_complete } =
             collect(journal, self.inquiry, None, &mut archived, &lineage, batch as u32).await?;
@@ -176,7 +182,8 @@ impl<'a> Archiver<'a> {
         if self.is_active() { self.seal(true).await } else { Ok(()) }
     }
 
-    /// Merges the appended chunks if that is due, or `at_once`. A period merges its own.
+    /// Merges the appended chunks if a merge is due or `at_once` is set. Does nothing for an inquiry with
+    /// periods, because closing a period merges its chunks.
     async fn seal(&self, at_once: bool) -> Result<(), EngineError> {
         let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
         if self.inquiry.plan.calendar().is_some() {
@@ -223,7 +230,8 @@ impl<'a> Archiver<'a> {
             .map(Some)
     }
 
-    /// From the journal, where a batch of the driver before may have won.
+    /// Reads from the journal how far each step is archived. A batch from the previous driver may have been
+    /// committed instead of ours.
     async fn read_backlogs(&self) -> Result<(), EngineError> {
         let archived = self.concluder.journal.lineages()?.lineage(&self.inquiry.id).await?.0.archived;
         for (position, backlog) in self.backlogs.lock().iter_mut() {

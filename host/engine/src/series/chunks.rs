@@ -15,9 +15,10 @@ use crate::error::EngineError;
 use crate::history::counts;
 use crate::history::load::outcome;
 
-/// A larger chunk is stored as a blob. A smaller one would waste most of a file's last block.
+/// The largest chunk that is stored inline. A larger chunk is stored as a blob. As a blob, a smaller chunk
+/// would waste most of its file's last block.
 const MAX_INLINE_BYTES: usize = 32 << 10;
-/// Collecting stops after the round that brings it above this many readings.
+/// Collecting stops after the round that takes the total above this many readings.
 const READINGS_AT_ONCE: usize = 1_000_000;
 
 /// The readings of rounds that were not archived.
@@ -27,10 +28,11 @@ pub(super) struct Collected {
     pub(super) is_complete: bool,
 }
 
-/// Collects the rounds of one instrument or of all, after those in `archived`, and moves `archived` on.
+/// Collects the rounds after those in `archived`, for one instrument or for all, and advances `archived`.
 ///
-/// A file or a database gives the same rows in each round, so only rows that the round before lacked are taken. If that round is
-/// unknown, the rows after the last closed period are taken. Closing a period removes the repetitions among those.
+/// A file or a database returns the same rows in each round, so only the rows that the previous round lacked
+/// are taken. If the previous round is unknown, the rows after the last closed period are taken. Closing a
+/// period removes the duplicates among those rows.
 pub(super) async fn collect(
     journal: &dyn Journal,
     inquiry: &Inquiry,

@@ -11,10 +11,12 @@ use super::spans::Spans;
 use crate::conclude::Concluder;
 use crate::error::EngineError;
 
-/// Keeps a ledger entry small, also for rows that cover the months of an outage.
+/// The maximum number of periods that one batch has commitments for. This keeps the ledger entry small, even
+/// if the rows cover an outage of several months.
 const MAX_PERIODS: usize = 100;
 
-/// The readings as their periods will keep them, and a commitment for each of those periods.
+/// Returns the readings in the form that their periods will store, and a commitment for each of those
+/// periods.
 pub(super) async fn prepare(
     concluder: &Concluder,
     inquiry: &Inquiry,
@@ -23,7 +25,8 @@ pub(super) async fn prepare(
     let (journal, Some((first, last))) = (concluder.journal.as_ref(), batch.span()) else {
         return Ok((batch, Vec::new()));
     };
-    // A period keeps a row that was read again only once, so no second batch may commit to it.
+    // A period stores a re-read row only once, so leave out the rows that an earlier batch has already
+    // committed to.
     if inquiry.plan.sources().any(Substrate::is_read_again) {
         for chunk in journal
             .lineages()?

@@ -13,7 +13,7 @@ use super::chunks::{Collected, collect, problem, read_chunk};
 use super::revisions::Revisions;
 use crate::error::EngineError;
 
-/// About so many readings are in a window, unless one chunk has more.
+/// The approximate number of readings in one window. A window is larger if a single chunk has more.
 const WINDOW: u64 = 250_000;
 /// Chunks that are read and unpacked at once.
 const CHUNKS_AT_ONCE: usize = 2;
@@ -64,7 +64,7 @@ impl SeriesReader {
         Ok(reader)
     }
 
-    /// No range has more readings than this.
+    /// Returns an upper bound on the number of readings in the range.
     pub fn at_most(&self, times: &Range<Timestamp>) -> u64 {
         self.chunks.iter().filter(|chunk| chunk.touches(times)).map(|chunk| chunk.readings).sum::<u64>()
             + self.unarchived.readings() as u64

@@ -1,4 +1,4 @@
-//! The inquiries of a lineage that cover a range of time. Each edit of a manifest makes one.
+//! The inquiries of a lineage that cover a range of time. Each edit of a manifest creates a new inquiry.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -19,7 +19,8 @@ pub struct Revisions {
 }
 
 impl Revisions {
-    /// The inquiry `id` and its predecessors, as far as they are stored and ran within `times`. If none did, the oldest one.
+    /// Loads the inquiry `id` and those of its stored predecessors that ran within `times`. If no inquiry ran
+    /// within `times`, the result holds the oldest one.
     ///
     /// # Errors
     /// If the journal cannot be read, or has no such inquiry.
@@ -53,7 +54,7 @@ impl Revisions {
         self.earlier.iter().chain([&self.newest])
     }
 
-    /// The one that ran at a time, or else the oldest.
+    /// Returns the inquiry that was running at `time`, or the oldest inquiry if none had started.
     pub fn at(&self, time: Timestamp) -> &Inquiry {
         self.iter().rfind(|one| one.submitted <= time).or(self.earlier.first()).unwrap_or(&self.newest)
     }

@@ -8,7 +8,7 @@ use inquisitor_values::{InquiryId, Timestamp};
 use super::Revisions;
 use crate::error::EngineError;
 
-/// A period before it is closed. Times are nanoseconds since the Unix epoch.
+/// A period before it is closed.
 #[derive(Clone)]
 pub(crate) struct Span {
     pub(crate) name: String,
@@ -20,7 +20,7 @@ pub(crate) struct Span {
 }
 
 impl Span {
-    /// The span without its part from `end` on.
+    /// Returns the span cut off at `end`.
     pub(crate) fn ending_at(mut self, end: Timestamp) -> Self {
         self.until = self.until.min(end);
         while self.revisions.newest.submitted >= self.until
@@ -32,18 +32,19 @@ impl Span {
     }
 }
 
-/// The periods of a lineage that are not closed, without end.
+/// An endless iterator over the periods of a lineage that are not closed yet.
 pub(crate) struct Spans {
-    /// The inquiries with periods that cover this time, oldest first.
+    /// The inquiries with periods that cover the time after the last closed period, oldest first.
     inquiries: Vec<Arc<Inquiry>>,
     /// The name and the end of the period before the next one.
     last: Option<(String, Timestamp)>,
-    /// Before data format 9, every edit ends a period.
+    /// Whether a period can continue across an edit. Before data format 9, every edit ends a period.
     spans_edits: bool,
 }
 
 impl Spans {
-    /// The spans up to this inquiry's own. It is empty if the inquiry has no periods.
+    /// Returns the spans of the lineage up to and including the inquiry `id`. The iterator is empty if the
+    /// inquiry has no periods.
     pub(crate) async fn of(journal: &dyn Journal, id: &InquiryId) -> Result<Self, EngineError> {
         let store = journal.lineages()?;
         let last = store.lineage(id).await?.1.closed;
@@ -86,7 +87,8 @@ impl Iterator for Spans {
     }
 }
 
-/// The date, or the next part of the period before. A change of the time zone may set the date back, and no name may repeat.
+/// Returns the name of a period: its date, or the previous period's date with the next part number. A change
+/// of time zone may set the date back, and names must not repeat.
 fn numbered(date: String, before: Option<&str>) -> String {
     let (earlier, part) = before.map_or(("", ""), |before| before.split_once('.').unwrap_or((before, "1")));
     match part.parse::<u32>() {

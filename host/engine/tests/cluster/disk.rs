@@ -1,4 +1,4 @@
-//! The disk space that a watch takes for good, on a simulated clock.
+//! Measures the disk space that a continuous inquiry takes permanently, on a simulated clock.
 
 #![allow(clippy::print_stdout, reason = "it prints what it measured")]
 
@@ -22,7 +22,7 @@ use crate::bridge::{Bridge, on};
 use crate::seasons::{START, drawn, time_at};
 use crate::support::{open, submit};
 
-/// Each answers a few milliseconds late, with one decimal and 1 K of noise.
+/// Simulated sensors. Each answers a few milliseconds late, with one decimal and 1 K of noise.
 struct Sensors;
 
 #[async_trait]
@@ -61,7 +61,8 @@ async fn stored(journal: &Bridge) -> [u64; 3] {
     [status.ledger_bytes, status.state_used_bytes, status.blob_bytes]
 }
 
-/// What a watch of ten sensors adds on its second day, when its histories are full.
+/// Returns the bytes that a continuous inquiry with ten sensors adds on its second day, when its histories
+/// are full.
 async fn growth_of_a_day(real: &Handle) -> [u64; 3] {
     let folder = tempfile::tempdir().unwrap();
     let data = folder.path().join("data");

@@ -33,7 +33,7 @@ use crate::support::submit;
 /// Midnight in Berlin on 27 March 2026. Summer time begins two days later.
 pub(crate) const START: Timestamp = Timestamp::from_secs(1_774_566_000);
 const LOGGERS: [&str; 4] = ["probe", "b", "c", "d"];
-/// In minutes. The incidents repeat after this time.
+/// The time after which the incidents repeat, in minutes.
 const CYCLE: i64 = 4 * 1440;
 /// Logger, cause, first minute and length.
 const INCIDENTS: [(usize, AlarmCause, i64, i64); 5] = [
@@ -106,13 +106,13 @@ fn readings(logger: usize, minutes: std::ops::RangeInclusive<i64>) -> Observatio
     }
 }
 
-/// A number below `end` that depends only on the seed and the occasion.
+/// Returns a pseudo-random number below `end` that depends only on `seed` and `occasion`.
 pub(crate) fn drawn(seed: u64, occasion: i64, end: i64) -> i64 {
     let mixed = (seed << 32 | occasion as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     ((mixed ^ mixed >> 29).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 33) as i64 % end
 }
 
-/// The id of each edit is the hour of its first round.
+/// Simulated loggers. The id of each edited inquiry is the hour of its first round.
 struct Loggers(Plan, Option<u64>);
 
 #[async_trait]
@@ -141,7 +141,8 @@ async fn leader(real: &Handle, cluster: Cluster) -> (Cluster, String) {
     .await
 }
 
-/// Drives the inquiry for these days and a few hours more. Every 29 hours its driver stops, and every other time the leader crashes.
+/// Drives the inquiry for `days` days and a few hours more. Every 29 hours its driver stops, and every second
+/// stop is a crash of the leader.
 async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) {
     let cache = tempfile::tempdir().unwrap();
     let runtime = Runtime::new(RuntimeConfig::new(cache.path())).unwrap();
@@ -227,7 +228,7 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
     (cluster, last)
 }
 
-/// What `run` finds in the whole record, with the period's `from` and `until`.
+/// Returns the finding that `run` would compute from the whole record, with the period's `from` and `until`.
 fn as_run(record: &[Observed], period: &Period) -> Finding {
     let mut plan = plan();
     (plan.requirements[0].from, plan.requirements[0].until) =

@@ -117,7 +117,8 @@ async fn submit_steps(cluster: &Cluster, inquiry: &str, steps: usize) {
     accepted(member, submit(inquiry, &manifest, observing(steps, &component))).await;
 }
 
-/// An engine that drives inquiries on a member. It has only one place itself, so that the others are asked first.
+/// An engine that drives inquiries on a member. It has only one slot of its own, so that the other members
+/// are preferred.
 struct Driver {
     member: Arc<Conductor>,
     engine: Arc<Engine>,
@@ -265,6 +266,6 @@ async fn a_member_ends_what_it_runs_when_the_leader_lets_go_or_leads_no_more() {
     cluster.member(&leader).transfer_leader(Some(&heir)).await.unwrap();
     until("their end under another leader", || async { sum(dropped) >= 4 }).await;
     driven.abort();
-    // No member takes steps from one that does not lead.
+    // Members accept steps only from the leader.
     driver.knows(0).await;
 }

@@ -18,7 +18,7 @@ pub struct Installed {
     pub plugin: Plugin,
     /// Where it came from.
     pub source: Source,
-    /// What the plan compiler is told of it.
+    /// The description of the plugin that the plan compiler gets.
     pub info: Arc<PluginInfo>,
 }
 
@@ -31,9 +31,9 @@ pub enum Source {
     File(PathBuf),
     /// Somebody uploaded it; its component is a blob.
     Uploaded {
-        /// The tenant that has it; `None` if everybody has it.
+        /// The tenant that owns the plugin, or `None` if it is available to all tenants.
         tenant: Option<String>,
-        /// When, in nanoseconds since the Unix epoch.
+        /// When it happened.
         uploaded: Timestamp,
         /// Id of the key that uploaded it.
         uploaded_by: String,
@@ -52,7 +52,8 @@ impl Source {
         }
     }
 
-    /// If two components have the same name and version, the one with the greater nearness is meant.
+    /// Returns the precedence of this source. If two components have the same name and version, the one with
+    /// the higher value is used.
     pub(super) fn nearness(&self) -> u8 {
         match self {
             Self::File(_) => 0,
@@ -87,7 +88,7 @@ impl fmt::Display for Source {
     }
 }
 
-/// Something that should be a plugin and is none.
+/// A file, built-in component or upload that could not be loaded as a plugin.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Broken {
     /// What it is: the path of a file, the name of a built-in plugin, or name, version and digest of an upload.
@@ -96,7 +97,7 @@ pub struct Broken {
     pub source: Source,
     /// What is wrong with it.
     pub message: String,
-    /// Whether it may be a good plugin that this host could not load.
+    /// Whether the failure may be this host's fault, so that the plugin itself may be valid.
     pub of_host: bool,
 }
 

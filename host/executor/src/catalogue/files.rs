@@ -3,7 +3,7 @@
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-/// Largest component file, in bytes; a larger one is no plugin.
+/// The largest component file that is accepted as a plugin, in bytes.
 pub const MAX_COMPONENT_BYTES: u64 = 64 << 20;
 
 /// Why a component file cannot be used.
@@ -36,7 +36,7 @@ pub fn read_component(path: &Path) -> Result<Vec<u8>, ComponentError> {
     }
     let file = std::fs::File::open(path).map_err(unreadable)?;
     let mut bytes = Vec::new();
-    // The length is what was read, not what the metadata said: files grow.
+    // Check the number of bytes read and not the length in the metadata, because the file may grow.
     file.take(MAX_COMPONENT_BYTES + 1).read_to_end(&mut bytes).map_err(unreadable)?;
     if bytes.len() as u64 > MAX_COMPONENT_BYTES {
         return Err(ComponentError::TooLarge(path.to_owned()));

@@ -1,12 +1,13 @@
 //! The plugins that manifests may name, and those that running inquiries were planned with.
 //!
-//! A file that is no good plugin is kept as its error and reported to whoever asks for it, so that it never stops the host.
-//! Uploaded plugins come and go while the host runs. Running inquiries do not notice: they use the digests that they were
-//! planned with, whose components are blobs.
+//! If a file is not a valid plugin, the catalogue stores the error and reports it when the plugin is
+//! requested. A bad file therefore never stops the host. Uploaded plugins can be added and removed while the
+//! host runs. This does not affect running inquiries, which use the digests that they were planned with and
+//! whose components are stored as blobs.
 //!
-//! `entry.rs` describes one plugin, `plugins.rs` is the set at one moment,
-//! `view.rs` what one tenant sees of it, `files.rs` reads components, `built_in.rs`
-//! describes those inside the program, `shipped.rs` loads both kinds, and `scripts.rs` checks scripts before they run.
+//! `entry.rs` describes one plugin, and `plugins.rs` is a snapshot of all plugins. `view.rs` is one tenant's
+//! view of that snapshot. `files.rs` reads component files, `built_in.rs` describes the components inside the
+//! program, and `shipped.rs` loads both kinds. `scripts.rs` checks scripts before they run.
 
 mod built_in;
 mod entry;
@@ -47,13 +48,13 @@ pub use self::view::View;
 /// The most plugins of running inquiries that are kept beside the installed ones. Others are loaded again from compiled code.
 const MAX_PLANNED: NonZeroUsize = NonZeroUsize::new(64).unwrap();
 
-/// Uploaded plugins that are loaded at once. What takes time is reading compiled code; compiling has a bound of its own in
-/// the runtime.
+/// The number of uploaded plugins that are loaded concurrently. The slow part is reading compiled code.
+/// Compilation has its own limit in the runtime.
 const LOADED_AT_ONCE: usize = 4;
 
 /// The plugins of this host.
 ///
-/// As a [`inquisitor_manifest::Catalogue`] it is what the default tenant sees.
+/// When used as an [`inquisitor_manifest::Catalogue`], it shows the default tenant's view.
 pub struct Catalogue {
     /// Replaced as a whole, so that readers hold the lock only to clone the pointer.
     plugins: RwLock<Arc<Plugins>>,
@@ -70,11 +71,12 @@ impl Catalogue {
         Self::from(shipped::load(runtime, sources, BuiltIns::Later, |_, _| {}).await)
     }
 
-    /// Load the named files, the built-in plugins, then every `*.wasm` of the folders in order of name, except large ones (see
-    /// [`Catalogue::load_large`]). Never fails: plugins that cannot be loaded are in [`Catalogue::broken`]. The plugins appear
-    /// all at once, at the end.
+    /// Loads the named files, then the built-in plugins, then every `*.wasm` file of the folders in order of
+    /// name, except large ones (see [`Catalogue::load_large`]). Never fails: plugins that cannot be loaded
+    /// are listed in [`Catalogue::broken`]. All plugins become visible together, at the end.
     ///
-    /// `tell` is called before each one with how many are done, and how many there are: compiling may take long.
+    /// Compiling may take long, so `tell` is called before each plugin with the number loaded so far and the
+    /// total.
     pub async fn load_files(&self, runtime: &Runtime, sources: &PluginFiles, tell: impl Fn(usize, usize)) {
         let plugins = shipped::load(runtime, sources, BuiltIns::Now, tell).await;
         self.change(|current| current.replace_files(plugins));
@@ -99,8 +101,8 @@ impl Catalogue {
         failed
     }
 
-    /// Load the large components of the folders, unless that is done. A plugin is left out if a file has already brought one of
-    /// that name. Concurrent callers wait.
+    /// Loads the large components in the folders that are not loaded yet. A plugin is left out if a plugin
+    /// with the same name was already loaded from a file. Concurrent callers wait.
     pub async fn load_large(&self, runtime: &Runtime) {
         let _alone = self.loading_large.lock().await;
         for path in &self.now().unloaded {
@@ -143,7 +145,8 @@ impl Catalogue {
         Self::of_all([(plugin, path)])
     }
 
-    /// A catalogue of one plugin with these schemas for its parameters and those of a step. So an interpreter can stand in for a project.
+    /// Creates a catalogue of one plugin, with the given schemas for the plugin's parameters and for a step's
+    /// parameters. This lets an interpreter stand in for a project.
     pub fn standing_in(plugin: Plugin, [parameters, of_step]: [serde_json::Value; 2]) -> Self {
         let (mut plugins, mut installed) =
             (Plugins::default(), Installed::new(plugin, Source::File(PathBuf::new())));
@@ -176,23 +179,26 @@ impl Catalogue {
         self.now().all().cloned().collect()
     }
 
-    /// Files that are no good plugins. [`Catalogue::sync`] returns the uploads that are none.
+    /// Returns the files that could not be loaded as plugins. Uploads that could not be loaded are returned
+    /// by [`Catalogue::sync`].
     pub fn broken(&self) -> Vec<Broken> {
         self.now().broken.clone()
     }
 
-    /// What the inquiries of a tenant may name: the files of the host, what was uploaded for everybody, and its own.
+    /// Returns the plugins that a tenant's inquiries may use: the host's files, the uploads for all tenants,
+    /// and the tenant's own uploads.
     pub fn visible_to(&self, tenant: &str) -> View {
         View::of_tenant(self.now(), tenant)
     }
 
-    /// Everything that is installed, whoever has it.
+    /// Returns all installed plugins of all tenants.
     pub fn everything(&self) -> View {
         View::of_everything(self.now())
     }
 
-    /// Add what the plugins say of the scripts in the manifest. They take memory on the account of the tenant, and nothing is
-    /// granted to them. A script that takes too long is no error, but a diagnostic says that it was not checked.
+    /// Has the plugins check the scripts in the manifest, and adds their diagnostics. The checks use the
+    /// tenant's memory allowance and get no capabilities. A check that takes too long is not an error, but a
+    /// diagnostic reports that the script was not checked.
     pub async fn check_scripts(&self, runtime: &Runtime, tenant: &str, validated: Validated) -> Validated {
         scripts::check(&self.visible_to(tenant), runtime, tenant, validated).await
     }
@@ -202,15 +208,15 @@ impl Catalogue {
         self.change(|plugins| plugins.add_upload(plugin, record));
     }
 
-    /// Remove an uploaded plugin; `tenant` is the one that has it, `None` if everybody has it. Running inquiries are not
-    /// disturbed. Removing a plugin that is not there is no error.
+    /// Removes an uploaded plugin. `tenant` is its owner, or `None` if it is available to all tenants.
+    /// Running inquiries are not affected. Removing a plugin that is not installed does nothing.
     pub fn remove_uploaded(&self, digest: &str, tenant: Option<&str>) {
         let key: UploadKey = (digest.to_owned(), tenant.map(str::to_owned));
         self.change(|plugins| plugins.remove_upload(&key));
     }
 
-    /// Make the uploaded plugins those of `records`: load what is new from its blob, drop what is gone. Returns those that
-    /// could not be loaded; they are tried again the next time.
+    /// Makes the uploaded plugins match `records`: loads new plugins from their blobs, and drops plugins that
+    /// are not listed. Returns the plugins that could not be loaded, which the next call tries again.
     pub async fn sync(
         &self,
         runtime: &Runtime,
@@ -244,7 +250,8 @@ impl Catalogue {
             for (plugin, record) in loaded {
                 plugins.add_upload(plugin, &record);
             }
-            // One that was uploaded here meanwhile is newer than `records`.
+            // Keep a plugin that was uploaded to this host in the meantime, because it is newer than
+            // `records`.
             plugins.retain_uploads(|key| wanted.contains(key) || !there.has_upload(key));
         });
         broken.sort_by(|a, b| a.name.cmp(&b.name));
@@ -270,10 +277,11 @@ impl Catalogue {
         Ok(Some(bytes))
     }
 
-    /// The plugin of this digest: installed, or from the blob that the inquiry was submitted with.
+    /// Returns the plugin with this digest, either from the installed plugins or from the blob that the
+    /// inquiry was submitted with.
     ///
     /// # Errors
-    /// A sentence that says why it cannot be had.
+    /// If the plugin cannot be loaded. The error is a sentence that gives the reason.
     pub(crate) async fn plugin(
         &self,
         runtime: &Runtime,

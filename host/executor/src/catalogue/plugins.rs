@@ -1,4 +1,4 @@
-//! The set of installed plugins at one moment. It never changes; a new one takes its place.
+//! A snapshot of the installed plugins. A snapshot is immutable: each change replaces it with a new one.
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
@@ -13,25 +13,26 @@ use inquisitor_values::Digest;
 use super::built_in::BuiltIn;
 use super::entry::{Broken, Installed, Source};
 
-/// An upload is known by its digest and by who has it: two tenants may upload the same bytes.
+/// Identifies an upload by its digest and its owner, because two tenants may upload the same bytes.
 pub(super) type UploadKey = (String, Option<String>);
 
-/// The installed plugins, found by what manifests call them.
+/// The installed plugins, indexed by the names that manifests use.
 #[derive(Default, Clone)]
 pub(super) struct Plugins {
     /// In order of precedence.
     pub(super) files: Vec<Installed>,
-    /// Files that are no good plugins.
+    /// Files that could not be loaded as plugins.
     pub(super) broken: Vec<Broken>,
-    /// Large components that nobody has asked for.
+    /// Large components that have not been requested, and so are not loaded yet.
     pub(super) unloaded: Vec<PathBuf>,
-    /// When each large component was written, and the folders in which others may appear.
+    /// The modification time of each large component (`large`), and the folders in which new large components
+    /// may appear (`folders`).
     pub(super) large: HashMap<PathBuf, SystemTime>,
     pub(super) folders: Vec<PathBuf>,
-    /// Built-in plugins that nobody has asked for.
+    /// Built-in plugins that have not been requested, and so are not loaded yet.
     pub(super) deferred: Vec<&'static BuiltIn>,
     uploads: BTreeMap<UploadKey, Installed>,
-    /// Names and aliases.
+    /// The plugins by name and by alias.
     called: HashMap<String, Vec<Installed>>,
 }
 
@@ -40,7 +41,7 @@ impl Plugins {
         self.files.iter().chain(self.uploads.values())
     }
 
-    /// Those that have the name, or have it as an alias.
+    /// Returns the plugins that have this name or alias.
     pub(super) fn called(&self, name: &str) -> impl Iterator<Item = &Installed> {
         self.called.get(name).into_iter().flatten()
     }
@@ -65,12 +66,14 @@ impl Plugins {
         }
     }
 
-    /// Take the files of another set, and what is wrong with them.
+    /// Replaces everything except the uploads with the contents of `other`, including its list of broken
+    /// files.
     pub(super) fn replace_files(&mut self, other: Self) {
         *self = Self { uploads: std::mem::take(&mut self.uploads), ..other };
     }
 
-    /// Notes a large component, and forgets what its file held before.
+    /// Registers a new or changed large component as not loaded, and drops the plugin or error that came from
+    /// the file's earlier contents.
     pub(super) fn add_large(&mut self, path: PathBuf, modified: SystemTime) {
         if self.large.insert(path.clone(), modified) != Some(modified) && !self.unloaded.contains(&path) {
             self.files.retain(|one| one.source.path() != Some(&path));

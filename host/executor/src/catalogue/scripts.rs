@@ -1,4 +1,5 @@
-//! Checks the scripts in manifests before anything runs: opening their plugin compiles them without running them.
+//! Checks the scripts in manifests before anything runs. Opening a script's plugin compiles the script
+//! without running it.
 
 use std::time::Duration;
 
@@ -12,10 +13,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::view::View;
 
-/// Time that all scripts of a manifest may take together, waiting for memory included: somebody waits for the answer.
+/// The total time for checking all scripts of a manifest, including waits for memory. It is short because a
+/// user is waiting for the result.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Bytes of memory that a script may take to be compiled, beside what its plugin starts with.
+/// The bytes of memory that compiling a script may take, in addition to its plugin's initial memory.
 const MEMORY: u64 = 64 << 20;
 
 pub(super) async fn check(
@@ -55,7 +57,7 @@ pub(super) async fn check(
     validated
 }
 
-/// Open the plugin and close it again. Returns why it did not open.
+/// Opens the plugin and closes it again. Returns the failure if the plugin did not open.
 async fn open(runtime: &Runtime, tenant: &str, plugin: &Plugin, parameters: Parameters) -> Option<Failure> {
     let memory = plugin.description().minimum_memory + MEMORY;
     let _memory =

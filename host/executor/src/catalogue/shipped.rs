@@ -14,11 +14,11 @@ use super::plugins::Plugins;
 /// Most components that are taken from folders; the rest are left out with an error that says so.
 const MAX_COMPONENTS: usize = 1000;
 
-/// Components of a folder with at least this many bytes are not loaded at start, but when somebody asks for them. They are
-/// interpreters, which take a tenth of a second to load and more than a minute to compile.
+/// A component in a folder with at least this many bytes is loaded on demand instead of at start. Such
+/// components are interpreters, which take a tenth of a second to load and more than a minute to compile.
 const LARGE_COMPONENT: u64 = 8 << 20;
 
-/// Where the plugins are that ship with a host.
+/// The locations of the plugins that ship with a host.
 #[derive(Debug, Clone, Default)]
 pub struct PluginFiles {
     /// Components that were named one by one. Each replaces the other plugins of its name.
@@ -95,7 +95,7 @@ pub(super) async fn load(
     plugins
 }
 
-/// When a large component was written; `None` for any other file.
+/// Returns the modification time of a large component, or `None` for any other file.
 pub(super) fn large_since(path: &Path) -> Option<SystemTime> {
     path.metadata().ok().filter(|about| about.len() >= LARGE_COMPONENT)?.modified().ok()
 }

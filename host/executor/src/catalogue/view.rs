@@ -1,4 +1,4 @@
-//! What one tenant sees of the catalogue, as the plan compiler asks for it.
+//! One tenant's view of the catalogue, in the form that the plan compiler needs.
 
 use std::sync::Arc;
 
@@ -11,26 +11,28 @@ use inquisitor_sources::s3::Keys;
 use super::entry::{Installed, Source};
 use super::plugins::Plugins;
 
-/// A snapshot of the plugins that somebody may name in a manifest. Cheap to clone.
+/// A snapshot of the plugins that a manifest may name. Cheap to clone.
 ///
-/// Of components with the same name and version, the nearest hides the others: the tenant's own upload comes first, then one
-/// that everybody has, then a built-in plugin, then a file of the host. A hidden one can still be named by its digest. If a manifest names no version,
-/// the newest wins, however near it is.
+/// If components have the same name and version, the one with the highest precedence hides the others. The
+/// order is: the tenant's own upload, an upload for all tenants, a built-in plugin, a file of the host. A
+/// hidden component can still be named by its digest. If a manifest names no version, the newest version wins
+/// regardless of precedence.
 ///
-/// There is one exception: if a plugin ships with the host, a manifest must name the version or digest to get an upload that
-/// everybody has. So only the operator decides what such a plugin means without a version.
+/// There is one exception. If a plugin ships with the host, a manifest gets an upload for all tenants only by
+/// naming its version or digest. So only the operator decides which component such a plugin's name refers to
+/// when no version is given.
 #[derive(Clone)]
 pub struct View {
     plugins: Arc<Plugins>,
     viewer: Viewer,
 }
 
-/// Who looks.
+/// Whose view this is.
 #[derive(Clone)]
 enum Viewer {
     /// Sees the uploads of every tenant.
     Everybody,
-    /// Sees its own uploads and those that everybody has.
+    /// A tenant, which sees its own uploads and the uploads for all tenants.
     Tenant(String),
 }
 
@@ -43,7 +45,7 @@ impl View {
         Self { plugins, viewer: Viewer::Everybody }
     }
 
-    /// The plugins in it, files first, uploads by digest.
+    /// Returns the plugins in this view: files first, then uploads in order of digest.
     pub fn installed(&self) -> impl Iterator<Item = &Installed> {
         self.plugins.all().filter(|installed| self.sees(&installed.source))
     }
@@ -64,7 +66,7 @@ impl View {
         if is_shipped && reference.selector == Selector::Newest {
             found.retain(|one| !matches!(one.source, Source::Uploaded { tenant: None, .. }));
         }
-        // Whoever names a digest means that component and no other.
+        // A digest selects exactly one component, even a hidden one.
         let by_digest = matches!(reference.selector, Selector::Digest(_));
         let is_hidden = |one: &Installed| {
             found.iter().any(|other| {
@@ -151,7 +153,8 @@ fn no_parameter(name: &String) -> ParameterProblem {
     ParameterProblem { pointer, message }
 }
 
-/// Makes a pointer into the parameters one into the object that holds them.
+/// Prefixes the problem's pointer with `/parameters`, so that it is relative to the object that holds the
+/// parameters.
 fn in_parameters(problem: ParameterProblem) -> ParameterProblem {
     ParameterProblem { pointer: format!("/parameters{}", problem.pointer), ..problem }
 }

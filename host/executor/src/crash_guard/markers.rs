@@ -12,14 +12,14 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 /// The length of every line. It divides the size of a page, so that a crash never tears a line.
 const LINE: usize = 128;
-/// Older markers are of work that nobody runs any more. In nanoseconds.
+/// The age above which a marker is assumed to belong to work that will not run again.
 const MAX_AGE: TimeSpan = TimeSpan::from_days(30);
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Marker {
     /// Hosts that crashed while the work ran, including this one if it crashes.
     pub(super) crashes: u32,
-    /// Whether no other suspect ran.
+    /// Whether the work ran without any other suspect running at the same time.
     pub(super) was_alone: bool,
 }
 
@@ -57,7 +57,8 @@ impl Markers {
         self.left.get(name).map(|(_, marker)| *marker).unwrap_or_default()
     }
 
-    /// Marks work as running, in place of the marker that was left. Returns its line.
+    /// Marks work as running, and replaces any marker that an earlier process left for it. Returns the
+    /// marker's line.
     pub(super) fn add(&mut self, name: &str, marker: Marker) -> usize {
         let line =
             self.left.remove(name).map(|(line, _)| line).or_else(|| self.free.pop()).unwrap_or(self.lines);

@@ -1,11 +1,12 @@
 //! Recognizes work that crashes the host, and gives it up after the second crash.
 //!
-//! Work leaves a marker on the disk while it runs. If an earlier process has left that marker, the host crashed during an earlier run, and
-//! the work is a suspect. Other work may have run beside it, so only a crash while a suspect ran alone proves anything. Suspects therefore
-//! run one at a time, taking turns by tenant.
+//! Work leaves a marker on the disk while it runs. If an earlier process has left that marker, the host
+//! crashed during an earlier run, and the work is a suspect. Other work may have run at the same time, so a
+//! crash proves a suspect guilty only if the suspect ran alone. Suspects therefore run one at a time, taking
+//! turns by tenant.
 //!
-//! No suspect waits for ever: after two seconds the next one begins too. That time doubles after each crash, so slow work is found as
-//! well.
+//! No suspect waits forever: after two seconds the next suspect starts too. That time doubles after each
+//! crash, so that work which is slow to crash is also identified.
 
 mod markers;
 
@@ -24,23 +25,23 @@ use self::markers::{Marker, Markers};
 const MAX_CRASHES: u32 = 2;
 /// How long a suspect runs alone after the first crash.
 const ALONE: Duration = Duration::from_secs(2);
-/// The time alone doubles so many times at most.
+/// The maximum number of times that a suspect's time to run alone is doubled.
 const MAX_DOUBLINGS: u32 = 10;
 
 /// Guards the work of one host.
 pub struct CrashGuard {
-    /// `None` if nobody restarts this host by itself.
+    /// `None` if this host is not restarted automatically.
     markers: Option<Arc<Mutex<Markers>>>,
     /// One slot, for the suspect that runs alone.
     alone: Shares,
-    /// Each suspect that runs has a clone.
+    /// Counts the running suspects: each holds a clone.
     suspects: Arc<()>,
 }
 
-/// Work that runs, until this is dropped.
+/// A guard that marks work as running until it is dropped.
 pub struct Guarded {
     _line: Option<Arc<Line>>,
-    /// For a suspect: what ends its time alone.
+    /// For a suspect: the timer task that ends its time to run alone, and its clone of the suspect counter.
     _suspect: Option<(AbortOnDropHandle<()>, Arc<()>)>,
 }
 
@@ -61,11 +62,11 @@ tracing::warn!(folder = %folder.display(), %error, "steps that end this host wil
         }
     }
 
-    /// Notes that a tenant's work of this name begins. `elsewhere` counts the other hosts that crashed on it. A suspect waits until it may run
-    /// alone.
+    /// Records that a tenant's work with this name begins. `elsewhere` is the number of other hosts that
+    /// crashed while running it. A suspect waits until it may run alone.
     ///
     /// # Errors
-    /// The number of hosts that crashed on it, if that is too many.
+    /// If too many hosts crashed while running the work. The error is their number.
     pub async fn begin(&self, tenant: &str, name: &[&str], elsewhere: u32) -> Result<Guarded, u32> {
         let Some(markers) = &self.markers else { return Ok(Guarded { _line: None, _suspect: None }) };
         let mut hash = Sha256::new();
@@ -75,7 +76,7 @@ tracing::warn!(folder = %folder.display(), %error, "steps that end this host wil
         }
         let name = hex::encode(&hash.finalize()[..16]);
         let here = markers.lock().left(&name);
-        // This host may be one of those that others count.
+        // Take the maximum and not the sum, because `elsewhere` may already include this host.
         let crashes = here.crashes.max(elsewhere);
         if elsewhere >= MAX_CRASHES || (here.was_alone && crashes >= MAX_CRASHES) {
             return Err(crashes);

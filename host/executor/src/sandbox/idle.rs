@@ -35,7 +35,7 @@ pub(super) struct Idle {
     /// The memory limit with which it was opened, in bytes.
     pub(super) memory: u64,
     pub(super) _shares: [Share; 2],
-    /// When the next round is very late.
+    /// The deadline for the next round. The session is closed at this time.
     pub(super) until: Instant,
 }
 
@@ -45,7 +45,7 @@ struct Kept {
 }
 
 impl IdleSessions {
-    /// Room for this many sessions.
+    /// Creates an empty set with room for `most` sessions.
     pub(super) fn new(most: usize) -> Arc<Self> {
         Arc::new(Self { sessions: Mutex::default(), most })
     }
@@ -55,10 +55,11 @@ impl IdleSessions {
         self.sessions().remove(owner).map(|kept| kept.idle)
     }
 
-    /// Keeps a session until its next round is very late. Closes it if there is no room.
+    /// Keeps a session until its deadline, `idle.until`. Closes the session at once if there is no room.
     pub(super) fn keep(self: &Arc<Self>, owner: Owner, idle: Idle) {
         let (all, expired, until) = (Arc::downgrade(self), owner.clone(), idle.until);
-        // Locked before the timer begins, or it could end before there is something to close.
+        // Take the lock before starting the timer. Otherwise the timer could fire before the session is
+        // inserted.
         let mut sessions = self.sessions();
         let closes = tokio::spawn(async move {
             tokio::time::sleep_until(until).await;
@@ -71,7 +72,8 @@ impl IdleSessions {
         }
     }
 
-    /// Closes a session unless it served the attempt just before this one. It would lack the state that another attempt left.
+    /// Closes the step's session unless it served the immediately preceding attempt. An older session would
+    /// lack the state that a later attempt saved.
     pub(super) fn close_if_stale(&self, owner: &Owner, attempt: u32) {
         let mut sessions = self.sessions();
         if sessions.get(owner).is_some_and(|kept| kept.idle.session.attempt().saturating_add(1) != attempt) {

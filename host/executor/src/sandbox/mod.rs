@@ -26,26 +26,27 @@ use crate::recording::{Taped, new_tape};
 use crate::request::{Call, Prepared};
 use crate::secrets::redact_report;
 
-/// Longest interval between two rounds, in nanoseconds, for which an instrument stays connected. Many devices serve one client
+/// Longest interval between two rounds for which an instrument stays connected. Many devices serve one client
 /// at a time; one that is observed seldom should be free for others meanwhile.
 pub const LONGEST_IDLE: TimeSpan = TimeSpan::MINUTE;
 
-/// A round may be this late, or one interval if that is longer, and still find its session open. Closing sooner would make a busy
-/// host connect again in every round. Waiting longer would keep a device from the host that the step has moved to.
+/// A round may be this late, or one interval if that is longer, and still find its session open. Closing
+/// sooner would make a busy host reconnect in every round. Waiting longer would block the device for another
+/// host that the step has moved to.
 const MAX_LATENESS: Duration = Duration::from_secs(10);
 
 /// The runtime, with what the host remembers from one call to the next.
 pub(crate) struct Sandbox {
     pub(crate) runtime: Runtime,
     pub(crate) crash_guard: CrashGuard,
-    /// KiB for what continuous inquiries keep between two rounds.
+    /// The memory budget, in KiB, for data that continuous inquiries keep between rounds.
     pub(crate) retained_memory: Shares,
     small_first: SmallFirst,
     idle: Arc<IdleSessions>,
     turns: Turns,
 }
 
-/// What a call leaves with its attempt, beside the report.
+/// The data that a call hands to its attempt in addition to the report.
 #[derive(Default)]
 pub(crate) struct Running {
     /// The call's memory. It is held until the readings are stored, because they occupy memory too.
@@ -73,7 +74,8 @@ impl Sandbox {
         }
     }
 
-    /// Waits until the attempt has its exclusive devices, and frees them of idle sessions. The turn must be held during the call.
+    /// Waits until the attempt has its exclusive devices, and closes other steps' idle sessions that use
+    /// them. The caller must hold the returned turn during the call.
     pub(crate) async fn turn(
         &self,
         attempt: &Attempt<'_>,
@@ -107,7 +109,8 @@ impl Sandbox {
         let tenant = &call.attempt.inquiry.bounds.tenant;
         let _files = self.runtime.files().wait(Some(tenant), prepared.request.files_at_most()).await;
         let limits = &prepared.request.limits;
-        // The call may run twice here. That does no harm if it reaches nothing outside the sandbox, or is repeated in every round anyway.
+        // A call that first runs with small limits may have to run a second time. That is harmless if the
+        // call reaches nothing outside the sandbox, or is repeated in every round anyway.
         let may_repeat =
             prepared.request.grants.is_empty() || (call.attempt.round > 0 && !call.attempt.step.at_most_once);
         let is_small = self.idle.memory(&owner(call.attempt)).is_some_and(|memory| memory < limits.memory);
@@ -156,7 +159,8 @@ impl Sandbox {
         let Call { host, attempt, .. } = *call;
         let tenant = &attempt.inquiry.bounds.tenant;
         running.memory = Some(self.runtime.memory().wait(Some(tenant), reserved_mib(&limits)).await);
-        // All rounds of a step have one name: if one round crashes a host, so will the next.
+        // All rounds of a step share one name in the crash guard, because if one round crashes a host, so
+        // will the next.
         let name = [attempt.inquiry.id.as_str(), attempt.step.name.as_str()];
         let _guarded = match self.crash_guard.begin(tenant, &name, attempt.crashes).await {
             Ok(guarded) => guarded,
@@ -172,7 +176,7 @@ impl Sandbox {
         let (plugin, parameters) = (plugin.clone(), prepared.step_parameters.clone());
         let rounds = kept_rounds(attempt);
         let mut open = self.idle.take(&owner(attempt));
-        // A session keeps the limits with which it was opened.
+        // A session keeps the limits that it was opened with, so close it if the memory limit has changed.
         if open.take_if(|idle| idle.memory != memory).is_some() {
             tokio::time::sleep(HANDOVER).await;
         }

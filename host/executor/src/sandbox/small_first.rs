@@ -27,20 +27,23 @@ impl Default for SmallFirst {
 }
 
 impl SmallFirst {
-    /// The limits of a first run with little memory. `None` if it would fail anyway, or if the call may not have more.
+    /// Returns the limits for a first run with little memory. Returns `None` if that run would fail anyway,
+    /// or if the call's own limit is no higher.
     pub(super) fn limits(&self, of: &PluginUse, minimum: u64, limits: &Limits) -> Option<Limits> {
         let is_possible = limits.memory > MEMORY && minimum <= MEMORY / 2 && self.0.lock().get(of).is_none();
         is_possible.then(|| limits.clone().within(MEMORY))
     }
 
-    /// Notes what a call with its full limit has needed.
+    /// Remembers that this use of a plugin needs more memory, if a call with its full limit exceeded the
+    /// small limit.
     pub(super) fn learn(&self, of: PluginUse, report: &Report) {
         if report.usage.peak_memory > MEMORY {
             self.0.lock().put(of, ());
         }
     }
 
-    /// Whether the call hit the limits of its first run, and may succeed with its own. `has_overflowed` is about its tape.
+    /// Returns whether the call hit the small limits of its first run, and so may succeed with its full
+    /// limits. `has_overflowed` is true if the call's tape overflowed.
     pub(super) fn wants_more(&self, of: &PluginUse, report: &Report, has_overflowed: bool) -> bool {
         let wants = has_overflowed
             || report.outgrew_memory

@@ -1,8 +1,8 @@
-//! One-way analysis of variance: do groups have one mean?
+//! One-way analysis of variance: tests whether groups have the same mean.
 //!
-//! Sums of squares are taken about the group means and the grand mean in two passes, after a common value has been
-//! subtracted, so that leading digits that all values share cost nothing: NIST's certified values are met to nine digits and
-//! more.
+//! Sums of squares are taken about the group means and the grand mean in two passes. A common value is
+//! subtracted first, so that leading digits which all values share cost no precision. The results match
+//! NIST's certified values to at least nine digits.
 
 use super::{NamedValues, TestFigures, checked};
 use crate::arithmetic::{self, Spread, Squared, count};

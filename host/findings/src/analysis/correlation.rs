@@ -5,10 +5,10 @@ use crate::arithmetic::{self, Spread, count};
 use crate::finding::{TestConclusion, TestRefusal, TestedValues};
 use crate::series::TooShort;
 
-/// Are two quantities linearly related? If normal quantities are not, t = r √((n − 2) / (1 − r²)) follows Student's t
-/// with n − 2 degrees of freedom. Surplus values of the longer side are ignored. `in_time` says that the pairs follow
-/// each other in time. Two such records may look related only because each depends on its own past; t is then reduced
-/// accordingly.
+/// Tests whether two quantities are linearly related. For normally distributed quantities that are unrelated,
+/// t = r √((n − 2) / (1 − r²)) follows Student's t with n − 2 degrees of freedom. Surplus values of the
+/// longer side are ignored. `in_time` is true if the pairs form a time series. Two time series may look
+/// related only because each is autocorrelated, and t is reduced to account for that.
 ///
 /// # Errors
 /// When there are fewer than three pairs, or one side does not vary.
@@ -33,7 +33,7 @@ pub fn pearson(x: &[f64], y: &[f64], in_time: bool, alpha: f64) -> Result<TestFi
         Ok(widened) => widened.unwrap_or((1.0, free)),
         Err(TooShort) => return Err(TestRefusal::Autocorrelated { of: TestedValues::Residuals }),
     };
-    // A perfect line has an infinite t; the largest number stands for it.
+    // A perfect line has an infinite t, which is represented by the largest finite number.
     let t = (r * (free / ((1.0 - r) * (1.0 + r))).sqrt() / widened).clamp(-f64::MAX, f64::MAX);
     let p = two_sided_t(t, df)?;
     Ok(TestFigures {

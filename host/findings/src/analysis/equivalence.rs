@@ -1,7 +1,8 @@
 //! Degrees of equivalence: how far each instrument lies from the consensus, or from a reference instrument.
 //!
-//! d ± U(d) with 95 % and E_n = |d| / U(d), at most 1 if the instrument agrees (M. G. Cox 2002, "The evaluation of key
-//! comparison data", Metrologia 39, 589–595; ISO 13528).
+//! The results are the difference d ± U(d) at 95 % coverage, and E_n = |d| / U(d). An instrument agrees if
+//! its E_n is at most 1 (M. G. Cox 2002, "The evaluation of key comparison data", Metrologia 39, 589–595; ISO
+//! 13528).
 
 use super::TestFigures;
 use crate::arbitration::Input;
@@ -9,11 +10,12 @@ use crate::coverage::Uncertainty;
 use crate::estimate::Estimated;
 use crate::finding::{Contribution, TestConclusion, TestRefusal};
 
-/// Compare the instruments of an estimate, or only those in `only`, with the estimate, or with the instrument
-/// `reference`.
+/// Compares each instrument of an estimate with the estimate, or with the instrument `reference` if one is
+/// given. If `only` is not empty, only the instruments in it are compared.
 ///
 /// # Errors
-/// When fewer than two instruments measured the quantity, `reference` did not, or one of them states no accuracy.
+/// When fewer than two instruments measured the quantity, `reference` did not measure it, or an instrument
+/// states no accuracy.
 pub(super) fn compare(
     estimated: &Estimated,
     reference: Option<&str>,

@@ -4,11 +4,12 @@ use super::{NamedValues, TestFigures, critical_t};
 use crate::arithmetic::{self, Spread, count};
 use crate::finding::{TestConclusion, TestRefusal};
 
-/// Compare the means of one or more groups. Each has a confidence interval of level 1 − alpha after Student; the largest
-/// difference has one after Welch, widened by Bonferroni for having been chosen among all pairs.
+/// Compares the means of one or more groups. Each mean gets a Student confidence interval of level 1 − alpha.
+/// The largest difference gets a Welch interval, with a Bonferroni correction because it was chosen among all
+/// pairs.
 ///
 /// # Errors
-/// When there is no group, or one has fewer than two values.
+/// When there is no group, or a group has fewer than two values.
 pub fn compare(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRefusal> {
     if groups.is_empty() {
         return Err(TestRefusal::NoGroups);

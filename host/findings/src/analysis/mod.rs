@@ -1,8 +1,9 @@
-//! Statistical tests of the analysis section, over the readings that are left.
+//! The statistical tests of the manifest's analysis section, run on the readings that were not excluded.
 //!
-//! Each test is a pure function from numbers to figures, in a module of its own. This module finds the numbers: which
-//! quantity, which instruments, which pairs. If a test cannot be run, it is refused with the reason. This never changes
-//! the verdict, because tests are an extra, not what the inquiry asserts.
+//! Each test is a pure function from numbers to figures, in a module of its own. This module selects the
+//! numbers: the quantity, the instruments and the pairs. A test that cannot be run is refused with a reason.
+//! That never changes the verdict, because tests are supplementary and are not part of what the inquiry
+//! asserts.
 
 pub mod anova;
 pub mod correlation;
@@ -31,7 +32,7 @@ use crate::table::Table;
 /// Significance level if a test names none.
 pub const DEFAULT_ALPHA: f64 = 0.05;
 
-/// Groups that a test compares. Pairs of them are compared too.
+/// The maximum number of groups in a test. There is a limit because all pairs of groups are compared too.
 pub const MAX_GROUPS: usize = 1000;
 
 /// The figures of a test by their usual names, and the result.
@@ -142,7 +143,7 @@ fn t_test(
     }
 }
 
-/// The test's name, as manifests spell it.
+/// Returns the test's name as it is written in manifests.
 pub fn name(test: TestKind) -> &'static str {
     match test {
         TestKind::MeanComparison => "mean_comparison",
@@ -154,7 +155,8 @@ pub fn name(test: TestKind) -> &'static str {
     }
 }
 
-/// Every parameter of a test that is unknown or of the wrong type; pointers lead into the test's object.
+/// Returns a problem for each parameter of a test that is unknown or has the wrong type. The pointers are
+/// relative to the test's object.
 pub fn check_parameters(test: &StatisticalTest) -> Vec<ParameterProblem> {
     TestParameters::problems(name(test.test), &test.parameters, known(test.test))
         .into_iter()
@@ -208,9 +210,9 @@ fn standard_error(values: &[f64], in_time: bool, of: TestedValues) -> Result<Unc
     }
 }
 
-/// The standard error of a slope, divided by the one for independent residuals, and its degrees of freedom; `None` if
-/// the residuals are independent. With xᵢ and the residuals eᵢ over time, it rests on the long-run variance of
-/// (xᵢ − x̄) eᵢ.
+/// Returns the factor by which autocorrelation widens the standard error of a slope, and the degrees of
+/// freedom. Returns `None` if the residuals are independent. For xᵢ and residuals eᵢ in order of time, the
+/// factor is based on the long-run variance of (xᵢ − x̄) eᵢ.
 fn slope_error(x: &[f64], residuals: &[f64], in_time: bool) -> Result<Option<(f64, f64)>, TooShort> {
     let n = residuals.len();
     let rest = series::long_run(residuals, in_time)?;
@@ -226,7 +228,7 @@ fn slope_error(x: &[f64], residuals: &[f64], in_time: bool) -> Result<Option<(f6
     Ok(Some((ratio.max(1.0), scores.degrees_of_freedom.min(arithmetic::count(n - 2)))))
 }
 
-/// Two-sided probability of a t as far from zero or farther.
+/// Returns the two-sided p-value: the probability of a t at least this far from zero.
 fn two_sided_t(t: f64, degrees_of_freedom: f64) -> Result<f64, TestRefusal> {
     Ok(2.0 * student::tail(t.abs(), checked(degrees_of_freedom)?))
 }

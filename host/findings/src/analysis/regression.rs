@@ -56,7 +56,7 @@ pub fn line(
     let (widened, df) = widened.unwrap_or((1.0, free));
     let slope_error = widened * (variance / sx.squares).sqrt();
     let intercept_error = widened * (variance * (1.0 / count(n) + sx.mean * sx.mean / sx.squares)).sqrt();
-    // A line without residuals has an infinite t; the largest number stands for it.
+    // A line without residuals has an infinite t, which is represented by the largest finite number.
     let t = if slope == 0.0 { 0.0 } else { (slope / slope_error).clamp(-f64::MAX, f64::MAX) };
     let p = two_sided_t(t, df)?;
     Ok(TestFigures {

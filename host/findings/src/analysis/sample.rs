@@ -1,8 +1,9 @@
-//! Which numbers enter a test.
+//! Selects the numbers that enter a test.
 //!
-//! Values are those of the readings that are left, in the quantity's unit, in the order of steps and positions. If both
-//! sides have at least two times, pairs are formed moment by moment (module `groups`), with each side's mean at the
-//! moment. Otherwise they are formed by position, and both sides must have equally many values.
+//! The values come from the readings that were not excluded, in the quantity's unit, ordered by step and
+//! position. If both sides have at least two timestamps, pairs are formed for each moment (see the module
+//! `groups`) from each side's mean at that moment. Otherwise pairs are formed by position, and both sides
+//! must have the same number of values.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,8 @@ use crate::finding::{Regressor, TestRefusal};
 use crate::groups::{Group, Moments, by_instrument, mean_time, mean_value, of_quantity};
 use crate::table::{Row, Table};
 
-/// The quantity of a test: the one named, else the only one, else that of the belief.
+/// Returns the quantity of a test: the named quantity if there is one, else the only quantity with readings,
+/// else the belief's quantity.
 pub(super) fn quantity(
     plan: &Plan,
     table: &Table<'_>,
@@ -108,7 +110,8 @@ impl<'t, 'a> Samples<'t, 'a> {
         }
     }
 
-    /// The pairs of a correlation: two instruments, or one with another of its quantities.
+    /// Returns the pairs for a correlation: either from two instruments, or from one instrument's readings of
+    /// this quantity and of the quantity `with`.
     pub(super) fn correlated(&self, with: Option<&str>) -> Result<(Vec<f64>, Vec<f64>), TestRefusal> {
         let Some(with) = with else {
             let [a, b] = self.groups.as_slice() else {
@@ -242,7 +245,8 @@ fn pair(table: &Table<'_>, a: &Group, b: &Group) -> Result<(Vec<f64>, Vec<f64>),
     Ok((x, y))
 }
 
-/// Pairs of two instruments: their means at the moments that both have.
+/// Pairs the readings of two instruments. Each pair holds their means at a moment at which both have
+/// readings.
 fn by_moment(table: &Table<'_>, a: &Group, b: &Group) -> (Vec<f64>, Vec<f64>) {
     let moments = Moments::of(table, &[a.clone(), b.clone()]);
     let (mut x, mut y) = (Vec::new(), Vec::new());
@@ -265,8 +269,9 @@ fn by_moment(table: &Table<'_>, a: &Group, b: &Group) -> (Vec<f64>, Vec<f64>) {
     (x, y)
 }
 
-/// Pairs of two quantities of one instrument: each reading of `a` with the nearest one of `b`, at most half of `b`'s
-/// interval away. Each reading of `b` is used once, with the nearest one of `a`.
+/// Pairs two quantities of one instrument. Each reading of `a` is matched with the nearest reading of `b`
+/// that is at most half of `b`'s interval away. Each reading of `b` is used only once, with the nearest
+/// reading of `a`.
 fn by_time(table: &Table<'_>, a: &Group, b: &Group) -> (Vec<f64>, Vec<f64>) {
     let tolerance = b.interval(table).unwrap_or(TimeSpan::ZERO) / 2;
     let mut nearest: BTreeMap<Row, (TimeSpan, Row)> = BTreeMap::new();

@@ -1,8 +1,8 @@
 //! Student's and Welch's t-tests.
 //!
-//! W. S. Gosset ("Student") 1908, Biometrika 6, 1–25; B. L. Welch 1947, Biometrika 34, 28–35, with the degrees of
-//! freedom of Welch and Satterthwaite. All p-values are two-sided. Readings that are correlated in time count for fewer
-//! ([`crate::series`]).
+//! W. S. Gosset ("Student") 1908, Biometrika 6, 1–25; B. L. Welch 1947, Biometrika 34, 28–35, with the
+//! degrees of freedom of Welch and Satterthwaite. All p-values are two-sided. Autocorrelated readings count
+//! as a smaller number of independent readings ([`crate::series`]).
 
 use super::{NamedValues, TestFigures, critical_t, standard_error, two_sided_t};
 use crate::arithmetic::{self, Squared, count};
@@ -27,8 +27,8 @@ pub fn one_sample(group: &NamedValues, mu: f64, alpha: f64) -> Result<TestFigure
     })
 }
 
-/// Do two independent groups differ in their means by other than `mu`? Welch's test, or Student's if the variances are
-/// taken as equal.
+/// Tests whether the difference between the means of two independent groups differs from `mu`. Uses Welch's
+/// test, or Student's test if the variances are assumed to be equal.
 ///
 /// # Errors
 /// When a group has fewer than two values, or all values of both are equal.
@@ -61,10 +61,10 @@ pub fn two_samples(
     })
 }
 
-/// Do pairs differ on average by other than `mu`?
+/// Tests whether the mean difference of the pairs differs from `mu`.
 ///
 /// # Errors
-/// When there are fewer than two pairs, or all differ by the same.
+/// When there are fewer than two pairs, or all pairs have the same difference.
 pub fn paired(a: &[f64], b: &[f64], in_time: bool, mu: f64, alpha: f64) -> Result<TestFigures, TestRefusal> {
     let values: Vec<f64> = a.iter().zip(b).map(|(a, b)| a - b).collect();
     let error = standard_error(&values, in_time, TestedValues::Pairs)?;

@@ -1,9 +1,10 @@
-//! Brooks and Iyengar's hybrid of approximate agreement and fusion.
+//! The Brooks–Iyengar algorithm, a hybrid of approximate agreement and sensor fusion.
 //!
-//! R. R. Brooks and S. S. Iyengar 1996, "Robust distributed computing and sensing algorithm", IEEE Computer 29(6), 53–60.
-//! Each input is the interval value ± 2u. Of the regions that at least n − f intervals cover, the estimate is the mean of
-//! the middles, each weighed by the number of intervals that cover it; the interval runs from the lowest to the highest
-//! such region. Needs n ≥ 3f + 1. The uncertainty is that of the module `intervals`.
+//! R. R. Brooks and S. S. Iyengar 1996, "Robust distributed computing and sensing algorithm", IEEE Computer
+//! 29(6), 53–60. Each input is the interval value ± 2u. The algorithm takes the regions that at least n − f
+//! intervals cover. The estimate is the mean of their midpoints, each weighted by the number of intervals
+//! that cover the region. The resulting interval runs from the lowest to the highest such region. The
+//! algorithm needs n ≥ 3f + 1. The module `intervals` computes the uncertainty.
 
 use inquisitor_manifest::spec::Method;
 
@@ -11,10 +12,10 @@ use super::intervals::{self, Region};
 use super::{Combined, Input, Refusal};
 use crate::arithmetic::{self, count, midpoint};
 
-/// Combine the inputs, of which at most `f` are wrong.
+/// Combines the inputs, of which at most `f` are wrong.
 ///
 /// # Errors
-/// When there is none, one has no uncertainty, or no point lies in n − f of the intervals.
+/// When there are no inputs, an input has no uncertainty, or no point lies in n − f of the intervals.
 pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
     let n = inputs.len();
     if n == 0 {
@@ -47,8 +48,8 @@ pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
     })
 }
 
-/// The regions that at least `needed` intervals cover. Single points are returned only if no stretch is covered by that
-/// many.
+/// Returns the regions that at least `needed` intervals cover. Single points are returned only if no region
+/// of nonzero width qualifies.
 fn agreed(intervals: &[(f64, f64)], needed: usize) -> Vec<Region> {
     let all = intervals::regions(intervals);
     let of = |points: bool| -> Vec<Region> {

@@ -12,22 +12,22 @@ use super::median::robust_scatter;
 use super::{Combined, Input, Refusal, at_least, normalized, propagated, weighted};
 use crate::arithmetic;
 
-/// Bend of ψ in units of the scale.
+/// The tuning constant k, at which ψ stops growing, in units of the scale.
 pub const K: f64 = 1.345;
 
-/// Iterations after which the estimate is taken as it is. Each one shrinks the error at least by the share of
-/// inputs beyond the bend, which is below one half, so that far fewer are needed.
+/// The maximum number of iterations. Far fewer are needed in practice: each iteration multiplies the error by
+/// at most the share of inputs beyond k, which is below one half.
 const MAX_ITERATIONS: usize = 200;
 
-/// Combine two or more inputs.
+/// Combines two or more inputs.
 ///
 /// # Errors
-/// When nothing tells how sure they are.
+/// If no uncertainty can be derived from the inputs.
 pub fn combine(inputs: &[Input]) -> Result<Combined, Refusal> {
     combine_with(inputs, K)
 }
 
-/// [`combine()`] with another bend `k`, above zero.
+/// Like [`combine()`], but with another tuning constant `k`, which must be above zero.
 ///
 /// # Errors
 /// As for [`combine()`].

@@ -5,7 +5,8 @@ use inquisitor_manifest::spec::Method;
 use super::{INTERVAL_COVERAGE, Input, Refusal, propagated, scattered, weighted};
 use crate::coverage::{Uncertainty, factor};
 
-/// A maximal stretch of the line that the same number of intervals covers; a point where `lower == upper`.
+/// A maximal part of the number line that is covered by the same number of intervals. It is a single point if
+/// `lower == upper`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Region {
     pub(super) lower: f64,
@@ -41,8 +42,9 @@ pub(super) fn uncertainty(inputs: &[Input], weights: &[f64], (lower, upper): (f6
     own.wider(scattered(&inputs, &weights, weighted(&inputs, &weights)))
 }
 
-/// The regions in ascending order, each with the number of intervals that cover it: a point at each end of an interval,
-/// and a stretch between neighbouring ends. Takes O(n log n).
+/// Returns the regions in ascending order, each with the number of intervals that cover it. Each end of an
+/// interval is a point region, and there is one more region between each two neighbouring ends. Takes O(n log
+/// n).
 pub(super) fn regions(intervals: &[(f64, f64)]) -> Vec<Region> {
     let mut lowers: Vec<f64> = intervals.iter().map(|interval| interval.0).collect();
     let mut uppers: Vec<f64> = intervals.iter().map(|interval| interval.1).collect();

@@ -13,10 +13,10 @@ use inquisitor_manifest::spec::Method;
 use super::{Combined, Input, Refusal, intervals};
 use crate::arithmetic::{count, midpoint};
 
-/// Combine the inputs, of which at most `f` are wrong.
+/// Combines the inputs, of which at most `f` are wrong.
 ///
 /// # Errors
-/// When there is none, one has no uncertainty, or no point lies in n − f of the intervals.
+/// When there are no inputs, an input has no uncertainty, or no point lies in n − f of the intervals.
 pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
     let n = inputs.len();
     if n == 0 {
@@ -38,8 +38,8 @@ pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
     })
 }
 
-/// The smallest interval that holds every point covered by at least n − f of the closed intervals (at least by one);
-/// `None` if there is no such point.
+/// Returns the smallest interval that holds every point which at least n − f of the closed intervals cover.
+/// The required number is never less than one. Returns `None` if there is no such point.
 pub fn intersect(intervals: &[(f64, f64)], f: usize) -> Option<(f64, f64)> {
     let needed = intervals.len().saturating_sub(f).max(1);
     let regions = intervals::regions(intervals);
@@ -60,7 +60,7 @@ mod tests {
         // 10 ± 2, 12 ± 1 and a third that agrees with neither.
         assert_eq!(intersect(&[(8.0, 12.0), (11.0, 13.0), (14.0, 15.0)], 1), Some((11.0, 12.0)));
         assert_eq!(intersect(&[(8.0, 12.0), (11.0, 13.0), (14.0, 15.0)], 0), None);
-        // Two regions of two: the result holds both.
+        // Two separate regions are each covered by two intervals, and the result holds both.
         assert_eq!(intersect(&[(8.0, 9.0), (8.0, 12.0), (10.0, 12.0)], 1), Some((8.0, 12.0)));
     }
 

@@ -1,20 +1,21 @@
-//! Median: as many instruments above as below.
+//! The median of the instruments' values.
 //!
-//! With n ≥ 2f + 1 inputs, the median lies between two honest values, whatever the f others say.
+//! With n ≥ 2f + 1 inputs, the median lies between two honest values, whatever the f others report.
 //!
-//! Uncertainty: the wider of
-//! - the propagated one of a mean, widened by √(π/2) for the median's lower efficiency with normal errors (two inputs have
-//!   their mean as median, and need no widening);
-//! - the scatter about it with n − 1 degrees of freedom, from the robust deviation (`robust_scatter`).
+//! The uncertainty is the wider of these two:
+//! - The propagated uncertainty of a mean, widened by √(π/2) because the median is less efficient for normal
+//!   errors. The median of two inputs is their mean, and needs no widening.
+//! - The scatter about the median with n − 1 degrees of freedom, from the robust deviation
+//!   (`robust_scatter`).
 
 use super::{Combined, Input, Refusal, at_least, equal, propagated};
 use crate::arithmetic::{self, MEAN_DEVIATION_TO_SD, Spread, count};
 use crate::coverage::Uncertainty;
 
-/// Combine two or more inputs.
+/// Combines two or more inputs.
 ///
 /// # Errors
-/// When nothing tells how sure they are.
+/// If no uncertainty can be derived from the inputs.
 pub fn combine(inputs: &[Input]) -> Result<Combined, Refusal> {
     let n = inputs.len();
     let mut sorted: Vec<f64> = inputs.iter().map(|input| input.value).collect();
@@ -31,10 +32,11 @@ pub fn combine(inputs: &[Input]) -> Result<Combined, Refusal> {
     })
 }
 
-/// Standard uncertainty of a robust centre from the distances of two or more values to it. This is the robust deviation
-/// over √n, widened by `efficiency`, and by 1 + 3/n because a median of few deviations is often too small. Among fewer
-/// than five values no outlier can be recognised, so their standard deviation over √n is taken. Simulated for normal
-/// values, the interval of 95 % then covers 94 to 97 %.
+/// Returns the standard uncertainty of a robust centre, from the distances of two or more values to it. The
+/// result is the robust deviation divided by √n. It is widened by `efficiency`, and by 1 + 3/n because the
+/// median of a few deviations is often too small. With fewer than five values no outlier can be recognised,
+/// so their standard deviation divided by √n is used. In simulations with normal values, the resulting 95 %
+/// interval has a coverage of 94 to 97 %.
 pub(super) fn robust_scatter(values: &[f64], center: f64, efficiency: f64) -> Uncertainty {
     let n = count(values.len());
     let deviation = if values.len() < 5 {
@@ -45,7 +47,8 @@ pub(super) fn robust_scatter(values: &[f64], center: f64, efficiency: f64) -> Un
     Uncertainty { standard: deviation / n.sqrt(), degrees_of_freedom: n - 1.0 }
 }
 
-/// The middle value, or the middle two, carry the estimate; instruments with equal values share.
+/// Returns each input's weight in the median. The middle value, or the middle two, get all the weight.
+/// Instruments with equal values share it.
 fn shares(inputs: &[Input], sorted: &[f64]) -> Vec<f64> {
     let middle = [sorted[(sorted.len() - 1) / 2], sorted[sorted.len() / 2]];
     let mut weights = vec![0.0; inputs.len()];

@@ -1,25 +1,28 @@
-//! Arbitration: one estimate from what several instruments say.
+//! Arbitration: combines the values of several instruments into one estimate.
 //!
-//! Every method is a pure function from [`Input`]s, one for each instrument, to a [`Combined`] or a [`Refusal`]. None
-//! looks at names, times or units. The result does not depend on the order of the inputs, moves with them when a
-//! constant is added, and scales with them.
+//! Every method is a pure function from [`Input`]s, one for each instrument, to a [`Combined`] or a
+//! [`Refusal`]. No method looks at names, times or units. The result does not depend on the order of the
+//! inputs. Shifting or scaling all inputs shifts or scales the result in the same way.
 //!
 //! # Faulty instruments
-//! `max_faulty`, f, is how many of the listed instruments may be silent, excluded or wrong. If s of them are silent or
-//! excluded, the result must still tolerate f − s that report anything at all ([`Quorum`]).
+//! `max_faulty`, f, is how many of the listed instruments may be silent, excluded or wrong. If s of them are
+//! silent or excluded, the result must still tolerate f − s instruments that report arbitrary values
+//! ([`Quorum`]).
 //!
-//! The methods that weigh by uncertainty set aside up to that many instruments, one after the other, as long as one
-//! does not agree with the rest. What is left is the largest consistent subset (M. G. Cox 2007, "The evaluation of key
-//! comparison data: determining the largest consistent subset", Metrologia 44, 187–200). If no instrument states an
-//! accuracy, scatter alone does not tell which one is wrong. The median then replaces these methods.
+//! The methods that weight by uncertainty set aside up to f − s instruments, one after the other, for as long
+//! as an instrument disagrees with the rest. The remaining instruments are the largest consistent subset (M.
+//! G. Cox 2007, "The evaluation of key comparison data: determining the largest consistent subset",
+//! Metrologia 44, 187–200). If no instrument states an accuracy, scatter alone cannot show which one is
+//! wrong. The median then replaces these methods.
 //!
-//! The results of the median and of Marzullo (n ≥ 2f + 1) and of Brooks–Iyengar (n ≥ 3f + 1) lie within the range of
-//! honest instruments, whatever the others say.
+//! The results of the median and of Marzullo (n ≥ 2f + 1) and of Brooks–Iyengar (n ≥ 3f + 1) lie within the
+//! range of honest instruments, whatever the others report.
 //!
 //! # Uncertainty
-//! The uncertainty is at least the propagated one of the instruments, and at least what their scatter implies. If all
-//! state an accuracy and agree, however, the interval is never wider than the widest of theirs. Errors that instruments
-//! share do not average out, and are added at the end (GUM 5.2.2).
+//! The uncertainty is at least the propagated uncertainty of the instruments, and at least the uncertainty
+//! that their scatter implies. However, if all instruments state an accuracy and agree, the interval is never
+//! wider than the widest of their own intervals. Errors that instruments share do not average out, and are
+//! added at the end (GUM 5.2.2).
 
 pub mod brooks_iyengar;
 pub mod heterogeneity;
@@ -38,7 +41,7 @@ use crate::arithmetic::{self, Squared, count};
 use crate::coverage::Uncertainty;
 use crate::finding::{Heterogeneity, Refusal, TauSquaredBy, TooFewInstruments};
 
-/// What one instrument says.
+/// The value and uncertainty that one instrument contributes.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Input {
     /// Its value; finite.
@@ -47,9 +50,11 @@ pub struct Input {
     pub uncertainty: Option<Uncertainty>,
     /// Whether `uncertainty` covers systematic errors, and not only the scatter of readings.
     pub states_accuracy: bool,
-    /// The reference whose error it shares with others that name it, and the standard uncertainty of that error.
+    /// The calibration reference and the standard uncertainty of its error. All inputs with the same
+    /// reference share that error.
     pub shared: Option<(u32, f64)>,
-    /// How far it trusts itself, 0 to 1. Only the weighted mean uses this, if uncertainties are missing.
+    /// The instrument's confidence in its value, from 0 to 1. Only the weighted mean uses it, and only if
+    /// uncertainties are missing.
     pub confidence: f64,
 }
 
@@ -65,7 +70,7 @@ impl Input {
         }
     }
 
-    /// A value and nothing else.
+    /// Creates an input that has a value but no uncertainty.
     pub fn bare(value: f64) -> Self {
         Self { value, uncertainty: None, states_accuracy: false, shared: None, confidence: 1.0 }
     }
@@ -83,7 +88,7 @@ pub struct Combined {
     pub value: f64,
     /// Its uncertainty.
     pub uncertainty: Uncertainty,
-    /// The interval of a method that gives one in its own right.
+    /// The interval, for methods that compute one directly.
     pub interval: Option<(f64, f64)>,
     /// Share of each input in the estimate, in the order of the inputs; they sum to 1.
     pub weights: Vec<f64>,
@@ -125,8 +130,8 @@ pub struct Quorum {
 }
 
 impl Quorum {
-    /// A single instrument cannot be outvoted, so its value is taken as it is. Whether that proves anything is for
-    /// `too_few` to say.
+    /// Creates a quorum. A single instrument cannot be outvoted, so `max_faulty` is set to 0 and its value is
+    /// used as it is. `too_few` decides whether such a value proves anything.
     pub fn new(listed: usize, max_faulty: u32) -> Self {
         Self { listed, max_faulty: if listed > 1 { max_faulty } else { 0 } }
     }
@@ -136,11 +141,11 @@ impl Quorum {
         self.listed.saturating_sub(self.max_faulty as usize)
     }
 
-    /// How many of `left` instruments may still be wrong.
+    /// Returns how many of the `left` remaining instruments may still be wrong. If `max_faulty` is 0, no
+    /// fault tolerance was promised, so missing instruments are not an error and the rest are combined.
     ///
     /// # Errors
-    /// When the method needs more instruments than are listed, or more are missing than may be faulty. If none may be
-    /// faulty, nothing was promised, and the rest is combined.
+    /// When the method needs more instruments than are listed, or more are missing than may be faulty.
     fn liars(self, method: Method, left: usize) -> Result<usize, Refusal> {
         let f = self.max_faulty as usize;
         if f == 0 {
@@ -159,7 +164,8 @@ impl Quorum {
     }
 }
 
-/// Why a consensus of so many instruments proves nothing; `None` if it can outvote `max_faulty` of them.
+/// Returns the reason why `listed` instruments are too few for a consensus, or `None` if they can outvote
+/// `max_faulty` faulty ones.
 pub(crate) fn too_few(arbitration: &Arbitration, quantity: &str, listed: usize) -> Option<TooFewInstruments> {
     let Arbitration { method, max_faulty, .. } = arbitration;
     let needed = method.instruments_needed(*max_faulty);
@@ -174,11 +180,12 @@ pub(crate) fn too_few(arbitration: &Arbitration, quantity: &str, listed: usize) 
     })
 }
 
-/// Coverage factor of the intervals that Marzullo and Brooks–Iyengar intersect. For normal errors, value ± 2u holds the
-/// true value with some 95 %. This is taken to mean "an honest instrument's interval contains it".
+/// The coverage factor of the intervals that Marzullo and Brooks–Iyengar intersect. For normal errors, value
+/// ± 2u contains the true value with a probability of about 95 %. These methods assume that an honest
+/// instrument's interval always contains it.
 pub const INTERVAL_COVERAGE: f64 = 2.0;
 
-/// The method's name, as manifests spell it.
+/// Returns the method's name as it is written in manifests.
 pub fn method_name(method: Method) -> &'static str {
     match method {
         Method::MandelPaule => "mandel_paule",
@@ -224,14 +231,15 @@ pub fn combine(method: Method, inputs: &[Input], quorum: Quorum) -> Result<Combi
     if finite { Ok(combined) } else { Err(Refusal::OutOfRange) }
 }
 
-/// The method that really combines these inputs if a plan asks for `method`.
+/// Returns the method that is actually used for these inputs when a plan asks for `method`.
 pub fn method_for(method: Method, inputs: &[Input], quorum: Quorum) -> Method {
     let weighs = matches!(method, Method::MandelPaule | Method::WeightedMean | Method::DersimonianLaird);
     let knows_accuracy = inputs.iter().any(|input| input.states_accuracy);
     if weighs && quorum.max_faulty > 0 && !knows_accuracy { Method::Median } else { method }
 }
 
-/// How well the inputs agree. If the method's weights use a variance between instruments, τ² is that one.
+/// Returns how well the inputs agree. If the method's weights use a variance between instruments, that
+/// variance is reported as τ².
 pub(crate) fn agreement(
     method: Method,
     inputs: &[Input],
@@ -255,8 +263,8 @@ pub(crate) fn agreement(
     Some(Heterogeneity { tau_squared, tau_squared_by_detail: Some(by), ..all })
 }
 
-/// An instrument that states no accuracy may have any systematic error. Beside others that state theirs, it counts as
-/// no better than the worst of them.
+/// Widens the uncertainty of each instrument that states no accuracy, because it may have any systematic
+/// error. If other instruments state an accuracy, it counts as no better than the worst of them.
 fn with_unknown_accuracy(inputs: &[Input]) -> Vec<Input> {
     let stated = inputs.iter().filter(|input| input.states_accuracy).filter_map(Input::weighing);
     let widest = stated.fold(0.0, f64::max);
@@ -281,8 +289,9 @@ fn consistent(method: Method, inputs: &[Input], liars: usize) -> Result<Combined
         let mean = weighted_mean::combine(&left)?;
         let scores: Vec<f64> = differences(&left, &mean).iter().map(Difference::score).collect();
         let worst = scores.iter().copied().fold(0.0, f64::max);
-        // Instruments that are equally far off go together: two dead sensors may show the same number. If they are more
-        // than may be wrong, nothing tells which ones are, and all stay.
+        // Instruments that are equally far off are removed together, because two dead sensors may show the
+        // same number. If that would remove more instruments than may be wrong, there is no way to choose
+        // among them, and all stay.
         let is_worst = |score: f64| score == worst || worst - score <= 1e-9 * worst;
         let are_worst = scores.iter().filter(|score| is_worst(**score)).count();
         if worst <= 1.0 || inputs.len() - honest.len() + are_worst > liars {
@@ -298,8 +307,8 @@ fn consistent(method: Method, inputs: &[Input], liars: usize) -> Result<Combined
         _ => random_effects::mandel_paule(&left)?,
     };
     if left.len() < inputs.len() {
-        // The rest was chosen for its agreement, so its scatter is too small. Each instrument's own interval is a lower
-        // bound.
+        // The remaining instruments were selected because they agree, so their scatter understates the
+        // uncertainty. Use each instrument's own interval as a lower bound.
         let own = left.iter().filter_map(|input| input.uncertainty);
         combined.uncertainty = own.fold(combined.uncertainty, Uncertainty::wider);
     }
@@ -368,7 +377,8 @@ pub fn differences(inputs: &[Input], combined: &Combined) -> Vec<Difference> {
         .collect()
 }
 
-/// The uncertainty of Σ wᵢ xᵢ from the inputs' own uncertainties and the errors that they share, however far apart they are.
+/// Returns the uncertainty of Σ wᵢ xᵢ from the inputs' own uncertainties and their shared errors. The scatter
+/// between the inputs is ignored.
 pub(crate) fn as_stated(inputs: &[Input], weights: &[f64]) -> Uncertainty {
     propagated(inputs, weights).unwrap_or(Uncertainty::NONE).and(Uncertainty::known(shared(inputs, weights)))
 }
@@ -378,7 +388,7 @@ fn shared(inputs: &[Input], weights: &[f64]) -> f64 {
     arithmetic::sum(shared_by_reference(inputs, weights).values().map(|part| part * part)).sqrt()
 }
 
-/// The same for each reference.
+/// Returns the shared part of the standard uncertainty of Σ wᵢ xᵢ, separately for each reference.
 pub(crate) fn shared_by_reference(inputs: &[Input], weights: &[f64]) -> BTreeMap<u32, f64> {
     let mut parts = BTreeMap::new();
     for (input, weight) in inputs.iter().zip(weights) {
@@ -444,8 +454,8 @@ fn equal(n: usize) -> Vec<f64> {
     vec![1.0 / count(n); n]
 }
 
-/// Σ wᵢ xᵢ, calculated from the smallest value on so that a common offset costs no digits, and kept within the range of
-/// the inputs.
+/// Returns Σ wᵢ xᵢ, clamped to the range of the inputs. The sum is calculated relative to the smallest value,
+/// so that a common offset costs no precision.
 fn weighted(inputs: &[Input], weights: &[f64]) -> f64 {
     let Some(origin) = inputs.iter().map(|input| input.value).min_by(f64::total_cmp) else {
         return f64::NAN;

@@ -1,4 +1,4 @@
-//! What holds of every method, whatever the inputs.
+//! Properties that every method has for all inputs.
 
 use inquisitor_manifest::spec::Method;
 use proptest::prelude::*;
@@ -24,7 +24,7 @@ fn made((value, standard, confidence): (f64, Option<f64>, f64)) -> Input {
     Input { confidence, ..standard.map_or(Input::bare(value), |u| Input::stated(value, u)) }
 }
 
-/// All inputs, of which f may be wrong.
+/// Combines all inputs, of which f may be wrong.
 fn combine_all(method: Method, inputs: &[Input], f: u32) -> Result<Combined, Refusal> {
     combine(method, inputs, Quorum { listed: inputs.len(), max_faulty: f })
 }
@@ -164,7 +164,8 @@ proptest! {
             let combined = combine_all(method, &inputs, f).unwrap();
             let (low, high) = combined.interval.unwrap();
             prop_assert!(low <= 1e-12 && high >= -1e-12, "{method:?}: [{low}, {high}] lost the truth");
-            // Each end lies within an honest interval, so the result within their hull.
+            // Each end lies within an honest interval, so the result lies within the hull of the honest
+            // intervals.
             let reach = |input: &Input| INTERVAL_COVERAGE * input.uncertainty.unwrap().standard;
             let lowest = honest.iter().map(|i| i.value - reach(i)).fold(f64::INFINITY, f64::min);
             let highest = honest.iter().map(|i| i.value + reach(i)).fold(f64::NEG_INFINITY, f64::max);

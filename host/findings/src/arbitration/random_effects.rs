@@ -6,23 +6,25 @@
 //! - after DerSimonian and Laird from Cochran's Q (1986, "Meta-analysis in clinical trials", Controlled Clinical Trials 7,
 //!   177–188).
 //!
-//! The uncertainty is that of Hartung and Knapp, √(Σ wᵢ (xᵢ − x̂)² / (n − 1)), with n − 1 degrees of freedom, and never less than
-//! (Σ 1 / (uᵢ² + τ²))^(−1/2) (J. Hartung and G. Knapp 2001, "A refined method for the meta-analysis of controlled clinical trials
-//! with binary outcome", Statist. Med. 20, 3875–3889; the bound of C. Röver and others 2015, BMC Med. Res. Methodol. 15, 99).
-//! For few instruments that differ, this alone keeps its level of confidence.
+//! The uncertainty is that of Hartung and Knapp, √(Σ wᵢ (xᵢ − x̂)² / (n − 1)), with n − 1 degrees of freedom,
+//! and never less than (Σ 1 / (uᵢ² + τ²))^(−1/2) (J. Hartung and G. Knapp 2001, "A refined method for the
+//! meta-analysis of controlled clinical trials with binary outcome", Statist. Med. 20, 3875–3889; the bound
+//! of C. Röver and others 2015, BMC Med. Res. Methodol. 15, 99). When there are few instruments and they
+//! disagree, only this uncertainty keeps its confidence level.
 
 use inquisitor_manifest::spec::Method;
 
 use super::{Combined, Input, Refusal, equal, heterogeneity, precisions, scattered, weighted};
 use crate::arithmetic::{self, Squared, count};
 
-/// Steps towards τ². Each doubles the digits that are right, so a handful is enough.
+/// The maximum number of Newton iterations for τ². Each doubles the number of correct digits, so a handful is
+/// enough.
 const MAX_STEPS: usize = 50;
 
-/// Combine two or more inputs after Mandel and Paule.
+/// Combines two or more inputs by the method of Mandel and Paule.
 ///
 /// # Errors
-/// When nothing tells how sure they are.
+/// If no uncertainty can be derived from the inputs.
 pub fn mandel_paule(inputs: &[Input]) -> Result<Combined, Refusal> {
     if inputs.iter().any(|input| input.weighing().is_none()) {
         // Without uncertainties, τ² alone gives the weights, so all are equal.
@@ -33,10 +35,10 @@ pub fn mandel_paule(inputs: &[Input]) -> Result<Combined, Refusal> {
     combine(inputs, &weights, internal(inputs, between))
 }
 
-/// Combine two or more inputs after DerSimonian and Laird.
+/// Combines two or more inputs by the method of DerSimonian and Laird.
 ///
 /// # Errors
-/// When one has no uncertainty above zero.
+/// When an input has no uncertainty above zero.
 pub fn dersimonian_laird(inputs: &[Input]) -> Result<Combined, Refusal> {
     let needs = || Refusal::UncertaintyNeeded { method: Method::DersimonianLaird };
     let between = heterogeneity::between(inputs).ok_or_else(needs)?.tau_squared.sqrt();
@@ -61,11 +63,12 @@ fn internal(inputs: &[Input], between: f64) -> f64 {
     smallest / arithmetic::sum(totals().map(|u| (smallest / u).squared())).sqrt()
 }
 
-/// τ after Mandel and Paule; zero if the inputs agree better than their uncertainties say.
+/// τ after Mandel and Paule; zero if the inputs agree better than their uncertainties predict.
 ///
-/// Q(τ²) = Σ (xᵢ − x̂)² / (uᵢ² + τ²) falls as τ² grows, and 1 / Q is concave: it is the harmonic mean of straight lines, one for
-/// each contrast between inputs. So Newton's method on 1 / Q climbs from zero to the root and never passes it (compare
-/// R. DerSimonian and R. Kacker 2007, Contemp. Clin. Trials 28, 105–114, who take it on Q).
+/// Q(τ²) = Σ (xᵢ − x̂)² / (uᵢ² + τ²) falls as τ² grows, and 1 / Q is concave: it is the harmonic mean of
+/// straight lines, one for each contrast between inputs. So Newton's method on 1 / Q climbs from zero to the
+/// root and never passes it (compare R. DerSimonian and R. Kacker 2007, Contemp. Clin. Trials 28, 105–114,
+/// who apply the method to Q itself).
 pub(super) fn between(inputs: &[Input]) -> f64 {
     let values = || inputs.iter().map(|input| input.value);
     let lowest = values().fold(f64::INFINITY, f64::min);

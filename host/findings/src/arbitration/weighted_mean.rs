@@ -5,17 +5,18 @@
 //! propagated one times the Birge ratio, with n − 1 degrees of freedom (R. T. Birge 1932, "The calculation of errors by
 //! the method of least squares", Phys. Rev. 40, 207–227).
 //!
-//! If an input has no uncertainty, inverse variance would ignore it; if one claims zero, it alone would count. Then all
-//! are weighed by their confidence instead, wᵢ = cᵢ / Σ cⱼ (equally if every confidence is zero).
+//! Inverse variance would ignore an input without an uncertainty, and would give all weight to an input that
+//! claims zero. In both cases the inputs are weighed by their confidence instead, wᵢ = cᵢ / Σ cⱼ (equally if
+//! every confidence is zero).
 
 use super::{Combined, Input, Refusal, at_least, normalized, precisions, propagated, scattered, weighted};
 use crate::arithmetic::{self, Squared, count};
 use crate::coverage::Uncertainty;
 
-/// Combine two or more inputs.
+/// Combines two or more inputs.
 ///
 /// # Errors
-/// When nothing tells how sure they are.
+/// If no uncertainty can be derived from the inputs.
 pub fn combine(inputs: &[Input]) -> Result<Combined, Refusal> {
     let by_variance = precisions(inputs, 0.0);
     let (weights, scatter) = match by_variance {

@@ -1,16 +1,18 @@
 //! Agreement: instruments that measure the same thing at the same moment differ by at most a given distance.
 //!
-//! Moments are those of the module `groups`. Each instrument enters a moment with one value, the mean of its readings
-//! in it. The centre is the median or the mean of these values. While some value is farther from the centre than the
-//! axiom allows, the farthest value is excluded (all of them if several are equally far), and the centre is calculated
-//! again from the rest. One liar thus cannot pull the centre away from honest instruments and get them excluded, too.
+//! Moments are those of the module `groups`. Each instrument enters a moment with one value, the mean of its
+//! readings in it. The centre is the median or the mean of these values. While some value is farther from the
+//! centre than the axiom allows, the farthest value is excluded (all of them if several are equally far), and
+//! the centre is calculated again from the rest. One faulty instrument thus cannot pull the centre away from
+//! honest instruments and get them excluded, too.
 //!
-//! With three or more instruments, the median speaks for the majority. Two instruments are equally far from the centre:
-//! if they disagree, nothing says which one is wrong, so both are excluded for that moment. A single instrument has
-//! nothing to be compared with, and stays; a manifest that needs more instruments sets `max_faulty`.
+//! With three or more instruments, the median follows the majority. Two instruments are equally far from the
+//! centre: if they disagree, there is no way to tell which one is wrong, so both are excluded for that
+//! moment. A single instrument has nothing to be compared with, and stays; a manifest that needs more
+//! instruments sets `max_faulty`.
 //!
-//! The margin of an excluded value is its distance from the centre of that round minus the allowed distance, in the
-//! axiom's unit.
+//! The margin of an excluded value is its distance from the centre of that iteration minus the allowed
+//! distance, in the axiom's unit.
 
 use inquisitor_manifest::spec::Center;
 
@@ -25,7 +27,7 @@ use crate::table::{Row, Table};
 pub struct Demand {
     /// Largest distance from the centre, zero or more.
     pub within: f64,
-    /// What the centre is.
+    /// How the centre is calculated.
     pub of: Center,
 }
 
@@ -74,7 +76,7 @@ pub fn disagreeing(values: &[f64], demand: Demand) -> Vec<(usize, f64)> {
         let Some(center) = center else { break };
         let distance = |i: &usize| (values[*i] - center).abs();
         let farthest = left.iter().map(distance).fold(0.0, f64::max);
-        // A hair of rounding is no disagreement.
+        // A difference that is only a rounding error does not count as disagreement.
         let rounding = 8.0 * f64::EPSILON * (center.abs() + farthest);
         if farthest <= demand.within + rounding {
             break;
@@ -108,7 +110,7 @@ mod tests {
 
     #[test]
     fn a_liar_does_not_take_honest_instruments_along() {
-        // Against the mean of all four, 28.9, everyone would be out.
+        // Compared with the mean of all four values, 28.9, every value would be excluded.
         assert_eq!(positions(&[5.0, 5.5, 5.2, 100.0], MEAN), [3]);
         assert_eq!(positions(&[5.0, 5.2, 9.0, 20.0], Demand { within: 2.0, of: Center::Median }), [2, 3]);
     }

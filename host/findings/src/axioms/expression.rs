@@ -24,7 +24,8 @@ use crate::table::{Place, Row, Table};
 /// Longest error text that is kept.
 const MAX_ERROR_CHARS: usize = 200;
 
-/// Steps that all expressions of a finding may take together. A comparison takes one or two for each reading.
+/// The maximum number of evaluation steps for all expressions of a finding together. A comparison takes one
+/// or two steps for each reading.
 const MAX_STEPS_IN_ALL: u64 = 1_000_000_000;
 
 /// Exclude readings for which an expression is not true. Once `stop` is set, this returns early, and `judged` must not
@@ -73,7 +74,8 @@ fn one(
         Ok(compiled) => compiled,
         Err(error) => {
             let error = EvaluationError::InvalidExpression { error };
-            // Nothing tells to which readings a broken expression applies, so all are excluded.
+            // There is no way to tell which readings an invalid expression applies to, so all readings are
+            // excluded.
             for row in table.rows().filter(|row| judged.survives(*row)).collect::<Vec<_>>() {
                 judged.exclude_unevaluated(row, rule, &error);
             }
@@ -165,7 +167,7 @@ fn evaluate(compiled: &Compiled, scope: &Scope<'_, '_>) -> Result<bool, Evaluati
 struct Neighbour<'g> {
     name: &'g str,
     group: Option<&'g Group>,
-    /// Half of the median distance of its times; zero if it has only one.
+    /// Half of the median interval between its readings, or zero if it has only one timestamp.
     tolerance: TimeSpan,
 }
 
@@ -177,8 +179,9 @@ impl<'g> Neighbour<'g> {
         Self { name, group, tolerance }
     }
 
-    /// The reading at the same moment as `row`: one with the same time, else the nearest within the tolerance, else the
-    /// only one of the same step.
+    /// Returns the reading at the same moment as `row`. That is a reading with the same time, or else the
+    /// nearest reading within the tolerance. Failing that, it is the group's only reading, if that comes from
+    /// the same step.
     fn at(&self, table: &Table<'_>, row: Row) -> Option<Row> {
         let group = self.group?;
         group.nearest(table, table.time[row as usize], self.tolerance).or_else(|| {
@@ -193,7 +196,7 @@ impl<'g> Neighbour<'g> {
 /// The value of each instrument for a quantity at each moment.
 struct Others {
     moments: Vec<Vec<(u32, MomentValue)>>,
-    /// Row → moment; only those of the quantity are set.
+    /// The index of each row's moment. It is set only for rows of this quantity.
     moment_of: Vec<u32>,
 }
 

@@ -1,7 +1,7 @@
-//! Frozen sensors: a value that stays the same for too long is no measurement.
+//! Frozen sensors: detects a value that stays the same for too long to be a real measurement.
 //!
-//! A run of equal readings is excluded once it lasts as long as the axiom says. This includes its first reading: a
-//! sensor that dies often jumps to the value that it then repeats.
+//! A run of equal readings is excluded once it reaches the axiom's duration. The first reading of the run is
+//! excluded too, because a sensor that dies often jumps to the value that it then repeats.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -9,7 +9,7 @@ use super::judged::Judged;
 use crate::groups::group;
 use crate::table::Table;
 
-/// Exclude readings of runs that last at least `longest` nanoseconds.
+/// Exclude readings of runs that last at least `longest`.
 pub(super) fn judge(table: &Table<'_>, quantity: &str, longest: TimeSpan, rule: u32, judged: &mut Judged) {
     let Some(quantity) = table.quantity_named(quantity) else { return };
     let groups = group(table, |row| {

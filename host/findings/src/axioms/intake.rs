@@ -31,7 +31,8 @@ pub(super) fn intake<'a>(
     let mut wrong_units: BTreeMap<u32, EvaluationError> = BTreeMap::new();
     let mut possible: BTreeMap<(u32, u32), Option<nature::Range>> = BTreeMap::new();
     let is_continuous = plan.is_continuous();
-    // The value of a reading in the unit of its quantity, its own uncertainty, and the one that it shares.
+    // Returns a reading's value in the unit of its quantity, its own uncertainty, and the uncertainty that it
+    // shares with other instruments.
     let mut take_in = |table: &Table<'a>, row: Row| {
         let i = row as usize;
         if !(0.0..=1.0).contains(&table.confidence[i]) {
@@ -48,7 +49,7 @@ pub(super) fn intake<'a>(
         if crate::reading::is_overload(table.raw[i]) {
             let rule = judged.rule(None, Rule::NoOverload);
             judged.exclude(row, rule, None);
-            // It is beyond the limits in any unit.
+            // The overload value is beyond the limits in any unit, so it needs no conversion.
             return Some((table.raw[i], f64::NAN, 0.0));
         }
         let stated = table.raw_uncertainty[i];
@@ -68,7 +69,8 @@ pub(super) fn intake<'a>(
             judged.exclude(row, rule, None);
             return None;
         }
-        // An inquiry that reads once may be about a record of any time, which comes as a series or from the data source.
+        // Check for future timestamps only in live readings. An inquiry that runs once may examine a record
+        // from any time, which arrives as a series or from the data source.
         let is_single = table.position(row) < table.observed(row).observation.readings.len();
         let is_of_now = is_continuous || is_single && !table.reads_record[table.instrument(row) as usize];
         if is_of_now && nature::is_of_the_future(table.time[i], table.observed(row).time) {
@@ -127,8 +129,9 @@ pub(super) fn intake<'a>(
     }
 }
 
-/// Whether the run that begins at this row is a series in which [`intake`] has nothing to exclude, convert or correct.
-/// This holds for most records, and is far quicker to see than to take in their readings one by one.
+/// Returns whether the run that begins at this row is a series in which [`intake`] has nothing to exclude,
+/// convert or correct. That is true of most records, and checking it is much faster than processing their
+/// readings one by one.
 fn is_final(table: &Table<'_>, first: Row, units: &[Option<&str>], calibrations: &Calibrations<'_>) -> bool {
     const BELOW_OVERLOAD: f64 = 1e37;
     let Place::Of(series) = table.place(first) else { return false };
@@ -139,7 +142,7 @@ fn is_final(table: &Table<'_>, first: Row, units: &[Option<&str>], calibrations:
     units[quantity as usize] == Some(&series.unit)
         && !calibrations.corrects(table.instrument(first), quantity)
         && (0.0..=1.0).contains(&series.confidence)
-        // The table marks lists of unequal length in this way.
+        // The table marks a series whose lists have unequal lengths with an infinite uncertainty.
         && !table.raw_uncertainty[first as usize].is_infinite()
         && series.uncertainties.iter().all(|stated| (0.0..=MAX_MAGNITUDE).contains(stated))
         && series.values.iter().all(is_ordinary)

@@ -48,7 +48,7 @@ impl RuleKey {
 struct Ruling {
     row: Row,
     rule: u32,
-    /// NaN if the rule has no distance.
+    /// How far the reading is beyond the rule's limit. NaN if the rule has no such distance.
     margin: f64,
     /// Position in `errors`, or `NO_ERROR`.
     error: u32,
@@ -60,7 +60,7 @@ const NO_ERROR: u32 = u32::MAX;
 /// reading's value, so there could be as many errors as readings.
 const MAX_ERRORS: usize = 100;
 
-/// Which readings are left, and why the others are not.
+/// Which readings remain, and why the others were excluded.
 #[derive(Debug)]
 pub(crate) struct Judged {
     excluded: Vec<bool>,
@@ -71,7 +71,8 @@ pub(crate) struct Judged {
     errors: Vec<EvaluationError>,
     /// Axioms and calibrations that could not be applied as written.
     pub(crate) notes: Vec<NotApplied>,
-    /// Quantity and instrument of readings that no limit can be applied to: they are no numbers, or their unit does not convert.
+    /// The (quantity, instrument) pairs with readings that cannot be compared with any limit, because they
+    /// are not numbers or their unit does not convert.
     pub(super) incomparable: BTreeSet<(u32, u32)>,
 }
 
@@ -100,7 +101,8 @@ impl Judged {
             .count()
     }
 
-    /// The instruments with a reading of this quantity that is no number in its unit.
+    /// Returns the instruments with a reading of this quantity that is not a number, or that does not convert
+    /// to the quantity's unit.
     pub(crate) fn incomparable<'a>(&self, table: &Table<'a>, quantity: &str) -> Vec<&'a str> {
         let Some(quantity) = table.quantity_named(quantity) else { return Vec::new() };
         let found = self.incomparable.range((quantity, 0)..=(quantity, u32::MAX));
@@ -153,7 +155,8 @@ impl Judged {
 
     /// The exclusions in order of instrument, step and position, at most [`MAX_LISTED_EXCLUSIONS`].
     pub(crate) fn listed(&mut self, table: &Table<'_>) -> Vec<Exclusion> {
-        // Rows lie in plan order of the steps, so within an instrument the row is the order.
+        // Rows are stored in the plan's order of steps, so within an instrument, sorting by row sorts by step
+        // and position.
         self.rulings.sort_unstable_by_key(|ruling| (table.instrument(ruling.row), ruling.row));
         self.rulings.iter().take(MAX_LISTED_EXCLUSIONS).map(|ruling| self.exclusion(table, ruling)).collect()
     }

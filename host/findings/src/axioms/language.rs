@@ -18,10 +18,11 @@
 //! `value * 2.0`, not `value * 2`. Comparisons take both.
 //!
 //! # To which readings it applies
-//! Some expressions name quantities, and beside them only names that place a reading (`unit`, `time`, `instrument`,
-//! `step`, `attributes`). They apply to readings of these quantities: `humidity <= 100` says nothing of a temperature.
-//! Every other expression applies to every reading. In both cases all names must have a value: the first reading of a
-//! record has no `previous`, and a quantity that the instrument did not measure at that moment has no value.
+//! Some expressions name quantities, and otherwise use only names that describe a reading's context (`unit`,
+//! `time`, `instrument`, `step`, `attributes`). They apply to readings of these quantities: `humidity <= 100`
+//! says nothing of a temperature. Every other expression applies to every reading. In both cases all names
+//! must have a value: the first reading of a record has no `previous`, and a quantity that the instrument did
+//! not measure at that moment has no value.
 //!
 //! # Bounds
 //! The parser and the evaluator are recursive with large frames (some 64 KiB for an operator without optimization). An
@@ -40,9 +41,10 @@ use crate::finding::ExpressionError;
 
 /// Longest expression in bytes.
 pub const MAX_EXPRESSION_BYTES: usize = 4 << 10;
-/// Opening brackets that an expression may have, and so the depth of their nesting.
+/// The maximum number of opening brackets in an expression, which also bounds their nesting depth.
 pub const MAX_BRACKETS: usize = 64;
-/// Characters that make operators, selections and brackets, and so the depth of the syntax tree.
+/// The maximum number of characters for operators, field selections and brackets, which also bounds the depth
+/// of the syntax tree.
 pub const MAX_OPERATORS: usize = 256;
 
 /// Stack of the thread that parses and evaluates: twice what the largest expression was measured to need without
@@ -64,8 +66,8 @@ pub const OWN_NAMES: [&str; 11] = [
     "others",
 ];
 
-/// Names that place or describe a reading, but are not judged themselves. An expression that uses only these beside
-/// quantities still applies to those quantities.
+/// Names that give a reading's context, and not its measured value. An expression that uses only these names
+/// and quantities still applies only to those quantities.
 const PLACING_NAMES: [&str; 5] = ["unit", "time", "instrument", "step", "attributes"];
 
 /// Whether an axiom's expression can be used.
@@ -176,8 +178,9 @@ fn mixes_numbers(types: &[String]) -> bool {
     matches!(types, [a, b] if (a == "double" && b == "int") || (a == "int" && b == "double"))
 }
 
-/// Refuse an expression that could be too deep for the parser, by counting characters alone. Those in strings count,
-/// too: the limit is generous, and a count that understands quotes could be tricked.
+/// Refuses an expression that could be too deep for the parser, just by counting characters. Characters
+/// inside strings count too. The limit is generous enough for that, and a count that parses quotes could be
+/// tricked.
 pub(crate) fn measure(text: &str) -> Result<(), ExpressionError> {
     if text.trim().is_empty() {
         return Err(ExpressionError::Empty);
@@ -372,7 +375,7 @@ mod tests {
             "{".repeat(64),
             "?:".repeat(128),
         ] {
-            // Whether it is accepted does not matter here; that it ends does.
+            // The test checks only that the call terminates, not whether the expression is accepted.
             let _ = check_expression(&text);
         }
     }

@@ -33,7 +33,7 @@ const STEP_BYTES: usize = 16;
 /// Bytes of text times bytes of pattern that are compared in one step.
 const STEP_COMPARISONS: usize = 64;
 
-/// Names that no expression can spell.
+/// Internal names. They begin with `@`, so no expression can refer to them.
 const METER: &str = "@meter";
 const READ: &str = "@read";
 const MATCHES: &str = "@matches";
@@ -71,15 +71,17 @@ pub(super) fn stable_message(error: &ExecutionError) -> String {
 }
 
 impl Metered {
+    /// Prepares an expression for evaluation with a step budget.
+    ///
     /// # Errors
-    /// When a pattern is no constant, no regular expression, or too large.
+    /// When a pattern is not a constant, is not a valid regular expression, or is too large.
     pub(super) fn new(expression: &IdedExpr) -> Result<Self, ExpressionError> {
         let mut metered = Self { expression: expression.clone(), meter: Meter::default() };
         prepare(&mut metered.expression, false, &mut metered.meter.patterns)?;
         Ok(metered)
     }
 
-    /// The result, with the values that `names` gives.
+    /// Evaluates the expression with the variable values that `names` provides.
     pub(super) fn evaluate(&self, names: &dyn VariableResolver) -> Result<Value, Unevaluated> {
         static ENVIRONMENT: LazyLock<Arc<Env>> = LazyLock::new(|| Arc::new(environment()));
         self.meter.steps.store(0, Ordering::Relaxed);
@@ -108,7 +110,7 @@ impl Meter {
     }
 }
 
-/// The names of a reading, which cost steps when they are read.
+/// Resolves the variables of a reading, and charges steps each time one is read.
 struct Names<'a> {
     meter: &'a Meter,
     names: &'a dyn VariableResolver,
@@ -120,7 +122,7 @@ impl VariableResolver for Names<'_> {
             return Some(CowVal::Borrowed(self.meter));
         }
         let value = self.names.resolve(name)?;
-        // Too many steps are noticed when the evaluation has ended.
+        // Ignore the error here. An exceeded budget is detected when the evaluation has ended.
         let _ = self.meter.count(size(value.as_ref()));
         Some(value)
     }
@@ -147,14 +149,14 @@ fn size(value: &dyn Val) -> usize {
 fn environment() -> Env {
     let mut env = Env::stdlib();
     let any = || types::DYN_TYPE;
-    // None of the names is declared yet, so none can be refused.
+    // None of these names is declared yet, so adding the overloads cannot fail.
     let _ = env.add_overload(READ, READ, vec![any(), any()], read);
     let _ = env.add_overload(MATCHES, MATCHES, vec![any(), any(), any()], matches);
     let _ = env.add_overload(ORDERED, ORDERED, vec![any()], ordered);
     env
 }
 
-/// `@read(@meter, value)`: the value.
+/// Implements `@read(@meter, value)`, which charges the steps for reading the value and returns it.
 fn read<'b, 'v>(mut arguments: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, ExecutionError> {
     let (Some(value), Some(meter)) = (arguments.pop(), arguments.pop()) else {
         return Err(ExecutionError::invalid_argument_count(2, 0));
@@ -291,7 +293,8 @@ fn pattern(argument: Option<IdedExpr>) -> Result<(Regex, usize), ExpressionError
     let compiled = RegexBuilder::new(pattern).size_limit(MAX_AUTOMATON_BYTES).build();
     let compiled = compiled.map_err(|error| match error {
         regex::Error::CompiledTooBig(_) => ExpressionError::PatternTooLarge,
-        // The library shows the place over several lines. Only the last line says what is wrong.
+        // The regex library's message shows the error's position over several lines. Only the last line
+        // describes the problem.
         error => {
             let message = error.to_string();
             let last = message.lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned();

@@ -10,9 +10,9 @@
 //! Bounds without a unit are in the reading's own unit. Rates and distances without a unit are in the unit in which the
 //! quantity is estimated (module `quantity_units`).
 //!
-//! Axioms about a single reading come first, so that an impossible value cannot speak against its neighbours. If an
-//! axiom cannot be evaluated for a reading (its unit does not convert, or its expression ends in an error), the reading
-//! is excluded with that reason. Leaving it in would claim that the axiom was checked.
+//! Axioms about a single reading come first, so that an impossible value cannot get its neighbours excluded.
+//! If an axiom cannot be evaluated for a reading (its unit does not convert, or its expression ends in an
+//! error), the reading is excluded with that reason. Leaving it in would claim that the axiom was checked.
 
 pub mod agreement;
 pub mod bounds;
@@ -87,7 +87,8 @@ pub(crate) fn judge<'a>(
     judged
 }
 
-/// Whether the axiom refutes a reading by other readings, and not by its value alone.
+/// Returns whether the axiom excludes a reading by comparing it with other readings, and not by its value
+/// alone.
 pub(crate) fn refutes(plan: &Plan, axiom: Option<usize>) -> bool {
     let axiom = axiom.and_then(|axiom| plan.falsification.axioms.get(axiom));
     matches!(axiom, Some(Axiom::Rate { .. } | Axiom::Frozen { .. } | Axiom::Agreement { .. }))
@@ -98,7 +99,8 @@ fn confidence(minimum: f64, table: &Table<'_>, judged: &mut Judged) {
     let rule = judged.rule(None, rule);
     for run in table.runs() {
         let confidence = table.confidence[run.start as usize];
-        // An instrument without any confidence in a reading says nothing.
+        // A reading with zero confidence carries no information, so it is excluded even if the minimum is
+        // zero.
         if confidence < minimum || confidence == 0.0 {
             run.for_each(|row| judged.exclude(row, rule, Some(minimum - confidence)));
         }

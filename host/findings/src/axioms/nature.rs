@@ -4,7 +4,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::finding::Rule;
 
-/// How far a device's clock may be ahead of the host's, in nanoseconds: a day, as some have a wrong time zone.
+/// How far a device's clock may be ahead of the host's: a day, as some have a wrong time zone.
 const AHEAD: TimeSpan = TimeSpan::DAY;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -19,7 +19,8 @@ impl Range {
     pub(super) fn of(quantity: &str, unit: &str) -> Option<Self> {
         let is_humidity = matches!(quantity, "humidity" | "relative_humidity");
         let (least, greatest) = match unit {
-            // Differences are written in kelvin, too, and only a name tells them from temperatures.
+            // Temperature differences are also written in kelvin, and only the quantity's name distinguishes
+            // them from temperatures.
             "K" if matches!(quantity, "temperature" | "air_temperature" | "room_temperature") => {
                 (-1e-6, f64::INFINITY)
             }
@@ -38,7 +39,8 @@ impl Range {
     }
 }
 
-/// Whether a reading's time is more than [`AHEAD`] after the time at which it was given.
+/// Returns whether a reading's time is more than [`AHEAD`] after `given`, the time at which the instrument
+/// reported it.
 pub(super) fn is_of_the_future(time: Timestamp, given: Timestamp) -> bool {
     time > given + AHEAD
 }

@@ -8,10 +8,11 @@
 //!   accepted and becomes the anchor; suspects that were waiting are excluded.
 //! - A reading that is not reachable becomes a *suspect*. Suspects form a run while each is reachable from the one
 //!   before; one that is not begins a new run, and the run before is excluded.
-//! - When [`REANCHOR`] suspects in a row agree with each other, they are no spike. If fewer readings than that
-//!   support the anchor (it was a bad start), those are excluded and the whole run is accepted. Else both stretches are
-//!   consistent in themselves and only the jump between them is impossible: the reading that made it, the first of the
-//!   run, is excluded, and the rest is accepted. A jump never passes unseen, and never costs more than it must.
+//! - When [`REANCHOR`] suspects in a row agree with each other, they are no spike. If fewer readings than
+//!   that support the anchor (it was a bad start), those are excluded and the whole run is accepted.
+//!   Otherwise both segments are consistent in themselves and only the jump between them is impossible: the
+//!   reading that made it, the first of the run, is excluded, and the rest is accepted. So every jump is
+//!   detected, and no more readings are excluded than necessary.
 //! - At the end of the record a waiting run is excluded, unless it has more readings than support the anchor.
 //!
 //! The allowed change grows with the time between two readings, so a gap in the record widens what is reachable.
@@ -26,7 +27,8 @@ use super::judged::Judged;
 use crate::arithmetic::mean;
 use crate::table::{Row, Table};
 
-/// Suspects in a row that make a stretch of their own. Four is the longest burst that is still taken for a fault.
+/// The number of consecutive suspects that are accepted as a segment of their own. A burst of up to four is
+/// still treated as a fault.
 pub const REANCHOR: usize = 5;
 
 /// A limit on change.
@@ -34,7 +36,7 @@ pub const REANCHOR: usize = 5;
 pub struct Limit {
     /// Largest change, zero or more.
     pub max_rate: f64,
-    /// The time in which this change is allowed, in nanoseconds, above zero.
+    /// The time in which this change is allowed above zero.
     pub per: TimeSpan,
 }
 
@@ -46,7 +48,8 @@ impl Limit {
         #[allow(clippy::cast_precision_loss)]
         let allowed = self.max_rate * (elapsed / self.per.max(TimeSpan::NANOSECOND).as_nanos_f64());
         let excess = (to.1 - from.1).abs() - allowed;
-        // A hair of rounding is no violation: a steady climb at the limit passes.
+        // A difference that is only a rounding error is not a violation, so a steady climb exactly at the
+        // limit passes.
         let rounding = 8.0 * f64::EPSILON * (to.1.abs().max(from.1.abs()) + allowed);
         Some(excess).filter(|excess| *excess > rounding)
     }
@@ -75,7 +78,7 @@ pub(super) fn judge(
     }
 }
 
-/// Readings of one time, as positions `from..until`.
+/// The readings that share one timestamp, as positions `from..until`.
 #[derive(Debug, Clone, Copy)]
 struct Instant {
     from: usize,
@@ -104,8 +107,8 @@ struct Walk {
     limit: Limit,
     /// Time and value of the last accepted reading.
     anchor: Option<(Timestamp, f64)>,
-    /// Readings that support the anchor since the walk began or was last re-anchored. At most [`REANCHOR`] are kept, as
-    /// more cannot be outvoted.
+    /// The readings that support the anchor, since the walk began or was last re-anchored. At most
+    /// [`REANCHOR`] are kept, because that many can no longer be outvoted.
     accepted: Vec<Instant>,
     suspects: Vec<Instant>,
     excluded: Vec<(usize, f64)>,
@@ -159,7 +162,7 @@ impl Walk {
 
     fn exclude(&mut self, points: &[(Timestamp, f64)], instant: Instant, against: (Timestamp, f64)) {
         for (i, point) in points.iter().enumerate().take(instant.until).skip(instant.from) {
-            // Its own margin, or that of the mean with which it was judged.
+            // Use the reading's own margin, or else the margin of the mean that it was judged by.
             let margin = self.limit.exceeded(against, *point).or(self.limit.exceeded(against, instant.at));
             self.excluded.push((i, margin.unwrap_or(0.0)));
         }
@@ -192,7 +195,7 @@ impl Walk {
     }
 }
 
-/// Time and mean value of readings of one time.
+/// Returns the time and the mean value of readings that share one timestamp.
 fn middle(points: &[(Timestamp, f64)]) -> (Timestamp, f64) {
     if let [only] = points {
         return *only;
@@ -254,7 +257,7 @@ mod tests {
 
     #[test]
     fn of_two_that_contradict_the_later_is_excluded() {
-        // Nothing speaks for either; the first one is the anchor.
+        // Neither reading has more support than the other, so the first one is the anchor.
         assert_eq!(excluded(&[0.0, 100.0]), [1]);
     }
 

@@ -1,5 +1,5 @@
-//! What a running inquiry remembers of its belief: once another state than the asserted one was decided of settled time,
-//! it stays decided, also when its readings are no longer kept.
+//! The departures from the asserted state that a running inquiry remembers. Once a different state has been
+//! decided for a time that has settled, that decision stays, even after its readings are forgotten.
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -13,12 +13,12 @@ const MAX_KEPT: usize = 100;
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub(crate) struct Departures {
     kept: Vec<Departure>,
-    /// Number of the others.
+    /// The number of departures that are not in `kept`.
     more: usize,
 }
 
-/// The old carryover covers the time up to `known_until`, the next one that up to `settled`. `asserted` is the range of the
-/// asserted state.
+/// The times that the carryovers cover: the old one up to `known_until`, and the next one up to `settled`.
+/// `asserted` is the range of the asserted state.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Covered {
     pub(crate) known_until: Option<Timestamp>,
@@ -27,7 +27,7 @@ pub(crate) struct Covered {
 }
 
 impl Departures {
-    /// Adds what is remembered to the belief. Returns what to remember from now on.
+    /// Adds the remembered departures to the belief. Returns the departures to remember from now on.
     pub(crate) fn recall(&self, believed: &mut Believed, covered: Covered) -> Self {
         let finding = &mut believed.finding;
         let mut next = self.clone();
@@ -55,7 +55,7 @@ impl Departures {
         next
     }
 
-    /// Adds a departure, or the part of a known one that is still at hand.
+    /// Adds a departure. If it overlaps a known departure to the same state, the two are merged.
     fn add(&mut self, one: Departure, covered: Covered, most: usize) {
         let is_same = |known: &&mut Departure| {
             known.state == one.state && known.from <= one.until && one.from <= known.until

@@ -120,7 +120,7 @@ fn forwards_and_backwards_agree_with_the_sum_over_all_paths() {
 
 #[test]
 fn one_error_holds_for_the_whole_record() {
-    // Φ((8 − 7.85)/0.17), however many readings there are.
+    // The expected probability is Φ((8 − 7.85)/0.17), however many readings there are.
     for n in [1, 10, 1000] {
         let believed =
             believe(&cold_chain(), "Cel", &course(&vec![7.85; n], 0.17), TimeSpan::ZERO).unwrap().finding;

@@ -23,10 +23,10 @@ use crate::table::Table;
 use crate::trace;
 use crate::units::Converter;
 
-/// Fewer pairs of readings show no correlation.
+/// The minimum number of pairs of readings from which a correlation is computed.
 const MIN_PAIRS: usize = 3;
 
-/// A measured quantity with what its errors are made of.
+/// A measured quantity with the components of its error.
 pub(super) struct Measured<'a> {
     pub(super) estimate: &'a Estimate,
     /// `None` if no interval can be stated.
@@ -41,9 +41,9 @@ pub(super) struct Measured<'a> {
 
 enum Readings<'a> {
     OverTime(&'a [Moment]),
-    /// Of one instrument, at one moment.
+    /// Repeated readings of one instrument at one moment.
     Repeated(u32, Vec<f64>),
-    /// Of several instruments at one moment.
+    /// Readings of several instruments at one moment.
     Mixed,
 }
 
@@ -138,7 +138,7 @@ impl Readings<'_> {
                 r if a == b => (r.unwrap_or(0.0), r.unwrap_or(0.0)),
                 r => (r.unwrap_or(0.0).min(0.0), r.unwrap_or(0.0).max(0.0)),
             },
-            // The numbers of readings differ, so nothing tells which ones belong together.
+            // The numbers of readings differ, so there is no way to pair them.
             (Self::Repeated(a, x), Self::Repeated(b, y)) if a == b && x.len().min(y.len()) > 1 => (-1.0, 1.0),
             _ => (0.0, 0.0),
         }
@@ -161,7 +161,8 @@ fn of_courses(x: &[Moment], y: &[Moment]) -> f64 {
     of_pairs(&in_x, &in_y).unwrap_or(0.0) * share.min(1.0)
 }
 
-/// The correlations of the quantities. Of each range, the end that widens the result is taken.
+/// Returns the correlation matrix of the quantities. Each entry is the end of its range that widens the
+/// result's uncertainty.
 pub(super) fn correlations(used: &[&Measured<'_>], parts: &[f64], of_lasting: bool) -> Vec<Vec<f64>> {
     let of = |i: usize, j: usize| {
         let (least, greatest) = used[i].correlation(used[j], of_lasting);

@@ -1,9 +1,11 @@
-//! A formula over the common course of its quantities. The result is the mean of the results at each moment. For a
-//! nonlinear formula, this differs from the result of the means (GUM 4.1.4, note).
+//! Evaluates a formula over the common course of its quantities. The result is the mean of the results at
+//! each moment. For a nonlinear formula, this differs from the formula applied to the means (GUM 4.1.4,
+//! note).
 //!
-//! An instrument's systematic error is the same at all moments, so it moves the whole course. For a formula such as
-//! `max(0, temperature - 8)`, this changes the mean of the results in another way than the result of the means. Such a
-//! formula is calculated over the whole course for each error.
+//! An instrument's systematic error is the same at all moments, so it shifts the whole course. For a formula
+//! such as `max(0, temperature - 8)`, the shift affects the mean of the results differently than it affects
+//! the formula applied to the means. Such a formula is evaluated over the whole course for each value of the
+//! error.
 
 use super::formula::Formula;
 use super::together::Together;
@@ -16,11 +18,13 @@ use crate::trace::LONGEST_GAP;
 
 /// Most cells that the moments of a course are sorted into.
 const CELLS: usize = 64;
-/// Most operations of one result over all cells, as it is calculated up to a million times.
+/// The maximum number of operations for one result, over all cells. It is limited because a result is
+/// calculated up to a million times.
 const MOST_WORK: usize = 2_000;
 /// Size of the errors for which the formula is tested for nonlinearity, in standard uncertainties.
 const FAR: f64 = 2.0;
-/// Tolerated error of a result, as a part of its change.
+/// The tolerated error from evaluating the formula only at the means, as a fraction of the change in the
+/// result.
 const STRAIGHT: f64 = 0.02;
 
 /// The results of a formula over the course of its quantities.
@@ -41,7 +45,8 @@ struct Cell {
 }
 
 impl OverTime {
-    /// `None` if the formula has no result at one of the moments. The mean of a record has no scatter.
+    /// Evaluates the formula at the common moments. Returns `None` if the formula has no result at one of
+    /// them. If `is_record` is set, the mean has no uncertainty from scatter.
     pub(super) fn of(
         formula: &Formula,
         together: &Together,
@@ -50,7 +55,7 @@ impl OverTime {
         let Together { times, rows, apart, .. } = together;
         let mut stack = Vec::new();
         let results: Vec<f64> = rows.iter().map(|row| formula.evaluate(row, &mut stack)).collect();
-        // Each moment counts for the time around it, as in the estimates of the quantities.
+        // Each moment is weighted by the time around it, as in the estimates of the quantities.
         let over_time = |values: &[f64]| mean_over_time(timed(times, values), LONGEST_GAP);
         let mean = over_time(&results);
         if !mean.is_finite() || results.iter().any(|result| result.is_nan()) {
@@ -160,7 +165,8 @@ impl<'f> Results<'f> {
         if bends && moving.rest.is_finite() { moving } else { plain }
     }
 
-    /// The result if the quantities have these values, or courses with these means.
+    /// Returns the result for these values of the quantities. For quantities with a course, the values are
+    /// the means of the courses.
     pub(super) fn at(&mut self, values: &[f64]) -> f64 {
         if self.cells.is_empty() {
             return self.formula.evaluate(values, &mut self.stack) + self.rest;

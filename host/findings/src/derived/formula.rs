@@ -4,10 +4,10 @@
 //! `abs`, `min`, `max` and `pow(x, y)`; `pi` is the number.
 //!
 //! # Units
-//! If the terms of a formula fit together, as in `mass / volume`, its quantities may have any units: the [`Dimensions`]
-//! tell how to scale them. A temperature in °C or °F then counts from absolute zero. If the terms do not fit, as in
-//! empirical formulas with constants, each name stands for the number in its own unit, and the result is taken to be in
-//! the declared unit.
+//! If the terms of a formula fit together, as in `mass / volume`, its quantities may have any units: the
+//! [`Dimensions`] tell how to scale them. A temperature in °C or °F then counts from absolute zero. If the
+//! terms do not fit, as in empirical formulas with constants, each name is the plain number in its own unit,
+//! and the result is taken to be in the declared unit.
 
 use cel::Program;
 use cel::common::ast::{Expr, IdedExpr, LiteralValue};
@@ -54,8 +54,11 @@ type Dimensions = [i32; 7];
 const ANGLE: usize = 3;
 
 impl Formula {
+    /// Compiles a formula.
+    ///
     /// # Errors
-    /// When it is longer or more nested than allowed, is no arithmetic, or calls an unknown function.
+    /// When the text is longer or more deeply nested than allowed, is not arithmetic, or calls an unknown
+    /// function.
     pub(crate) fn new(text: &str) -> Result<Self, FormulaError> {
         if text.contains('^') || text.contains("**") {
             return Err(FormulaError::PowerOperator);
@@ -72,7 +75,7 @@ impl Formula {
         })?
     }
 
-    /// The quantity itself.
+    /// Creates a formula that consists of just one quantity.
     pub(super) fn quantity(name: &str) -> Self {
         Self { operations: vec![Operation::Name(0)], names: vec![name.to_owned()] }
     }
@@ -144,7 +147,8 @@ impl Formula {
         Ok(())
     }
 
-    /// The result for the values of [`Self::names`]. Not finite if there is none, as for the root of a negative number.
+    /// Evaluates the formula for the values of [`Self::names`]. The result is not finite if it is undefined,
+    /// as for the root of a negative number.
     pub(crate) fn evaluate(&self, values: &[f64], stack: &mut Vec<f64>) -> f64 {
         stack.clear();
         for operation in &self.operations {
@@ -179,8 +183,9 @@ impl Formula {
         stack.pop().unwrap_or(f64::NAN)
     }
 
-    /// The factor for each of `units` by which its values are multiplied, and the factor by which the result is divided
-    /// to be in the unit `result`; `None` if the terms do not fit together.
+    /// Returns the conversion factors for the formula's units. The values in each of `units` are multiplied
+    /// by their factor, and the formula's result is divided by the last factor to give it in the unit
+    /// `result`. Returns `None` if the dimensions of the terms do not match.
     pub(crate) fn scales(&self, units: &[&str], result: &str) -> Option<(Vec<f64>, f64)> {
         let of = |unit: &str| {
             let analysis = ucum::analyze(unit).ok()?;
@@ -259,7 +264,8 @@ pub(super) fn zero_point(unit: &str) -> f64 {
     Converter::between(unit, "K").map_or(0.0, |to_kelvin| to_kelvin.value(0.0))
 }
 
-/// The scale of an angle to radians, which functions take; 1 for every other unit.
+/// Returns the factor that converts an angle unit to radians, which the functions expect. Returns 1 for every
+/// other unit.
 pub(super) fn angle(unit: &str) -> f64 {
     let is_angle = |analysis: &ucum::Analysis| {
         analysis

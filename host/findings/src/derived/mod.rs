@@ -33,7 +33,7 @@ use crate::finding::{
 use crate::groups::Group;
 use crate::table::Table;
 
-/// Part of its uncertainty by which a quantity is moved to find a sensitivity.
+/// The fraction of its uncertainty by which a quantity is shifted to find a sensitivity coefficient.
 const STEP: f64 = 0.01;
 
 /// The quantities that a formula uses.
@@ -104,8 +104,8 @@ pub(crate) fn calculate(
     findings
 }
 
-/// The formulas of the derived quantities that requirements speak of, in terms of measured quantities. `measured` has the name,
-/// the unit and a typical value of each of those.
+/// Returns the formulas, in terms of measured quantities, of the derived quantities that requirements refer
+/// to. `measured` has the name, the unit and a typical value of each measured quantity.
 pub(crate) fn required<'p>(
     plan: &'p Plan,
     measured: &[(&'p str, &'p str, f64)],
@@ -205,9 +205,9 @@ fn in_measured(derived: &Derived, known: &[Known<'_>]) -> Result<Converted, NoRe
     Ok(Converted { formula, zero, notes })
 }
 
-/// The result at the estimates of the quantities. If all quantities have a course, it is the mean of the results at
-/// their common moments, with the scatter of these. For a nonlinear formula, this differs from the result of the means
-/// (GUM 4.1.4, note).
+/// Calculates the result at the estimates of the quantities. If all quantities have a course, the result is
+/// the mean of the results at their common moments, and includes the scatter of those results. For a
+/// nonlinear formula, this differs from the formula applied to the means (GUM 4.1.4, note).
 fn calculate_one(
     Converted { formula, mut notes, .. }: Converted,
     measured: &[Measured<'_>],
@@ -327,15 +327,16 @@ struct MonteCarloFigures {
 }
 
 impl MonteCarloFigures {
-    /// `center` is the result for the estimates themselves.
+    /// Summarizes the trials. `center` is the formula's result for the estimates themselves.
     ///
     /// # Errors
-    /// When the results have no mean, and `center` is none of the likely ones.
+    /// When the results have no meaningful mean, and `center` lies outside their coverage interval.
     fn of(drawn: &MonteCarlo, center: f64) -> Result<Self, NoResult> {
         let (lower, upper) = drawn.interval;
         let expanded = (upper - lower) / 2.0;
         let standard = drawn.standard_uncertainty;
-        // Where a divisor may be zero, the few draws next to it decide the mean and the deviation.
+        // Use the mean only if it is meaningful. If a divisor can be zero, the few draws near zero dominate
+        // the mean and the standard deviation.
         if standard <= expanded && (lower..=upper).contains(&drawn.value) {
             return Ok(Self { value: drawn.value, standard, expanded, is_median: false });
         }
@@ -402,7 +403,7 @@ fn cholesky(correlations: &[Vec<f64>]) -> Vec<Vec<f64>> {
     lower
 }
 
-/// The same draws for the same manifest and quantity (FNV-1a).
+/// Returns a seed (an FNV-1a hash), so that the same manifest and quantity always get the same random draws.
 fn seed(plan: &Plan, quantity: &str) -> u64 {
     let bytes = plan.manifest_digest.bytes().chain(quantity.bytes());
     bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))

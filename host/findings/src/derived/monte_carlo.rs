@@ -15,11 +15,12 @@ use crate::finding::MonteCarlo;
 
 /// Trials of a block.
 const BLOCK: usize = 10_000;
-/// Part of the uncertainty to which a result must be stable.
+/// The tolerance to which a result must be stable, as a fraction of its uncertainty.
 const STABLE: f64 = 0.01;
 /// Degrees of freedom beyond which Student's t is the normal distribution to two digits.
 const MOST_FREEDOM: f64 = 100.0;
-/// Blocks after which the result is taken as it is. Heavy tails never settle.
+/// The maximum number of blocks, after which the result is used even if it is not stable. Distributions with
+/// heavy tails never stabilize.
 const MAX_BLOCKS: usize = 100;
 
 /// Which quantities are correlated, and how.
@@ -97,7 +98,7 @@ pub(super) fn propagate(
     let expanded = (upper - lower) / 2.0;
     let is_near = |end: usize| (of_results[end] - of_line[end]).abs() <= 5.0 * STABLE * expanded;
     let agrees = is_near(2) && is_near(3);
-    // The summary has sorted them.
+    // `summary` has already sorted the results.
     let median = results[results.len() / 2];
     let (trials, interval) = (results.len(), (lower, upper));
     Some(MonteCarlo { trials, value, median, standard_uncertainty, interval, agrees })
@@ -214,7 +215,8 @@ mod tests {
 
     #[test]
     fn a_curved_formula_is_told_from_a_straight_one() {
-        // The product of two quantities about zero has no sensitivity to either, and yet an uncertainty.
+        // The product of two quantities centred on zero has zero sensitivity to both, but still has an
+        // uncertainty.
         let inputs = [known(0.0, 1.0), known(0.0, 1.0)];
         let result = drawn("a * b", &inputs, &[0.0, 0.0], &factor(INDEPENDENT)).unwrap();
         assert!(!result.agrees && (result.standard_uncertainty - 1.0).abs() < 0.03, "{result:?}");

@@ -20,7 +20,7 @@ pub(super) struct Together {
     pub(super) rows: Vec<Vec<f64>>,
     /// For each quantity, its mean at these moments minus its mean over its whole course.
     pub(super) apart: Vec<f64>,
-    /// Nanoseconds from the first to the last reading of any quantity.
+    /// The time from the first to the last reading of any quantity.
     pub(super) whole: TimeSpan,
     /// The part of `whole` in which at least one quantity was read, but not all of them.
     pub(super) missed: TimeSpan,
@@ -66,8 +66,8 @@ impl Together {
     }
 }
 
-/// Nanoseconds of the gaps between common moments in which a quantity was read all the same. If none was, the
-/// instruments only read less often there.
+/// Returns the total time of the gaps between common moments in which at least one quantity was read. A gap
+/// in which no quantity was read does not count, because the instruments merely read less often there.
 fn missed(times: &[Timestamp], courses: &[&[Moment]], (first, last): (Timestamp, Timestamp)) -> TimeSpan {
     let interval = trace::interval(times.iter().copied()).unwrap_or(TimeSpan::ZERO);
     let was_read = |from: Timestamp, until: Timestamp| {

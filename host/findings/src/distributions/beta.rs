@@ -8,7 +8,8 @@ use std::f64::consts::TAU;
 use super::fraction;
 use super::gamma::{ln_ratio, stirling_rest};
 
-/// The function at one point. Logarithms do not underflow while a quantile is searched for.
+/// The value of the function at one point. It is kept as logarithms, which do not underflow during the search
+/// for a quantile.
 pub(super) struct Incomplete {
     /// ln Iₓ(a, b).
     pub(super) ln_value: f64,
@@ -16,7 +17,8 @@ pub(super) struct Incomplete {
     pub(super) ln_factor: f64,
 }
 
-/// The function for finite `a` and `b` above zero, at the x whose `odds` are y/x. The odds give both x and y in full.
+/// Evaluates the function for finite `a` and `b` above zero, at the x for which y/x equals `odds`. Passing
+/// the odds keeps full precision for both x and y.
 pub(super) fn incomplete(a: f64, b: f64, odds: f64) -> Incomplete {
     let (x, y) = (1.0 / (1.0 + odds), 1.0 / (1.0 + 1.0 / odds));
     let (sum, lambda) = (a + b, a * y - b * x);

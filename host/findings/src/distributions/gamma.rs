@@ -4,7 +4,7 @@ use std::f64::consts::TAU;
 
 use super::fraction::{self, MAX_TERMS};
 
-/// P(a, x) and Q(a, x), whose sum is one. A small one keeps its digits.
+/// P(a, x) and Q(a, x), whose sum is one. Both are stored, so that a small value keeps its precision.
 pub(super) struct Tails {
     pub(super) lower: f64,
     pub(super) upper: f64,
@@ -46,7 +46,8 @@ fn series(a: f64, x: f64) -> f64 {
     f64::NAN
 }
 
-/// The logarithm of a ratio, from the ratio itself or from its excess over one, whichever has more digits.
+/// Returns the logarithm of a ratio. It is computed from the ratio itself or from its excess over one,
+/// whichever is more precise.
 pub(super) fn ln_ratio(ratio: f64, excess: f64) -> f64 {
     if excess.abs() < 0.5 { libm::log1p(excess) } else { libm::log(ratio.min(f64::MAX)) }
 }

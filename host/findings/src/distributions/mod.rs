@@ -9,7 +9,7 @@ mod gamma;
 pub(crate) mod normal;
 pub(crate) mod student;
 
-/// Degrees of freedom from which a distribution equals its limit, as far as a double shows.
+/// The degrees of freedom from which a distribution equals its limit to double precision.
 const AS_INFINITE: f64 = 1e22;
 
 /// The probability that χ² exceeds `x`.

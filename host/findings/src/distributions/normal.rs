@@ -37,7 +37,7 @@ fn exceeded_with(p: f64) -> f64 {
         - (2.515_517 + s * (0.802_853 + s * 0.010_328))
             / (1.0 + s * (1.432_788 + s * (0.189_269 + s * 0.001_308)));
     for _ in 0..STEPS {
-        // Near the centre, the tail has too few digits of its distance from one half.
+        // Near the centre, `tail` loses precision in its distance from one half, so use `erf` instead.
         let excess = if p > 0.25 { (0.5 - p) - 0.5 * libm::erf(x * FRAC_1_SQRT_2) } else { tail(x) - p };
         let step = excess / libm::exp(-0.5 * x * x) * TAU.sqrt();
         x += step / (1.0 - 0.5 * x * step);

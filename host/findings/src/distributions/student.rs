@@ -8,7 +8,8 @@ use super::{AS_INFINITE, beta, is_valid, normal};
 const POWER_FROM: f64 = 1e100;
 /// Most steps of Newton's method. Usual arguments need one to four.
 const MAX_STEPS: usize = 100;
-/// A relative step below this leaves an error of about its square, which a double does not show.
+/// After a relative step below this, the remaining error is about the step's square, which is below double
+/// precision.
 const LAST_STEP: f64 = 1e-8;
 
 /// The probability of a value above `t`.
@@ -58,7 +59,8 @@ fn ln_both_tails(t: f64, nu: f64) -> (f64, f64) {
     (at.ln_value, -2.0 * libm::exp(at.ln_factor - at.ln_value))
 }
 
-/// Roughly the t whose tails have the logarithm `target`. `z` is the same for the normal distribution.
+/// Returns an approximation of the t for which the logarithm of both tails is `target`. `z` is the
+/// corresponding value for the normal distribution.
 fn first_guess(z: f64, target: f64, nu: f64) -> f64 {
     let s = z * z;
     if nu >= 0.5 && s < 2.0 * nu {

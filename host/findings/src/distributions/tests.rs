@@ -1,4 +1,4 @@
-//! The right values are those of SciPy 1.17.1.
+//! The expected values come from SciPy 1.17.1.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! What an estimate is made of: the contribution of each instrument, and the budget of the uncertainty.
+//! The breakdown of an estimate: the contribution of each instrument, and the uncertainty budget.
 
 use super::estimator::{Errors, Estimator};
 use crate::arbitration::{self, Combined, Input};
@@ -64,7 +64,8 @@ impl Estimator<'_, '_> {
             ));
             if let Some(own) = input.uncertainty {
                 let scatter = (own.standard.squared() - stated.squared()).max(0.0).sqrt();
-                // Only the scatter has finite degrees of freedom: Welch and Satterthwaite's formula, solved for them.
+                // Only the scatter has finite degrees of freedom. Recover them by solving the
+                // Welch–Satterthwaite formula.
                 let share = if own.standard > 0.0 { scatter / own.standard } else { 0.0 };
                 let degrees_of_freedom = own.degrees_of_freedom * share.squared().squared();
                 let scatter = Uncertainty { standard: weight * scatter, degrees_of_freedom };

@@ -1,4 +1,4 @@
-//! What all estimates of a finding are made from, and the errors that each instrument states.
+//! The inputs that all estimates of a finding share, and the errors that each instrument states.
 
 use inquisitor_manifest::spec::Arbitration;
 
@@ -23,7 +23,8 @@ pub(crate) struct Estimator<'t, 'a> {
 pub(crate) struct Errors {
     /// Standard uncertainty that all its readings share; `None` if no accuracy is known.
     pub(crate) stated: Option<f64>,
-    /// The reference it shares with others, and the standard uncertainty of that.
+    /// The calibration reference that the instrument shares with others, and the reference's standard
+    /// uncertainty.
     pub(crate) shared: Option<(u32, f64)>,
     pub(super) confidence: f64,
 }
@@ -60,7 +61,8 @@ impl Estimator<'_, '_> {
             .filter(|_| !table.shared.is_empty())
             .map(|reference| (reference, mean(&table.shared).unwrap_or(0.0)));
         Errors {
-            // If one reading has no accuracy, that of the others says nothing about it, and the mean is unknown.
+            // If one reading has no stated accuracy, the accuracies of the other readings do not apply to it,
+            // so the mean is unknown.
             stated: mean(&table.uncertainty).filter(|stated| stated.is_finite()),
             shared,
             confidence: mean(&table.confidence).unwrap_or(0.0).clamp(0.0, 1.0),

@@ -14,10 +14,10 @@ use crate::trace::{Aligned, Trace};
 /// Most iterations of [`common_course`]. Each one removes only a part of the remaining error.
 const MAX_SWEEPS: usize = 100;
 
-/// Fewer moments are no course.
+/// The minimum number of moments that make a course.
 pub const MIN_COURSE: usize = 3;
 
-/// What the mean of readings over time stands for.
+/// How the mean of readings over time is interpreted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Meaning {
     /// A constant quantity. The readings scatter around it.
@@ -52,22 +52,22 @@ pub(super) fn distances(
     }
     let seen = Vec::from_iter(common.iter().filter(|value| !value.is_nan()));
     let in_time = match series::of_mean(&seen, true) {
-        // Without a stated accuracy, only the scatter of a single instrument is known. In a short record, that may be
-        // part of a slow error.
+        // For a single instrument without a stated accuracy, only the scatter is known. In a short record,
+        // that scatter may be part of a slow error.
         _ if traces.len() == 1 && errors[0].stated.is_none() && seen.len() < series::MIN_SPECTRUM => {
             Err(TooShort)
         }
         scatter => scatter.map(|scatter| scatter.unwrap_or(Uncertainty::NONE)),
     };
-    // If few values stand for most of the time, the mean is known no better than from these few.
+    // If a few values cover most of the time, the mean is only as certain as those few values allow.
     let widening = widening(aligned.times.iter().zip(common.iter()), max_gap);
     let in_time = in_time.map(|known| Uncertainty {
         standard: widening * known.standard,
         degrees_of_freedom: known.degrees_of_freedom / widening.squared(),
     });
     if traces.len() == 1 {
-        // The scatter of a single instrument is that of the course, and must not count twice. Without a stated
-        // accuracy, it is all there is.
+        // The scatter of a single instrument is the scatter of the course, and must not count twice. Without
+        // a stated accuracy, it is the only uncertainty.
         let own = in_time.ok().filter(|_| errors[0].stated.is_none());
         let rest = if own.is_some() { Ok(Uncertainty::NONE) } else { in_time };
         let own = own.or_else(|| errors[0].stated.is_none().then(|| plain_scatter(&seen)).flatten());
@@ -90,7 +90,7 @@ pub(super) fn distances(
             }
             let scatter = match series::of_mean(&apart, true) {
                 Ok(scatter) => scatter,
-                // The distance drifts, so its mean is known no better than one reading.
+                // The distance drifts, so its mean is as uncertain as a single reading.
                 Err(TooShort) => {
                     wandering += 1;
                     plain_scatter(&apart)

@@ -5,9 +5,9 @@
 //! with their number, as far as the readings are independent ([`crate::series`]).
 //!
 //! # Readings over time
-//! Instruments that follow the same course see its changes together. These changes are no disagreement, and do not
-//! average out between instruments. If there are at least [`MIN_COURSE`] moments, the instruments are therefore
-//! compared moment by moment:
+//! Instruments that follow the same course see its changes together. These changes are not disagreement, and
+//! do not average out between instruments. If there are at least [`MIN_COURSE`] moments, the instruments are
+//! therefore compared moment by moment:
 //! - the *course* is the arbitration of the instruments at each common moment (module `trace`);
 //! - an instrument's value is the mean of the common course plus its own mean distance from it; its scatter is that of
 //!   this distance;
@@ -17,8 +17,8 @@
 //! and the readings are all the same. The latest, the least and the greatest value are always given.
 //!
 //! # The mean of a record
-//! A requirement asks what a quantity did, and not which constant it has. Its changes are then no uncertainty of its mean
-//! (`Meaning::Record`).
+//! A requirement asks how a quantity behaved over time, and does not assume that it is constant. Changes over
+//! time then add nothing to the uncertainty of its mean (`Meaning::Record`).
 
 mod budget;
 mod estimator;
@@ -41,8 +41,9 @@ use crate::finding::{BudgetLine, BudgetSource, Estimate, Moment, NoInterval, Ref
 use crate::over_time::{mean_over_time, timed};
 use crate::trace::{self, Aligned, Trace};
 
-/// Most moments of a course that a finding lists; a longer one is thinned to the extremes of equal stretches. A chart
-/// shows fewer points, and findings are kept for ever.
+/// The maximum number of moments of a course that a finding lists. A longer course is divided into equal
+/// parts, and only the extremes of each part are kept. The limit exists because a chart shows fewer points,
+/// and findings are kept forever.
 pub const MAX_COURSE: usize = 10_000;
 
 /// An estimate with its course as it was computed, before thinning.
@@ -84,7 +85,8 @@ impl Estimator<'_, '_> {
         }
         let quorum = Quorum::new(listed.max(traces.len()), self.arbitration.max_faulty);
         let errors: Vec<Errors> = traces.iter().map(|trace| self.errors(quantity, trace)).collect();
-        // Each instrument that shows whole degrees reads 6 °C where it is 6.4 °C, so more of them know it no better.
+        // Rounding errors do not average out. If the true value is 6.4 °C, every instrument that shows whole
+        // degrees reads 6 °C, so more instruments do not help.
         let rounding =
             if meaning == Meaning::Constant { trace::rounding_of_means(self.table, &traces) } else { 0.0 };
         let aligned = Aligned::of(&traces);
@@ -102,7 +104,7 @@ impl Estimator<'_, '_> {
         let (mut combined, mut no_interval) =
             match arbitration::combine(self.arbitration.method, &inputs, quorum) {
                 Ok(combined) => (combined, None),
-                // The value stands, but without an interval.
+                // Keep the value, but report no interval.
                 Err(Refusal::NoUncertainty) => {
                     let why = match meaning {
                         Meaning::Record => NoInterval::NoAccuracy,
@@ -145,7 +147,8 @@ impl Estimator<'_, '_> {
             && !(least.map_or(f64::NAN, |least| least.1)..=greatest.map_or(f64::NAN, |greatest| greatest.1))
                 .contains(&combined.value)
         {
-            // An instrument that is outvoted at each moment moves the mean of all, which no interval covers here.
+            // Use the mean of the course instead. An instrument that is outvoted at every moment would shift
+            // the mean of all instruments, and there is no interval here to cover that shift.
             let (times, values): (Vec<Timestamp>, Vec<f64>) = course.points().unzip();
             let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(TimeSpan::ZERO);
             combined.value = mean_over_time(timed(&times, &values), max_gap);

@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 
 use super::subject_reason::Side;
 
-/// A line of the manifest that would settle an undecided requirement.
+/// A line that could be added to the manifest to make an undecided requirement decidable.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Advice {
     /// Name of the field, such as `max_gap`.
     pub field: String,
     /// Its value in YAML, such as `2h`.
     pub value: String,
-    /// When it is right to write the line. The text begins with "if".
+    /// The condition under which it is correct to add the line. The text begins with "if".
     pub condition: String,
 }
 

@@ -20,7 +20,7 @@ pub struct BeliefFinding {
     pub held_throughout: f64,
     /// Probability of each state at the last moment, in the manifest's order.
     pub final_probabilities: Vec<(String, f64)>,
-    /// Stretches of time in which a state other than the asserted one is decided.
+    /// The time intervals in which a state other than the asserted one is decided.
     pub departures: Vec<Departure>,
     /// Moments that were used.
     pub moments: usize,
@@ -29,7 +29,7 @@ pub struct BeliefFinding {
     pub unassessed: TimeSpan,
 }
 
-/// A stretch of time in another state than the asserted one.
+/// A time interval in a state other than the asserted one.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Departure {
     /// The state.
@@ -38,9 +38,9 @@ pub struct Departure {
     pub from: Timestamp,
     /// Last moment.
     pub until: Timestamp,
-    /// Largest probability of the state in the stretch.
+    /// The largest probability of the state in the interval.
     pub probability: f64,
-    /// The most extreme estimate in the stretch.
+    /// The most extreme estimate in the interval.
     pub extreme: f64,
 }
 

@@ -12,8 +12,8 @@ pub use self::refusal::{NoEstimate, NoInterval, Refusal, TooFewInstruments};
 use super::detail;
 use crate::coverage::Uncertainty;
 
-/// The estimate of one quantity: its mean over the record. If a requirement speaks of the quantity, the estimate covers the
-/// requirement's period, and changes over time add nothing to its uncertainty.
+/// The estimate of one quantity: its mean over the record. If a requirement refers to the quantity, the
+/// estimate covers the requirement's period, and changes over time add nothing to its uncertainty.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Estimate {
     /// Name of the quantity.

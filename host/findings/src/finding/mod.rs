@@ -52,7 +52,8 @@ pub struct Finding {
     /// The code and the fields of each item of `reasons`. Findings of earlier releases have none.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "lacks_reasons")]
     pub reasons_details: Vec<Reason>,
-    /// What needs attention in any case: losses, overdue calibrations, and instruments that read the same data.
+    /// Remarks that need attention regardless of the verdict: losses, overdue calibrations, and instruments
+    /// that read the same data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remarks: Vec<String>,
     /// The code and the fields of each item of `remarks`. Findings of earlier releases have none.
@@ -86,7 +87,7 @@ pub struct Finding {
     pub instruments: Vec<InstrumentSummary>,
     /// Readings that are not numbers, such as presence events and texts: counts and last values.
     pub observations: Vec<Categorical>,
-    /// The version of the rules that drew it. Findings of early releases have none.
+    /// The version of the rules that computed the finding. Findings of early releases have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rules: Option<u32>,
 }
@@ -116,7 +117,8 @@ impl Finding {
     }
 }
 
-/// Whether the rows of an instrument have times, as far as the requirements tell. Otherwise the time of a loss says nothing.
+/// Returns whether the rows of an instrument have timestamps, as far as the requirements' results show.
+/// Without timestamps, the time of a loss is meaningless.
 pub fn has_times(requirements: &[RequirementFinding], instrument: &str) -> bool {
     let mut records = requirements.iter().flat_map(|asked| &asked.records);
     !records.any(|record| record.instrument == instrument && record.max_gap.is_none())
@@ -129,13 +131,13 @@ pub const MAX_LISTED_EXCLUSIONS: usize = 1000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Verdict {
-    /// Everything that the inquiry asked was decided in favour.
+    /// Every requirement, and the belief if there is one, was decided in favour.
     Verified,
-    /// Nothing was asked. The finding says what was measured.
+    /// The manifest has nothing to verify, so the finding only reports what was measured.
     Measured,
-    /// Something that was asked is undecided, or there is no result.
+    /// A requirement or the belief is undecided, or there is no result.
     Inconclusive,
-    /// Something that was asked was decided against.
+    /// A requirement or the belief was decided against.
     Falsified,
 }
 

@@ -60,7 +60,7 @@ pub struct RequirementFinding {
     /// How several instruments are combined, if they are.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub combination: Option<Combination>,
-    /// Lines of the manifest that would settle an undecided requirement.
+    /// Lines that could be added to the manifest to make an undecided requirement decidable.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<Advice>,
     /// The code and the fields of each item of `advice`. Findings of earlier releases have none.
@@ -95,7 +95,8 @@ pub struct Permitted {
     /// The allowance counts the time above this value: the limit, or the `up_to` of the next milder allowance.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub above: Option<f64>,
-    /// The greatest value that it covers. With `above` and without this, it covers any.
+    /// The greatest value that the allowance covers. If `above` is set and this is not, there is no upper
+    /// bound.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub up_to: Option<f64>,
     /// As `above`, for the lower limit.
@@ -110,7 +111,7 @@ pub struct Permitted {
     /// Longest duration of all excursions together.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_total: Option<TimeSpan>,
-    /// A duration that may mean either.
+    /// A duration that may mean either per excursion or in total.
     #[serde(rename = "for", skip_serializing_if = "Option::is_none")]
     pub either: Option<TimeSpan>,
     /// The greatest mean kinetic temperature, and the window over which it is taken.
@@ -125,7 +126,8 @@ pub struct RecordFinding {
     pub instrument: String,
     /// Name of the quantity.
     pub quantity: String,
-    /// Longest time between two readings that counts as seen, in nanoseconds; `None` for rows without times.
+    /// The longest time between two readings that does not count as a gap, in nanoseconds. `None` for rows
+    /// without times.
     pub max_gap: Option<TimeSpan>,
     /// Whether each reading holds until the next one, because the sensor reports only changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -153,7 +155,7 @@ pub enum Decision {
     /// It was met.
     #[serde(rename = "conforms")]
     Conforms,
-    /// Neither answer keeps within the allowed risk, or part of the time was not seen.
+    /// Neither answer can be given within the allowed risk, or part of the period has no usable readings.
     #[default]
     #[serde(rename = "undecided")]
     Undecided,
@@ -180,7 +182,7 @@ pub struct SubjectFinding {
     pub subject: String,
     /// The answer.
     pub decision: Decision,
-    /// How the subject is now, while the inquiry is running. The answer does not depend on it.
+    /// The subject's current state, while the inquiry is running. The answer does not depend on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub present: Option<Present>,
     /// Reasons for the answer. May be empty if the requirement was met.
@@ -215,7 +217,7 @@ pub struct SubjectFinding {
     pub unassessed: TimeSpan,
     /// Nanoseconds beyond the limits, as measured.
     pub out_of_range: TimeSpan,
-    /// The longest stretches without usable readings, at most [`MAX_STRETCHES`], in time order.
+    /// The longest intervals without usable readings, at most [`MAX_STRETCHES`], in time order.
     pub gaps: Vec<Gap>,
     /// The latest times in which its alarms were paused, at most [`MAX_STRETCHES`]. The answer does not depend on them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -241,7 +243,8 @@ pub struct SubjectFinding {
     /// How many values were judged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub readings: Option<u64>,
-    /// How many of them lie beyond the limits. A value that stands alone has no duration in `out_of_range`.
+    /// How many of those values lie beyond the limits. An isolated value has no duration, so it adds nothing
+    /// to `out_of_range`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub readings_out_of_range: Option<u64>,
     /// The part of `out_of_range` above `max`. The rest is below `min`.
@@ -253,7 +256,7 @@ pub struct SubjectFinding {
     /// How much of each allowance with a duration was used.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub allowances: Vec<AllowanceUse>,
-    /// The course of a derived quantity for charts: the extremes of equal stretches of time.
+    /// The course of a derived quantity for charts: the extremes of each of several equal time intervals.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub course: Vec<Spot>,
 }
@@ -262,18 +265,20 @@ fn lacks_reasons(reasons: &[SubjectReason]) -> bool {
     reasons.iter().all(|reason| matches!(reason, SubjectReason::Sentence { .. }))
 }
 
-/// The means of a record. Each value counts for the time around it.
+/// The means of a record. Each value is weighted by the time around it.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Mean {
     /// The time-weighted mean.
     pub value: f64,
     /// Expanded uncertainty of the instrument, 95 %; `None` if the accuracy is unknown.
     pub expanded_uncertainty: Option<f64>,
-    /// The mean kinetic temperature for [`ACTIVATION_ENERGY`]; `None` if the quantity is no temperature.
+    /// The mean kinetic temperature for [`ACTIVATION_ENERGY`], or `None` if the quantity is not a
+    /// temperature.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kinetic_temperature: Option<f64>,
-    /// Set if the means begin later than the period, in nanoseconds since the Unix epoch. A continuous inquiry may have been
-    /// started by a version of the host that kept no sums.
+    /// The time from which the means are taken, in nanoseconds since the Unix epoch, if that is later than
+    /// the start of the period. This happens if a continuous inquiry was started by a version of the host
+    /// that kept no sums.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
 }
@@ -290,7 +295,8 @@ pub struct AllowanceUse {
     pub total: (TimeSpan, TimeSpan),
 }
 
-/// Gaps and excursions that a finding lists for each subject; the others are counted.
+/// The maximum number of gaps, and of excursions, that a finding lists for each subject. The rest are only
+/// counted.
 pub const MAX_STRETCHES: usize = 100;
 
 /// An extreme with its uncertainty.
@@ -304,7 +310,7 @@ pub struct Extreme {
     pub expanded_uncertainty: Option<f64>,
 }
 
-/// A stretch of time without usable readings.
+/// A time interval without usable readings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Gap {
     /// Nanoseconds since the Unix epoch.
@@ -313,7 +319,7 @@ pub struct Gap {
     pub until: Timestamp,
 }
 
-/// A stretch of time beyond the limits.
+/// A time interval in which the value was beyond the limits.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Excursion {
     /// Nanoseconds since the Unix epoch.

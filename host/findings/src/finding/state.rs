@@ -1,10 +1,10 @@
-//! The present state of a requirement's subject, which a running inquiry has beside its verdict.
+//! The current state of a requirement's subject. A running inquiry reports it in addition to its verdict.
 
 use inquisitor_values::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// How a subject is now. A later variant is worse.
+/// The current state of a subject. A later variant is worse.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum State {

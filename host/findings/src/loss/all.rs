@@ -10,9 +10,11 @@ use super::one::{Loss, MAX_LOSSES, Part};
 
 /// The most losses that a finding lists.
 const MAX_LISTED: usize = 100;
-/// So many of an instrument's first unreadable rows always keep their own entries, because their text shows how the trouble began.
+/// The number of an instrument's first unreadable rows that always keep their own entries, because their text
+/// shows how the problem began.
 const FIRST_ROWS: usize = 3;
-/// A row that may be from a longer time than this, back to 1970, has no known time.
+/// If a row's possible time range reaches back to 1970 and is longer than this, the row's time counts as
+/// unknown.
 const YEAR: TimeSpan = TimeSpan::from_days(365);
 
 /// A loss as a finding lists it.
@@ -60,7 +62,8 @@ impl LostData {
     }
 }
 
-/// The losses of each instrument in time order. Losses that touch each other are one, except those of different rows.
+/// The losses of each instrument, in time order. Losses that touch each other are merged, except losses of
+/// different rows.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Losses(BTreeMap<String, Vec<Span>>);
@@ -95,7 +98,7 @@ impl Span {
         Loss { longest: self.longest, ..self.loss.clone() }
     }
 
-    /// Takes in a loss that overlaps this one, or is the same.
+    /// Merges in a loss that overlaps this one or is identical to it.
     fn join(&mut self, other: &Self) {
         let is_summary = self.longest.or(other.longest).is_some();
         self.longest = is_summary.then(|| self.longest().max(other.longest()));
@@ -103,7 +106,7 @@ impl Span {
         self.loss.cover(&other.loss);
     }
 
-    /// Takes in a separate loss, to save room.
+    /// Merges in a separate loss to save memory, which turns this span into a summary.
     fn sum_up(&mut self, other: &Self) {
         self.longest = Some(self.longest().max(other.longest()));
         self.loss.count =
@@ -125,12 +128,13 @@ pub(crate) fn unreadable<'l>(spans: impl IntoIterator<Item = &'l Span>) -> Optio
 }
 
 impl Losses {
-    /// Adds a loss, and returns whether it was news.
+    /// Adds a loss, and returns whether that changed the collection.
     pub fn add(&mut self, instrument: &str, loss: Loss) -> bool {
         self.add_all(instrument, vec![loss])
     }
 
-    /// Adds the losses of one round, and returns whether they were news. They are none if the round has read the same rows again.
+    /// Adds the losses of one round, and returns whether that changed the collection. Nothing changes if the
+    /// round only read the same rows again.
     pub fn add_all(&mut self, instrument: &str, losses: Vec<Loss>) -> bool {
         if losses.is_empty() {
             return false;
@@ -153,7 +157,7 @@ impl Losses {
         self.0.retain(|_, spans| !spans.is_empty());
     }
 
-    /// Drops the losses of other instruments.
+    /// Keeps only the losses of the instruments for which `keeps` returns true.
     pub fn retain_instruments(&mut self, keeps: impl Fn(&str) -> bool) {
         self.0.retain(|id, _| keeps(id));
     }
@@ -213,8 +217,8 @@ impl Losses {
     }
 }
 
-/// Adds losses of rows that differ from each other. A source that is read again reports its known rows again, perhaps with
-/// other line numbers.
+/// Adds losses of rows, and merges any that are already known. The new losses must be distinct from each
+/// other. A source that is read again reports its known rows again, perhaps with other line numbers.
 fn add_rows(known: &mut Vec<Span>, new: Vec<Span>) {
     let mut added = Vec::new();
     for span in new {

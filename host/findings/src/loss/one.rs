@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::cause::Cause;
 use crate::legacy;
 
-/// The most losses that a record keeps, and that are kept of one instrument. Losses of rows and other losses each have this limit.
+/// The maximum number of losses that are kept in one record, and for one instrument. The limit applies
+/// separately to losses of rows and to other losses.
 pub const MAX_LOSSES: usize = 16;
 
 /// Data that a source or an instrument could not read.
@@ -40,7 +41,7 @@ pub struct Loss {
 pub enum Part {
     /// The rest of an answer that had begun: a page of an API, or the last rows of a query.
     Page,
-    /// The messages of a time during which nobody listened.
+    /// The messages of a time during which no listener was connected.
     Window,
     /// One cell, row or message.
     Message,
@@ -49,7 +50,7 @@ pub enum Part {
 }
 
 impl Loss {
-    /// Data from this span of time that will never be read.
+    /// Creates a loss for data from this span of time that will never be read.
     pub fn new(what: Part, from: Timestamp, until: Timestamp, cause: Cause) -> Self {
         Self { what, from, until: until.max(from), cause, is_recoverable: false, count: None, longest: None }
     }
@@ -64,13 +65,14 @@ impl Loss {
         self.what == Part::Message
     }
 
-    /// The number of losses that the entry stands for.
+    /// Returns the number of losses that the entry represents.
     pub fn number(&self) -> u64 {
         self.count.unwrap_or(1)
     }
 
-    /// Appends the loss to a list. The last entry of its kind grows instead if the loss continues it, or if the list is full.
-    /// A summary of rows keeps their number and the length of the longest, so `max_loss` tolerates it if it tolerates each.
+    /// Appends the loss to a list. If the loss continues the last entry of its kind, or the list is full,
+    /// that entry is extended instead. A summary of rows keeps their number and the length of the longest, so
+    /// `max_loss` tolerates the summary if it tolerates each row.
     pub fn append_to(self, losses: &mut Vec<Self>) {
         let is_alike = |other: &Self| other.is_of_rows() == self.is_of_rows();
         let is_full = losses.iter().filter(|other| is_alike(other)).count() >= MAX_LOSSES;
@@ -89,7 +91,8 @@ impl Loss {
         }
     }
 
-    /// Whether both are one loss. Rows with different causes stay apart, so that each is listed with its text.
+    /// Returns whether `other` continues this loss, so that the two can be merged. Rows with different causes
+    /// stay separate, so that each is listed with its text.
     pub(super) fn is_continued_by(&self, other: &Self) -> bool {
         self.touches(other.from, other.until)
             && (!self.is_of_rows() || legacy::losses::is_same(&self.cause, &other.cause))

@@ -15,7 +15,8 @@ use super::subject::Judged;
 use crate::finding::{Decision, Remedy};
 use crate::loss::Span;
 
-/// More different texts in unreadable cells than this are hardly a logger's codes for a missing reading.
+/// The maximum number of distinct texts in unreadable cells that are suggested as placeholders. More than
+/// this are unlikely to be a logger's codes for a missing reading.
 const MAX_PLACEHOLDERS: usize = 5;
 
 /// The remedies for all undecided subjects together. Of several values for one setting, the one that serves all is given.
@@ -102,7 +103,8 @@ impl Remedies<'_, '_, '_> {
         }
     }
 
-    /// The texts of the unreadable cells, if nothing else was unreadable.
+    /// Suggests `null_values` with the texts of the unreadable cells, provided that no other kind of row was
+    /// unreadable.
     fn placeholders<'l>(&mut self, lost: impl Iterator<Item = &'l Span>) {
         let texts: Option<BTreeSet<String>> =
             lost.filter(|span| span.loss.is_of_rows()).map(|span| span.loss.placeholder()).collect();
@@ -117,7 +119,7 @@ impl Remedies<'_, '_, '_> {
         }
     }
 
-    /// The widest accuracy with which the extremes of a single instrument decide.
+    /// Suggests the widest accuracy at which the extremes of a single instrument would give a decision.
     fn accuracy(&mut self, judged: &Judged<'_, '_, '_>) {
         let extremes = || [judged.tally.least, judged.tally.greatest].into_iter().flatten();
         let beyond = |level: fn(&super::limits::SideLimits) -> f64| {
@@ -200,7 +202,7 @@ impl Remedies<'_, '_, '_> {
         }
     }
 
-    /// A longer time for each `frozen` axiom that excluded readings.
+    /// Suggests a longer duration if a `frozen` axiom excluded readings.
     fn frozen(&mut self, judged: &Judged<'_, '_, '_>) {
         let axioms = &self.evidence.plan.falsification.axioms;
         let is_frozen = |(_, axiom): (_, Option<usize>)| {
@@ -216,7 +218,7 @@ impl Remedies<'_, '_, '_> {
         }
     }
 
-    /// A bounds axiom that refutes the excluded reading.
+    /// Suggests a bounds axiom that would rule out the excluded reading as impossible.
     fn bounds(&mut self, judged: &Judged<'_, '_, '_>) {
         let Some((one, side)) = judged.excluded.and_then(|one| Some((one, self.limits.beyond(one.value)?)))
         else {
@@ -274,7 +276,7 @@ fn rounded_down(value: f64) -> f64 {
     libm::fma((value / step).ceil(), step, -step)
 }
 
-/// A duration in whole units of a size that suits it.
+/// Rounds a duration up to a whole number of a unit that suits its size.
 fn rounded_up(span: TimeSpan) -> TimeSpan {
     let units = [TimeSpan::DAY, TimeSpan::HOUR, TimeSpan::MINUTE, TimeSpan::SECOND, TimeSpan::MILLISECOND];
     let unit = units.into_iter().find(|unit| span >= 3 * *unit).unwrap_or(TimeSpan::NANOSECOND);

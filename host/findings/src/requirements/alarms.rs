@@ -13,7 +13,8 @@ use crate::finding::{Present, RequirementFinding, State};
 use crate::trace::INTERVALS_SEEN;
 use crate::units::Converter;
 
-/// The most alarms that one finding opens for a topic. The last of them also stands for any further incidents.
+/// The maximum number of alarms that one finding opens for a topic. Any further incidents are merged into the
+/// last of these alarms.
 const MAX_AT_ONCE: usize = 10;
 
 /// The alarms of one requirement.
@@ -63,7 +64,8 @@ impl Alarms<'_> {
         topic.end()
     }
 
-    /// `episode` is the one that lasts before the first sample.
+    /// Returns the alarm transitions for one side's limit. `episode` is the episode that is in progress
+    /// before the first sample, if any.
     fn excursions(
         &self,
         subject: &str,
@@ -128,11 +130,11 @@ struct Followed<'a> {
     finding: &'a RequirementFinding,
     topic: Topic,
     standing: Standing,
-    /// The readings of the open alarm that the journal has, in the unit of the manifest.
+    /// The progress of the open alarm as the journal has it, in the unit of the manifest.
     stored: Option<Progress>,
-    /// Those that were replayed, in the unit of the quantity.
+    /// The progress from the replayed readings, in the unit of the quantity.
     seen: Option<Progress>,
-    /// In the order of their starts.
+    /// The pauses that apply, sorted by start time.
     pauses: Vec<&'a Pause>,
     transitions: Vec<Transition>,
 }
@@ -222,9 +224,10 @@ impl Followed<'_> {
     }
 }
 
-/// A gap ends an excursion, so its allowance begins again. The state stays `alarm` while the alarm of that excursion is open.
+/// Keeps a subject's state at `alarm` while the alarm of its excursion is open. Without this, the state would
+/// fall back to `warning` after a gap, because a gap ends the excursion and restarts its allowance.
 pub(super) fn hold_states(asked: &Requirement, finding: &mut RequirementFinding, watch: &Watch) {
-    // An alarm with a delay of its own says nothing about the allowance.
+    // An alarm with its own delay opens independently of the allowance, so it does not affect the state.
     if asked.alarm.is_some_and(|rule| rule.delay.is_some()) {
         return;
     }

@@ -1,4 +1,5 @@
-//! What a running inquiry knows beside its latest readings: the time, and a summary of the readings that it has forgotten.
+//! The state that a running inquiry has in addition to its latest readings: its clock, and a summary of the
+//! readings that it has forgotten.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,42 +21,46 @@ use crate::table::Table;
 /// The time of a running inquiry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Clock {
-    /// When it began, nanoseconds since the Unix epoch.
+    /// When it began.
     pub since: Timestamp,
-    /// The current time, nanoseconds since the Unix epoch.
+    /// The current time.
     pub now: Timestamp,
-    /// Whether this is the last finding. The rest of a period will then never be seen.
+    /// Whether this is the final finding. If so, no more readings will arrive for the rest of a requirement's
+    /// period.
     pub has_ended: bool,
 }
 
-/// What a running inquiry remembers of readings that it no longer keeps.
+/// The summary that a running inquiry keeps of the readings that it has forgotten.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Carryover {
-    /// The summaries cover the time up to here, nanoseconds since the Unix epoch; `None` for a new inquiry.
+    /// The summaries cover the time up to here; `None` for a new inquiry.
     pub(super) settled: Option<Timestamp>,
-    /// Instrument → when its latest call began that was judged. If a later call brings a reading of settled time, that
-    /// is late.
+    /// For each instrument, the start time of its latest call that was judged. If a later call returns a
+    /// reading from a time that has already settled, that reading is late.
     #[serde(default)]
     pub(super) called: BTreeMap<String, Timestamp>,
-    /// When the first call began that gave an observation.
+    /// The start time of the first call that returned an observation.
     #[serde(default)]
     first_call: Option<Timestamp>,
     /// Requirement → subject → its course.
     pub(super) courses: BTreeMap<String, BTreeMap<String, Tally>>,
-    /// Quantity → the instruments that gave a reading of it. They must answer for it also when they give no more.
+    /// For each quantity, the instruments that have given a reading of it. They are still expected to measure
+    /// it, even if they stop giving readings.
     #[serde(default)]
     witnesses: BTreeMap<String, BTreeSet<String>>,
-    /// Quantity → the instruments with a reading of it that is no number in its unit.
+    /// For each quantity, the instruments with a reading that is not a number or does not convert to the
+    /// quantity's unit.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) incomparable: BTreeMap<String, BTreeSet<String>>,
     /// Quantity → the unit that its courses are in.
     units: BTreeMap<String, String>,
     /// Instrument → the time of its latest reading.
     pub(super) heard: BTreeMap<String, Timestamp>,
-    /// When the belief was in another state than the asserted one.
+    /// The times at which the belief was in a state other than the asserted one.
     #[serde(default)]
     pub(crate) departures: Departures,
-    /// Until when the asserted state was decided, and the least probability with which it was.
+    /// The time up to which the asserted state was decided, and the lowest probability that it had in that
+    /// time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) held: Option<(Timestamp, f64)>,
     /// Instruments that were outvoted during that time.
@@ -67,10 +72,11 @@ pub struct Carryover {
     /// The data that will never be read.
     #[serde(default, skip_serializing_if = "Losses::is_empty")]
     pub losses: Losses,
-    /// Instrument → the nanoseconds by which its clock is ahead of the host's.
+    /// Instrument → the time by which its clock is ahead of the host's.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub clocks_ahead: BTreeMap<String, TimeSpan>,
-    /// While a clock is ahead, the summary in which its readings count at their arrival. Alarms and states come from this one.
+    /// While a clock is ahead, a second summary in which that clock's readings are dated at their arrival.
+    /// Alarms and states come from this summary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) at_arrival: Option<Box<Self>>,
     /// For a record with edits, the time in which each requirement held for each instrument.
@@ -79,7 +85,8 @@ pub struct Carryover {
     /// The data that a later round may still read. Set anew for each finding.
     #[serde(skip)]
     pub recoverable: Losses,
-    /// Instruments with rows that a round failed to read, and that still wait. Set anew for each finding.
+    /// The instruments with rows that a round failed to read, and that are still waiting to be read. Set anew
+    /// for each finding.
     #[serde(skip)]
     pub behind: BTreeSet<String>,
     /// The state of the alarms, if the inquiry has alarms. Set anew for each finding.
@@ -91,7 +98,7 @@ pub struct Carryover {
 }
 
 impl Carryover {
-    /// The time up to which the carryover covers the record, nanoseconds since the Unix epoch; `None` for a new inquiry.
+    /// The time up to which the carryover covers the record; `None` for a new inquiry.
     pub fn settled(&self) -> Option<Timestamp> {
         self.settled
     }
@@ -106,7 +113,8 @@ impl Carryover {
         self.at_arrival.is_some()
     }
 
-    /// What a successor with the plan `after` takes over: the courses of the subjects that still read the same.
+    /// Returns the carryover for a successor with the plan `after`. It keeps the courses of the subjects
+    /// whose instruments still read in the same way.
     #[must_use]
     pub fn handed_over(&self, before: &Plan, after: &Plan) -> Self {
         let mut next =
@@ -151,7 +159,8 @@ impl Carryover {
         next
     }
 
-    /// Passes what one part of an edited requirement has `used` to its next part. `plan` has the parts, newest first.
+    /// Passes the summaries of one part of an edited requirement, which are in `used`, on to the
+    /// requirement's next part. `plan` has the parts, newest first.
     pub(crate) fn take_part(&mut self, plan: &Plan, judged: &RequirementFinding, used: &Self) {
         let mut parts = plan
             .requirements
@@ -173,7 +182,7 @@ impl Carryover {
         }
     }
 
-    /// What it says of the data that were not read, without its summaries of readings.
+    /// Returns a copy with only the information about unread data, without the summaries of readings.
     #[must_use]
     pub fn only_unread(&self) -> Self {
         let (lost, losses) = (self.lost.clone(), self.losses.clone());
@@ -186,8 +195,8 @@ impl Carryover {
         }
     }
 
-    /// This carryover with what the table adds to it, apart from the courses. `asked` are the quantities that an answer
-    /// rests on, and `units` those of the table's quantities.
+    /// Returns this carryover updated from the table, except for the courses. `asked` lists the quantities
+    /// that the answers depend on. `units` holds the units of the table's quantities.
     pub(super) fn after<'q>(
         &self,
         asked: impl Iterator<Item = &'q String>,

@@ -1,7 +1,7 @@
-//! Several records as one course: the consensus of instruments, or a formula over quantities.
+//! Combines several records into one course: the consensus of instruments, or a formula over quantities.
 //!
-//! The course has a value at each time at which one of the records has a reading. Every other record is read off its
-//! straight line there.
+//! The course has a value at each time at which one of the records has a reading. The other records are
+//! linearly interpolated at that time.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -32,8 +32,8 @@ impl<'r, 't, 'a> Group<'r, 't, 'a> {
     }
 }
 
-/// Adds the course of a formula over the groups to the tallies. Without a formula, there is one group, and the course is
-/// its consensus. `each` gets every value of the course.
+/// Adds the course of a formula over the groups to the tallies. Without a formula, there is one group, and
+/// the course is its consensus. `each` is called with every value of the course.
 pub(super) fn follow(
     groups: &[Group<'_, '_, '_>],
     formula: Option<&Formula>,
@@ -101,14 +101,15 @@ struct Part<'a> {
     id: &'a str,
     reference: Option<u32>,
     value: Value,
-    /// The readings that `value` was read off.
+    /// The two readings that `value` was interpolated between.
     between: [Value; 2],
-    /// The change of the result for a change of this value.
+    /// The sensitivity of the result to this value.
     weight: f64,
 }
 
 impl<'a> Cursor<'_, '_, 'a> {
-    /// Whether the time at this position is seen.
+    /// Returns whether the record covers the time at this position, which means that the readings around it
+    /// are at most `max_gap` apart.
     fn sees(&self, period: Period) -> bool {
         let start = period.from.max(period.known_until.unwrap_or(Timestamp::MIN));
         let (last, next) = (self.last.map(|last| last.time), self.rest.first().map(|next| next.time));
@@ -116,7 +117,8 @@ impl<'a> Cursor<'_, '_, 'a> {
         last.or(next).is_some() && until <= from + self.record.max_gap
     }
 
-    /// The record's value at `time`, which must not be after its next reading; `None` if it does not see that time.
+    /// Returns the record's value at `time`, which must not be after its next reading. Returns `None` if that
+    /// time lies in a gap of the record.
     fn advance(&mut self, time: Timestamp, period: Period) -> Option<Part<'a>> {
         let moment = self.rest.chunk_by(|a, b| a.time == b.time).next();
         let next = moment.map(|points| self.record.mean(points));
@@ -189,7 +191,8 @@ fn uncertainty<'p, 'a: 'p>(parts: impl Iterator<Item = &'p Part<'a>>) -> f64 {
     (variance + shared.values().map(|part: &f64| part.squared()).sum::<f64>()).sqrt()
 }
 
-/// Whether enough instruments do not contradict the combined value. Notes those that do.
+/// Returns whether at least `needed` instruments do not contradict the combined value. The instruments that
+/// do are recorded as dissenters.
 fn is_agreed(
     parts: &[Part<'_>],
     needed: usize,
@@ -200,7 +203,8 @@ fn is_agreed(
     let against = || parts.iter().filter(|part| part.value.against(limits, value).is_some());
     let is_outvoted = parts.len() - against().count() >= needed;
     for part in against() {
-        // People look for a reading in their file, and not for a point between two.
+        // Report an actual reading if possible, because users will look for it in their file and would not
+        // find an interpolated point.
         let read =
             part.between.iter().find_map(|one| one.against(limits, value)).unwrap_or(part.value.sample());
         let dissent = Dissent { instrument: 0, time: read.time, value: read.value, is_outvoted };

@@ -1,4 +1,5 @@
-//! The decision rule. It lists what speaks against conformity, and the worst of these causes is the decision.
+//! The decision rule. It lists the causes that count against conformity, and the worst cause determines the
+//! decision.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -8,19 +9,20 @@ use super::tally::Tally;
 use crate::finding::{AllowanceUse, Decision, Unjudged};
 use crate::loss::Span;
 
-/// One thing that speaks against conformity. Sides, allowances and bounds are positions in [`Limits`].
+/// One cause that counts against conformity. Sides, allowances and bounds are positions in [`Limits`].
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Cause {
-    /// A sample is beyond what is permitted by more than its guard band.
+    /// A sample exceeds the permitted value by more than its guard band.
     Beyond {
         side: usize,
     },
-    /// A sample is within its guard band of what is permitted.
+    /// A sample is within its guard band of the permitted value.
     Near {
         side: usize,
         sample: Sample,
     },
-    /// Excursions lasted longer than permitted: at limit + guard band if `is_certain`, and else only at limit − guard band.
+    /// Excursions lasted longer than permitted. If `is_certain`, that holds when they are measured at limit +
+    /// guard band. Otherwise it holds only at limit − guard band.
     TooLong {
         used: AllowanceUse,
         permitted: TimeSpan,
@@ -56,7 +58,7 @@ pub(super) enum Cause {
     Unjudged(Unjudged),
     /// A loss that is not tolerated.
     Lost(Span),
-    /// So many instruments of a consensus fail alone.
+    /// This many instruments of a consensus fail the requirement when each is judged alone.
     EachFails(usize),
 }
 
@@ -99,7 +101,7 @@ pub(super) fn causes(limits: &Limits, tally: &Tally) -> Vec<Cause> {
     let is_contradicted = tally.dissenters.values().any(|one| !one.is_outvoted);
     let facts = [
         (is_contradicted, Cause::Contradicted),
-        // An overload explains the time that it leaves unseen.
+        // An overload is the reason for the gap that it leaves, so it is listed before the gap.
         (tally.has_overload, Cause::Excluded),
         (tally.samples == 0 && !is_contradicted, Cause::NoReading),
         (tally.samples > 0 && tally.unassessed > TimeSpan::ZERO, Cause::Unseen),
@@ -111,7 +113,7 @@ pub(super) fn causes(limits: &Limits, tally: &Tally) -> Vec<Cause> {
     causes
 }
 
-/// The faults of a record's times.
+/// Returns the causes that come from problems with a record's timestamps.
 pub(super) fn faults(tally: &Tally) -> Vec<Cause> {
     let mut causes = Vec::new();
     if let Some(at) = tally.ambiguous {
@@ -129,9 +131,11 @@ pub(super) fn faults(tally: &Tally) -> Vec<Cause> {
     causes
 }
 
-/// The instrument's error moves all readings together, so the guard band of their mean applies. Unseen time may have been cold.
+/// Checks the mean kinetic temperature of the whole period. The instrument's error shifts all readings
+/// together, so the guard band of their mean applies. A failure is not certain if the record has gaps,
+/// because the missing time may have been cold.
 fn mean_too_warm(limits: &Limits, tally: &Tally) -> Option<Cause> {
-    /// What the sums may have gained by rounding.
+    /// The relative amount by which rounding errors may have increased the sums.
     const ROUNDING: f64 = 1e-9;
     let (max, [_, uncertainty, activity]) = limits.max_mkt.zip(tally.sums.means())?;
     let is_above =

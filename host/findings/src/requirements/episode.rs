@@ -1,4 +1,5 @@
-//! An excursion as alarms see it. It ends only where an open alarm would close, so neither a dip nor a gap restarts a delay.
+//! An excursion as alarms define it. It ends only where an open alarm would close, so neither a brief dip nor
+//! a gap restarts an alarm's delay.
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -15,7 +16,8 @@ pub(super) struct Episode {
 }
 
 impl Episode {
-    /// The episode that lasts after a sample. `previous` is the sample before, if a straight line leads from it to this one.
+    /// Returns the episode that is in progress after a sample, if any. `previous` is the preceding sample, if
+    /// the course can be interpolated from it to this one.
     pub(super) fn after(
         before: Option<Self>,
         limits: &Limits,

@@ -1,4 +1,4 @@
-//! Everything that was observed, as requirements and the belief get it.
+//! All observed data, in the form that requirements and the belief use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
@@ -66,7 +66,7 @@ impl Evidence<'_, '_> {
         Some((clock.now - self.plan.settling()).max(clock.since))
     }
 
-    /// The carryover with what the readings add to it, apart from the courses.
+    /// Returns the carryover updated from the readings, except for the courses.
     pub(super) fn remember(&self, carryover: &Carryover) -> Carryover {
         let required = self.plan.requirements.iter().map(|asked| &asked.quantity);
         let believed = self.plan.belief.iter().map(|belief| &belief.quantity);

@@ -80,7 +80,7 @@ pub(super) fn of(
     }
 }
 
-/// What the uncertainty of a single instrument's sample is made of.
+/// Returns the uncertainty budget of a single instrument's sample.
 fn budget(
     evidence: &Evidence<'_, '_>,
     judged: &Judged<'_, '_, '_>,

@@ -8,14 +8,15 @@ use serde::{Deserialize, Serialize};
 use super::limits::{KineticLimit, Limits};
 use super::sample::{BETTER, MEASURED, SHIFTS, Sample, WORSE};
 
-/// Buckets that divide the window of a mean kinetic temperature: five minutes each for a day.
+/// The number of buckets in the window of a mean kinetic temperature. For a window of one day, each bucket is
+/// five minutes.
 const BUCKETS: u64 = 288;
 
 /// Mean of the kinetic activity over a moving window.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Kinetic {
     buckets: VecDeque<Bucket>,
-    /// The largest mean over a whole window: better, as measured, worse.
+    /// The largest mean over a whole window, for each of the three courses: better, as measured, and worse.
     worst: [f64; 3],
     /// Beginning of the record.
     since: Timestamp,
@@ -24,7 +25,7 @@ pub(super) struct Kinetic {
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 struct Bucket {
     number: i64,
-    /// Seconds that were seen.
+    /// The seconds of the bucket that are covered by readings.
     seconds: f64,
     /// Activity times seconds.
     sums: [f64; 3],
@@ -101,8 +102,9 @@ impl Kinetic {
         }
     }
 
-    /// The mean over the time that was seen. For the better course, unseen time of the window, or time before the
-    /// record, counts as infinitely cold, so that it never helps to show a violation.
+    /// Returns the mean over the time that is covered by readings. For the better course, uncovered time in
+    /// the window or before the record counts as infinitely cold, so that missing data can never prove a
+    /// violation.
     fn mean(&self, window: TimeSpan) -> [f64; 3] {
         let seen: f64 = self.buckets.iter().map(|bucket| bucket.seconds).sum();
         let whole = window.as_secs_f64();

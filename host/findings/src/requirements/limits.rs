@@ -16,7 +16,7 @@ pub(super) struct Limits {
     pub(super) min: Option<f64>,
     pub(super) max: Option<f64>,
     pub(super) max_mkt: Option<f64>,
-    /// The values without a warning.
+    /// The range of values that raise no warning.
     pub(super) calm: RangeInclusive<f64>,
     /// The upper and the lower side, if they have a limit.
     pub(super) sides: Vec<SideLimits>,
@@ -29,7 +29,7 @@ pub(super) struct Limits {
     pub(super) risk: Option<f64>,
     /// The guard band in standard uncertainties.
     pub(super) guard: f64,
-    /// How far a value must be back within a limit to close an alarm, if the requirement says.
+    /// How far a value must be back within a limit to close an alarm, if the requirement sets this.
     pub(super) hysteresis: Option<f64>,
 }
 
@@ -63,7 +63,7 @@ pub(super) struct KineticLimit {
     pub(super) max: f64,
     /// The largest mean kinetic temperature, as the allowance states it.
     pub(super) stated_max: f64,
-    /// Nanoseconds.
+    /// The length of the window.
     pub(super) window: TimeSpan,
 }
 
@@ -71,9 +71,11 @@ pub(super) struct KineticLimit {
 const ACTIVATION: f64 = 10_000.0;
 
 impl Limits {
+    /// Converts a requirement into the quantity's `unit`.
+    ///
     /// # Errors
-    /// When the requirement's unit does not convert to that of the quantity, or a temperature is needed and the
-    /// quantity is none.
+    /// When the requirement's unit does not convert to that of the quantity, or the requirement needs a
+    /// temperature and the quantity is not one.
     pub(super) fn new(asked: &Requirement, unit: &str, is_derived: bool) -> Result<Self, UnitError> {
         let convert = Converter::between(asked.unit.as_deref().unwrap_or(unit), unit)?;
         let value = |limit: Option<f64>| limit.map(|limit| convert.value(limit));
@@ -96,10 +98,11 @@ impl Limits {
             ..Permitted::default()
         };
         let kelvin = Converter::between(unit, "K");
-        // Converting may move a limit slightly inwards, so the rounding error is added. Scales with an offset lose more
-        // digits.
+        // Unit conversion may move a limit slightly inwards, so the limits are widened by the rounding error.
+        // That error is larger on scales with an offset.
         let zero = kelvin.as_ref().map_or(0.0, |kelvin| kelvin.value(0.0)).abs();
-        // Differences are written in kelvin too, and only a name tells them from temperatures.
+        // Temperature differences are also written in kelvin, and only the quantity's name distinguishes them
+        // from temperatures.
         let is_temperature = !is_derived && (zero > 0.0 || asked.quantity.contains("temp"));
         let needs_kelvin = asked.max_mkt.is_some() || asked.allow.iter().any(|one| one.kinetic.is_some());
         let mut limits = Self {
@@ -140,7 +143,8 @@ impl Limits {
         self.sides.iter().find(|side| side.turned(value) > side.limit)
     }
 
-    /// How long an excursion to this value may last, in nanoseconds: the `per_excursion` of the mildest allowance that covers it.
+    /// How long an excursion to this value may last: the `per_excursion` of the mildest allowance that covers
+    /// it.
     pub(super) fn permitted_time(&self, side: &SideLimits, value: f64) -> TimeSpan {
         let begun = || side.spells.iter().filter(|spell| spell.beyond < side.turned(value));
         let level =
@@ -161,7 +165,8 @@ impl Limits {
         self.sides.iter().all(|side| side.turned(sample.value) + self.band(sample) <= side.limit)
     }
 
-    /// Whether a sample is on the other side of a limit than a value, by more than twice its uncertainty.
+    /// Returns whether a sample and a value are on opposite sides of a limit, with the sample more than twice
+    /// its uncertainty away from that limit.
     pub(super) fn separates(&self, sample: &Sample, value: f64) -> bool {
         self.sides.iter().any(|side| {
             let (own, margin) = (side.turned(sample.value), 2.0 * sample.uncertainty);
@@ -173,14 +178,15 @@ impl Limits {
         })
     }
 
-    /// exp(−ΔH/RT), which is proportional to the speed of decay; zero if the quantity is no temperature.
+    /// Returns exp(−ΔH/RT), which is proportional to the rate of degradation. Returns zero if the quantity is
+    /// not a temperature.
     pub(super) fn activity(&self, value: f64) -> f64 {
         let kelvin = self.kelvin.as_ref().map_or(0.0, |kelvin| kelvin.value(value));
         if kelvin > 0.0 { libm::exp(-ACTIVATION / kelvin) } else { 0.0 }
     }
 }
 
-/// How far the course is followed before the start of a period, in nanoseconds: a day, or twice the longest duration that is
+/// How far the course is followed before the start of a period: a day, or twice the longest duration that is
 /// measured across that start. It is 0 for a plan without periods.
 pub fn lead_in(plan: &Plan) -> TimeSpan {
     let allowances = plan.requirements.iter().flat_map(|asked| &asked.allow);
@@ -197,12 +203,12 @@ pub(super) fn kinetic_temperature(activity: f64, unit: &str) -> Option<f64> {
 }
 
 impl SideLimits {
-    /// The one of two values that lies farther on this side.
+    /// Returns whichever of the two values lies farther out on this side.
     pub(super) fn worse(&self, a: f64, b: f64) -> f64 {
         if self.is_upper { a.max(b) } else { a.min(b) }
     }
 
-    /// Also notes in each allowance from which value on it counts time.
+    /// Creates the limits of one side. Also stores in each allowance the value beyond which it counts time.
     fn new(is_upper: bool, limit: f64, zero: f64, allowances: &mut [Permitted]) -> Self {
         let sign = if is_upper { 1.0 } else { -1.0 };
         let lenient = |level: f64| level + 16.0 * f64::EPSILON * level.abs().max(zero);

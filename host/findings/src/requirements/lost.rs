@@ -11,15 +11,16 @@ use super::tally::Tally;
 use crate::finding::{Decision, Gap};
 use crate::loss::{Losses, Span};
 
-/// The losses of an instrument that the requirement does not tolerate. Only `from` and `until` put a loss outside of the period:
-/// an open end follows the readings, so a loss would shorten the period unnoticed.
+/// Returns the losses of an instrument that the requirement does not tolerate. A loss is outside the period
+/// only if the requirement's own `from` or `until` excludes it. An open end of the period is derived from the
+/// readings, so a loss there would otherwise shorten the period unnoticed.
 pub(super) fn counting<'l>(losses: &'l Losses, asked: &Requirement, id: &str) -> Vec<&'l Span> {
     let (from, until) = (asked.from.unwrap_or(Timestamp::MIN), asked.until.unwrap_or(Timestamp::MAX));
     losses.beyond(id, asked.max_loss).filter(|span| span.loss.touches(from, until)).collect()
 }
 
-/// Whether a loss makes the time between two moments unseen. An unreadable row does not: like a missing reading, it must not
-/// cut an excursion into parts that an allowance covers.
+/// Returns whether a loss makes the time between two moments a gap. An unreadable row does not. Like a
+/// missing reading, it must not split an excursion into parts that an allowance covers.
 pub(super) fn is_between(lost: &[&Span], after: Timestamp, before: Timestamp) -> bool {
     lost.iter().any(|span| !span.loss.is_of_rows() && after < span.loss.until && span.loss.from < before)
 }
@@ -28,7 +29,7 @@ pub(super) fn is_between(lost: &[&Span], after: Timestamp, before: Timestamp) ->
 pub(super) fn add_cause(causes: &mut Vec<Cause>, lost: &[&Span], tally: &Tally, max_gap: TimeSpan) {
     let Some(longest) = lost.iter().max_by_key(|span| span.longest()) else { return };
     if tally.gaps.listed().all(|gap| gap.from.abs_diff(gap.until) <= max_gap) {
-        // The losses explain all unseen time.
+        // The losses explain all gaps, so the gaps need no cause of their own.
         causes.retain(|cause| *cause != Cause::Unseen);
     }
     let failures =
@@ -43,7 +44,7 @@ pub(super) struct Member<'i, 'l> {
     pub(super) id: &'i str,
     pub(super) lost: Vec<&'l Span>,
     pub(super) gaps: Worst<Gap>,
-    /// Clocks differ, so an unreadable row may stand for any moment within this time of it.
+    /// Clocks differ, so an unreadable row may belong to any moment within this time of its time.
     pub(super) max_gap: TimeSpan,
 }
 
@@ -59,7 +60,8 @@ impl Member<'_, '_> {
     }
 }
 
-/// The losses during which fewer than `needed` members were sound and saw everything.
+/// Returns the losses during which fewer than `needed` members were both free of faults and without a loss or
+/// gap of their own.
 pub(super) fn not_outvoted<'l>(
     members: &[Member<'_, 'l>],
     faulty: &BTreeSet<&str>,

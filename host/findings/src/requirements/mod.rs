@@ -67,7 +67,8 @@ use crate::witnesses::measuring;
 
 /// The name under which the consensus is a subject.
 const CONSENSUS: &str = "consensus";
-/// Stretches of time whose extremes the courses of a derived quantity have together.
+/// The total number of time intervals into which the courses of a derived quantity are thinned. The extremes
+/// of each interval are kept.
 const STRETCHES: usize = 1000;
 
 /// Judges every requirement. Also returns remarks on their records, and what a running inquiry should remember.
@@ -102,9 +103,10 @@ pub(crate) fn judge(
 
 /// One measured quantity under a requirement.
 struct Input<'t, 'a> {
-    /// The instruments that must answer for it.
+    /// The instruments that are expected to measure the quantity.
     ids: Vec<&'t str>,
-    /// The records of all instruments. Those that the requirement does not list also show that the inquiry went on.
+    /// The records of all instruments. Records of instruments that the requirement does not list are
+    /// included, because they show that the inquiry was still running.
     records: Vec<Record<'t, 'a>>,
 }
 
@@ -322,7 +324,8 @@ fn derived_subjects<'r, 't, 'a>(
         };
         return (judge.each(&Vec::from_iter(ids.iter().copied()), each), Vec::new());
     }
-    // An instrument that may measure anything and gave no reading at all is listed for every quantity.
+    // Count only instruments with records. An instrument that may measure anything, but gave no reading at
+    // all, is listed for every quantity.
     let several = formula.names.iter().zip(inputs).find(|(_, input)| input.of(&input.ids).len() > 1);
     if asked.of.is_none()
         && let Some((name, _)) = several

@@ -1,7 +1,9 @@
-//! A short way through the readings that bring no news, which are nearly all readings of a long record.
+//! A fast path for readings that change no extreme and no state, which are nearly all readings of a long
+//! record.
 //!
-//! A reading is quiet if it lies well inside all limits. A later reading that lies between quiet ones is quiet too, and no extreme.
-//! It changes only the sums of a summary, and changes them to the bit as [`Tallies::push`] would.
+//! A reading is quiet if it lies well inside all limits. A later reading whose value lies between those of
+//! quiet readings is quiet too, and is not an extreme. Such a reading changes only the sums of a summary,
+//! with bit-for-bit the same result as [`Tallies::push`].
 
 use super::record::{Record, Value};
 use super::tally::Tallies;
@@ -17,7 +19,8 @@ fn uncertainty(value: &Value) -> [u64; 2] {
 }
 
 impl Quiet {
-    /// Notes the `last` reading that the tallies got, and adds the `next` ones as long as they bring no news. Returns the others.
+    /// Notes the `last` reading that the tallies got, and then adds readings from `next` for as long as the
+    /// fast path applies. Returns the remaining readings.
     pub(super) fn pass<'p>(
         &mut self,
         tallies: &mut Tallies<'_>,

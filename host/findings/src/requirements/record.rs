@@ -1,4 +1,4 @@
-//! One instrument's readings of one quantity, as the rule sees them.
+//! One instrument's readings of one quantity, in the form that the decision rule uses.
 
 use inquisitor_manifest::spec::{Axiom, Requirement, Substrate};
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -24,9 +24,9 @@ pub(super) struct Record<'t, 'a> {
     pub(super) of: (u32, u32),
     /// The readings that no axiom excluded, in time order.
     list: PointList<'t>,
-    /// First and last time of the record, with excluded and missing readings.
+    /// The first and last time of the record, including excluded and missing readings.
     pub(super) span: (Timestamp, Timestamp),
-    /// Longest time between two readings that counts as seen.
+    /// The longest time between two readings that does not count as a gap.
     pub(super) max_gap: TimeSpan,
     /// The median time between two readings.
     pub(super) interval: Option<TimeSpan>,
@@ -39,7 +39,7 @@ pub(super) struct Record<'t, 'a> {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// Answers of a device. Samples of one moment are repeats.
+    /// Responses from a device. Readings with the same time are repeated measurements.
     Answers,
     /// Rows of a table. Each reading is judged by itself, also if several have one time.
     Rows,
@@ -67,7 +67,8 @@ impl Value {
         Sample { time: self.time, value: self.value, uncertainty: uncertainty.max(0.0) }
     }
 
-    /// The first of its readings that is on the other side of a limit than `value`. See [`Limits::separates`].
+    /// Returns the first of the two extremes that is on the opposite side of a limit from `value`. See
+    /// [`Limits::separates`].
     pub(super) fn against(&self, limits: &Limits, value: f64) -> Option<Sample> {
         let readings = self.extremes.map(|value| Sample { value, ..self.sample() });
         readings.into_iter().find(|reading| limits.separates(reading, value))
@@ -80,7 +81,7 @@ pub(super) struct Excluded {
     pub(super) row: Row,
     pub(super) time: Timestamp,
     pub(super) value: f64,
-    /// Whether it blocks conformity.
+    /// Whether the reading may be true, in which case it prevents a decision of conformity.
     pub(super) may_be_true: bool,
 }
 
@@ -115,7 +116,8 @@ impl<'t, 'a> Record<'t, 'a> {
             let holds = trace.points().first().is_some_and(|first| {
                 table.attributes(first.row).get(HOLDS) == Some(&reading::Value::Boolean(true))
             });
-            // A finished record of changes shows how long its sensor may be silent.
+            // For a finished record that reports only changes, the longest silence in the record is the
+            // default `max_gap`.
             let silences = || trace.points().pairs().map(|pair| pair[0].time.abs_diff(pair[1].time));
             let by_default = if holds && clock.is_none() {
                 silences().fold(by_default, TimeSpan::max)
@@ -212,15 +214,16 @@ impl<'t, 'a> Record<'t, 'a> {
         })
     }
 
-    /// The reading that holds at a moment between two readings, dated at that moment.
+    /// Returns the earlier reading that still holds at `time`, which lies between two readings. The result is
+    /// dated at `time`.
     pub(super) fn held_at(&self, time: Timestamp) -> Option<Points<'_>> {
         let (before, after) = self.points().split_at_time(time);
         let last = before.split_at(before.len().checked_sub(1)?).1;
         (self.holds && time < after.first()?.time && self.sees(time)).then(|| last.dated(time))
     }
 
-    /// The different readings among the rows of one moment, in rising order. Empty unless there are several, so a row that was
-    /// read twice counts once.
+    /// Returns the distinct readings among the rows of one moment, in ascending order. The result is empty
+    /// unless there are at least two, so a row that was read twice counts once.
     #[inline]
     pub(super) fn several(&self, moment: Points<'_>) -> Vec<Sample> {
         if moment.len() == 1
@@ -235,8 +238,8 @@ impl<'t, 'a> Record<'t, 'a> {
         samples
     }
 
-    /// Whether the rows look like those of a sensor that reports only changes: hardly any value follows itself, and many
-    /// intervals are not the usual one.
+    /// Returns whether the rows look like those of a sensor that reports only changes: consecutive values are
+    /// rarely equal, and many intervals differ from the usual one.
     pub(super) fn shows_only_changes(&self) -> bool {
         let pairs = || self.points().pairs();
         let is_usual = |pair: &[Point; 2]| {
@@ -250,7 +253,7 @@ impl<'t, 'a> Record<'t, 'a> {
             && 3 * pairs().filter(is_usual).count() < 2 * pairs().count()
     }
 
-    /// The times of which the record has two different rows.
+    /// Returns the times for which the record has two different rows.
     pub(super) fn ambiguous(&self, period: Period) -> impl Iterator<Item = Timestamp> {
         let rows = self.within(period).pairs().take_while(|_| self.kind == Kind::Rows);
         let differ = |pair: &[Point; 2]| {

@@ -1,4 +1,4 @@
-//! Suspicions about a record. They stand beside the verdict, and never change it.
+//! Remarks about suspicious features of a record. They are shown with the verdict, and never change it.
 
 use inquisitor_manifest::spec::Requirement;
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -10,7 +10,7 @@ use crate::finding::{MAX_OF_ONE_KIND, RecordEnd, Remark, RequirementFinding};
 use crate::points::Point;
 use crate::units::Converter;
 
-/// Fewer equal readings are common by chance.
+/// The minimum number of equal readings that is suspicious. Fewer are common by chance.
 const MIN_EQUAL: usize = 20;
 /// Numbers that many loggers write for a broken or missing probe. -196.6 °F is -127 °C.
 pub const ERROR_CODES: [f64; 6] = [-99.9, -127.0, -196.6, -999.0, -999.9, -9999.0];
@@ -102,7 +102,8 @@ fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
         quantity: record.table.quantities[record.of.1 as usize].to_owned(),
         from,
         duration,
-        // The axiom must exclude this run, even if that is short.
+        // Suggest a duration that is no longer than this run, so that the axiom excludes the run even if it
+        // is short.
         frozen: duration.min(TimeSpan::HOUR),
     })
 }
@@ -114,7 +115,8 @@ fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<Remark> {
         let pauses =
             record.within(period).pairs().map(|pair| (pair[0].time.abs_diff(pair[1].time), pair[0].time));
         let Some(((length, from), usual)) = pauses.max().zip(record.interval) else { continue };
-        // Twice the usual interval, by a clock that is not exact.
+        // A missed reading doubles the interval. The factor is 1.9 rather than 2, to allow for an inexact
+        // clock.
         if length / 19 >= usual / 10 && length > usual && length <= record.max_gap {
             gaps.push((length, from, usual, record.id));
         }

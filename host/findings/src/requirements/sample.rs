@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub(super) struct Sample {
-    /// Nanoseconds since the Unix epoch.
+    /// The time of the reading.
     pub(super) time: Timestamp,
     pub(super) value: f64,
     /// Standard uncertainty; zero if none is stated.
@@ -13,21 +13,22 @@ pub(super) struct Sample {
 }
 
 impl Sample {
-    /// When a straight line crosses zero, if it is `own` at this sample and `other` at the next one.
+    /// Returns the time at which a straight line crosses zero. The line has the value `own` at this sample
+    /// and `other` at `next`.
     pub(super) fn time_of_zero(self, own: f64, next: Self, other: f64) -> Timestamp {
         let share = (own / (own - other)).clamp(0.0, 1.0);
         self.time + part(self.time.abs_diff(next.time), share)
     }
 }
 
-/// Positions of the three courses.
+/// The indices of the three courses: better, as measured, and worse.
 pub(super) const BETTER: usize = 0;
 pub(super) const MEASURED: usize = 1;
 pub(super) const WORSE: usize = 2;
-/// Guard bands by which each of them is shifted.
+/// The number of guard bands by which each of the three courses is shifted.
 pub(super) const SHIFTS: [f64; 3] = [-1.0, 0.0, 1.0];
 
-/// A share of a length of time, in nanoseconds.
+/// A share of a length of time.
 pub(super) fn part(length: TimeSpan, share: f64) -> TimeSpan {
     // A share lies between 0 and 1.
     #[allow(clippy::cast_precision_loss, clippy::cast_possible_truncation, clippy::cast_sign_loss)]

@@ -8,11 +8,11 @@ use super::limits::{Limits, SideLimits};
 use super::sample::{SHIFTS, Sample, WORSE, part};
 use crate::finding::{Excursion, MAX_STRETCHES};
 
-/// The worst stretches, and the number of all.
+/// The worst time intervals, and the total number of intervals.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Worst<T> {
     pub(super) count: usize,
-    /// Badness and stretch, in time order.
+    /// The kept intervals, each with its badness, in time order.
     pub(super) kept: Vec<(f64, T)>,
 }
 
@@ -44,14 +44,15 @@ impl<T: Copy> Worst<T> {
 pub(super) struct Side {
     /// The sample with the greatest [`SideLimits::excess`].
     pub(super) worst: Option<Sample>,
-    /// The same among the samples that can fail: under a guard band, those with a stated accuracy.
+    /// Like `worst`, but only among the samples that can fail the requirement. With a guard band, those are
+    /// the samples with a stated accuracy.
     pub(super) worst_read: Option<Sample>,
-    /// Nanoseconds beyond the limit.
+    /// The time beyond the limit.
     pub(super) out: TimeSpan,
     /// Samples beyond the limit.
     pub(super) samples_out: u64,
     pub(super) excursions: Worst<Excursion>,
-    /// The excursion that still lasts, after its greatest distance from the limit.
+    /// The excursion that is still in progress, as (greatest distance from the limit, excursion).
     pub(super) open: Option<(f64, Excursion)>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) episode: Option<Episode>,
@@ -59,7 +60,7 @@ pub(super) struct Side {
     pub(super) spells: Vec<[Spell; 3]>,
 }
 
-/// Time spent beyond a value, in nanoseconds.
+/// Time spent beyond a value.
 #[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
 pub(super) struct Spell {
     pub(super) total: TimeSpan,
@@ -77,12 +78,14 @@ impl Spell {
 }
 
 impl Side {
-    /// The summaries of older releases have only the open excursion.
+    /// Returns the episode that is in progress. It falls back to the open excursion, which is all that
+    /// summaries from older releases have.
     pub(super) fn episode(&self) -> Option<Episode> {
         self.episode.or(self.open.map(|(_, open)| Episode { since: open.from, peak: open.extreme }))
     }
 
-    /// Whether no excursion lasts, and a sample is so far inside that it adds to no duration.
+    /// Returns whether no excursion is in progress and the sample is so far inside the limit that it adds to
+    /// no duration.
     pub(super) fn is_quiet_at(&self, limits: &Limits, of: &SideLimits, sample: &Sample) -> bool {
         let reach = of.turned(sample.value) + limits.band(sample).abs();
         self.episode().is_none()
@@ -112,7 +115,8 @@ impl Side {
         }
     }
 
-    /// Counts the time that the `worst` of several readings may have lasted, when no line leads to its moment.
+    /// Counts the time that the `worst` of several readings may have lasted, when there is no earlier sample
+    /// to interpolate from.
     pub(super) fn before_first(&mut self, limits: &Limits, of: &SideLimits, worst: Sample, length: TimeSpan) {
         for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
             if of.turned(worst.value) + limits.band(&worst) > spell_limit.beyond {
@@ -121,7 +125,8 @@ impl Side {
         }
     }
 
-    /// `worst` is the worst reading at the end of the line, if that moment has several.
+    /// Counts the time beyond the limits on the straight line from `from` to `to`. `worst` is the worst
+    /// reading at the end of the line, if that moment has several.
     pub(super) fn segment(
         &mut self,
         limits: &Limits,

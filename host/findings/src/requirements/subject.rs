@@ -76,7 +76,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let mut tallies = self.begin(id, &records);
         let mut excluded = Vec::new();
         if let Some(record) = record {
-            // A summary cannot take unseen time back, so it gets no loss that may still be recovered.
+            // Give the summary only permanent losses. A summary cannot undo a gap if a loss is later
+            // recovered.
             let for_good = lost::counting(&self.carryover.losses, self.asked, id);
             let period = tallies.followed();
             let held = |time| record.held_at(time).filter(|_| self.evidence.clock.is_none());
@@ -96,7 +97,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
                 if for_good.is_empty() {
                     rest = quiet.pass(&mut tallies, &value, record, rest);
                 }
-                // Repeats that differ may hide a reading beyond a limit in their mean.
+                // The mean of differing repeated readings may hide a reading beyond a limit.
                 let differ = several.is_empty()
                     && value.extremes[0] < value.extremes[1]
                     && self.limits.beyond(value.value).is_none();
@@ -176,8 +177,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         judged
     }
 
-    /// A formula. `inputs` has the instruments and the records of each of its quantities. The course that is returned
-    /// has the extremes of `stretches` equal stretches of time.
+    /// Judges a derived quantity. `inputs` has the instruments and the records of each quantity in the
+    /// formula. The returned course holds the extremes of `stretches` equal time intervals.
     pub(super) fn derived(
         &mut self,
         name: &str,
@@ -249,7 +250,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         // Readings from before an edit may arrive after it.
         period.from =
             earlier.origin.map_or(period.from, |origin| period.from.min(origin + TimeSpan::NANOSECOND));
-        // Readings may be so rare that the kept rounds have none.
+        // Fall back to the requirement's `max_gap`, because readings may be so rare that the kept rounds have
+        // none.
         let max_gap = records
             .iter()
             .map(|record| record.max_gap)
@@ -277,14 +279,16 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         tallies
     }
 
-    /// Judges each instrument. The parts of an edited one are judged in the order of time, because each goes on from the one before.
+    /// Judges each instrument. The parts of an edited instrument are judged in time order, because each part
+    /// continues from the previous one.
     pub(super) fn each<T>(&mut self, ids: &[&str], mut judge: impl FnMut(&mut Self, &str) -> T) -> Vec<T> {
         let (mut order, stints) = (Vec::from_iter(0..ids.len()), self.carryover.stints.get(&self.asked.id));
         order.sort_by_key(|at| Some(stints?.get(ids[*at])?.start));
         BTreeMap::from_iter(order.into_iter().map(|at| (at, judge(self, ids[at])))).into_values().collect()
     }
 
-    /// Under `period: recorded`, an end that the requirement leaves open is that of the time which all records cover.
+    /// Returns the period for these records. Under `period: recorded`, an end that the requirement leaves
+    /// open is taken from the time span that all records cover.
     fn period_of(&self, records: &[&Record<'_, '_>]) -> Period {
         let timed = records.iter().filter(|record| record.kind != Kind::Untimed).map(|record| record.span);
         let (from, until) = match timed.reduce(|a, b| (a.0.max(b.0), a.1.min(b.1))) {
@@ -297,7 +301,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         if from <= until { Period { from, until, ..self.period } } else { self.period }
     }
 
-    /// Notes what is wrong with the times of a record.
+    /// Records in the tallies the readings that came late, are dated ahead, or are backdated.
     fn note_faults(
         &self,
         record: &Record<'_, '_>,
@@ -315,7 +319,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         };
         let late = judging.late(called, heard) + judging.late_excluded(excluded, called);
         let ahead = judging.ahead(self.asked.until);
-        // A reading that is a little ahead is judged when its time has come. Others may be forgotten before.
+        // A reading that is slightly ahead is judged when its time comes. A reading that is far ahead may be
+        // forgotten before then, so the summary must remember it.
         let far_ahead = ahead.filter(|time| time.abs_diff(self.period.until) > judging.slack());
         let backdated = judging.backdated(clock.since);
         for (tally, ahead) in
@@ -336,7 +341,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         if let Some(cause) = self.carryover.unjudged(id) {
             return Some(cause);
         }
-        // A running inquiry looks at the values of such readings instead.
+        // A running inquiry skips this check, and examines the values of the readings that are ahead instead.
         if self.evidence.clock.is_none()
             && let Some(ahead) = self.carryover.clocks_ahead.get(id)
         {

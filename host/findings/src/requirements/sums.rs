@@ -1,7 +1,8 @@
 //! Running sums for the means of a course.
 //!
-//! A sample counts for half of the interval on each side. At the end of a seen stretch, it counts for the whole interval on
-//! its other side. For equal intervals, the mean is therefore the plain average. A sample that holds counts for the interval after it.
+//! A sample is weighted by half of the interval on each side. A sample at the edge of a gap or of the record
+//! is weighted by the whole interval on its other side. For equal intervals, the mean is therefore the plain
+//! average. A sample that holds until the next one is weighted by the interval after it.
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -16,16 +17,17 @@ pub(super) struct Sums {
     /// The time of the first sample.
     pub(super) since: Option<Timestamp>,
     pub(super) samples: u64,
-    /// Each sample with the weight 1.
+    /// The sums with a weight of 1 for each sample.
     plain: Terms,
-    /// Each sample with its time in seconds.
+    /// The sums with each sample weighted by its time in seconds.
     weighted: Terms,
-    /// The last sample, and the interval before it if that was seen.
+    /// The last sample, and the interval before it unless that was a gap.
     last: Option<(Terms, Option<f64>)>,
 }
 
 impl Sums {
-    /// `previous` is the time of the sample before, if the time between them is seen. The caller counts the `samples`.
+    /// Adds a sample. `previous` is the time of the preceding sample, unless there is a gap between them. The
+    /// caller updates `samples`.
     #[inline]
     pub(super) fn add(&mut self, sample: Sample, activity: f64, previous: Option<Timestamp>, holds: bool) {
         let terms = [1.0, sample.value, sample.uncertainty, activity];
@@ -38,14 +40,15 @@ impl Sums {
         self.last = Some((terms, interval.filter(|_| !holds)));
     }
 
-    /// Ends a seen stretch.
+    /// Ends a run of samples, at a gap or at the end of the record.
     pub(super) fn interrupt(&mut self) {
         if let Some((last, Some(before))) = self.last.take() {
             add(&mut self.weighted, last, before);
         }
     }
 
-    /// The means of value, uncertainty and activity. If no time was seen, every sample counts the same.
+    /// Returns the means of value, uncertainty and activity. If the samples cover no time, they all have the
+    /// same weight.
     pub(super) fn means(&self) -> Option<[f64; 3]> {
         let [weight, rest @ ..] = if self.weighted[0] > 0.0 { self.weighted } else { self.plain };
         (weight > 0.0).then(|| rest.map(|sum| sum / weight))

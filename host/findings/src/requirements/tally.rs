@@ -1,13 +1,16 @@
-//! The summary of a course: enough to judge it, and no larger however long the course gets.
+//! The summary of a course. It is enough to judge the course, and its size is bounded however long the course
+//! gets.
 //!
-//! Samples come in time order. Between them the course is a straight line. Durations are counted for three courses: as
-//! measured, and shifted by the guard band to the better and to the worse.
+//! Samples arrive in time order, and the course is a straight line between them. Durations are counted for
+//! three courses: as measured, shifted by the guard band towards the better side, and shifted towards the
+//! worse side.
 //!
-//! A moment may have several readings, such as the extremes of an interval. For each limit, the course passes through the mildest
-//! of them. The others have no known duration, so on the worse course they last for the whole time since the moment before.
+//! A moment may have several readings, such as the extremes of an interval. For each limit, the course passes
+//! through the mildest of them. The other readings have no known duration, so on the worse course they are
+//! assumed to last for the whole time since the previous moment.
 //!
-//! Continuous inquiries store these types, and members of different versions read them. So a new field needs a default,
-//! and a field without one must still be written.
+//! Continuous inquiries store these types, and members of different versions read them. So a new field needs
+//! a default, and an old field that has no default must still be written.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -31,20 +34,21 @@ pub(super) struct Period {
     pub(super) settled: Option<Timestamp>,
 }
 
-/// The two summaries of a course while it is followed.
+/// The two summaries of a course that are built while its samples are processed.
 pub(super) struct Tallies<'l> {
     pub(super) limits: &'l Limits,
     pub(super) period: Period,
     pub(super) max_gap: TimeSpan,
-    /// Up to the settled time. A running inquiry remembers it.
+    /// The summary up to the settled time. A running inquiry keeps it for the next finding.
     pub(super) kept: Tally,
-    /// Up to the end of the period.
+    /// The summary up to the end of the period.
     pub(super) all: Tally,
-    /// The start of the time that is followed. If that is before the period, excursions and windows go on across its start.
+    /// The time from which samples are processed. If that is before the period, excursions and windows
+    /// continue across the period's start.
     pub(super) lead_from: Timestamp,
     /// The summary of the time before the period.
     pub(super) lead: Option<Box<Tally>>,
-    /// Whether the period follows another one, so that a gap across its start is measured whole.
+    /// Whether the period follows another one, so that a gap across its start is measured at its full length.
     pub(super) is_joined: bool,
     /// Whether each sample holds until the next one.
     pub(super) holds: bool,
@@ -57,7 +61,7 @@ pub(super) struct Tallies<'l> {
 pub(super) struct Recent {
     /// The last sample of the summary.
     pub(super) before: Option<Sample>,
-    /// For each side, the episode that lasted at that sample.
+    /// For each side, the episode that was in progress at the sample `before`.
     pub(super) episodes: Vec<Option<Episode>>,
     pub(super) samples: Vec<Sample>,
     pub(super) max_gap: TimeSpan,
@@ -70,14 +74,14 @@ impl Recent {
     }
 }
 
-/// What a summary learns at one time.
+/// The data that are added to a summary for one point in time.
 struct Moment<'s> {
     sample: Sample,
     several: &'s [Sample],
     states_accuracy: bool,
     /// Whether the sample before it held until now.
     follows_held: bool,
-    /// The longest time that an extreme may have lasted, if no sample before it tells.
+    /// The longest time that an extreme is assumed to have lasted if there is no earlier sample.
     max_gap: TimeSpan,
 }
 
@@ -88,7 +92,8 @@ impl Moment<'_> {
 }
 
 impl Tallies<'_> {
-    /// Notes what happened at `time` in each summary that covers this time and does not know it yet.
+    /// Calls `note` on each summary that should cover `time`. Does nothing if the old carryover already
+    /// covers that time.
     pub(super) fn at(&mut self, time: Timestamp, note: impl Fn(&mut Tally)) {
         let Period { from, until, known_until, settled } = self.period;
         if (from..=until).contains(&time) && Some(time) > known_until {
@@ -99,8 +104,9 @@ impl Tallies<'_> {
         }
     }
 
-    /// Adds the next sample. `may_be_seen` is false if the time before it is unseen, however short it is. If its moment has
-    /// `several` readings, they are in rising order, and the sample is their mean.
+    /// Adds the next sample. If `may_be_seen` is false, the time before the sample counts as a gap, however
+    /// short it is. If the sample's moment has `several` readings, they are in ascending order, and the
+    /// sample is their mean.
     pub(super) fn push(
         &mut self,
         sample: Sample,
@@ -148,12 +154,12 @@ impl Tallies<'_> {
         self.lead = before.origin.map(|_| Box::new(before.clone()));
     }
 
-    /// The period together with the time before it that is followed too.
+    /// Returns the period extended back to include its lead-in.
     pub(super) fn followed(&self) -> Period {
         Period { from: self.lead_from, ..self.period }
     }
 
-    /// Passes a moment that was seen, but has no agreed value.
+    /// Advances past a moment that has readings but no agreed value.
     pub(super) fn skip(&mut self, time: Timestamp, may_be_seen: bool) {
         if let Some(lead) = &mut self.lead {
             lead.last = None;
@@ -167,7 +173,7 @@ impl Tallies<'_> {
         });
     }
 
-    /// Ends the course with its period.
+    /// Ends the course at the end of its period.
     pub(super) fn end(&mut self) {
         let has_begun = self.all.last.is_some() || self.all.samples > 0 || !self.all.dissenters.is_empty();
         self.all.reach(self.period.until, if has_begun { self.max_gap } else { TimeSpan::ZERO });
@@ -181,10 +187,10 @@ pub(super) struct Tally {
     /// End of the time that is covered.
     pub(super) until: Timestamp,
     pub(super) last: Option<Sample>,
-    /// The time of the last sample before an edit, if the course goes on from there.
+    /// The time of the last sample before an edit, if the course continues from that sample.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) origin: Option<Timestamp>,
-    /// The least and the greatest reading of that sample's moment, if it had several.
+    /// The least and the greatest reading at the moment of `last`, if that moment had several readings.
     #[serde(skip_serializing_if = "Option::is_none")]
     spread: Option<[f64; 2]>,
     /// The state at `until`.
@@ -193,7 +199,7 @@ pub(super) struct Tally {
     pub(super) samples: u64,
     /// Whether every sample came from instruments that state an accuracy.
     pub(super) accuracy_is_known: bool,
-    /// Nanoseconds.
+    /// The time that was judged.
     pub(super) assessed: TimeSpan,
     pub(super) unassessed: TimeSpan,
     pub(super) gaps: Worst<Gap>,
@@ -202,17 +208,17 @@ pub(super) struct Tally {
     pub(super) sums: Sums,
     /// Excluded readings beyond the limits.
     pub(super) contradicting: usize,
-    /// Those of them that may be true.
+    /// The number of `contradicting` readings that may be true.
     pub(super) possibly_true: usize,
-    /// Whether one of those is an overload.
+    /// Whether one of the `possibly_true` readings is an overload.
     pub(super) has_overload: bool,
     /// Readings beyond the limits that came after their time had been judged.
     pub(super) late: usize,
-    /// The time of a reading beyond the limits that came before its time.
+    /// The time of a reading beyond the limits that was dated in the future when it arrived.
     pub(super) ahead: Option<Timestamp>,
     /// The time of a reading beyond the limits from a clock that was set back to before the inquiry.
     pub(super) backdated: Option<Timestamp>,
-    /// The first moment of which an input of a formula has two different rows.
+    /// The first moment for which an input of a formula has two different rows.
     pub(super) ambiguous: Option<Timestamp>,
     /// In the order of [`Limits::sides`].
     pub(super) sides: Vec<Side>,
@@ -242,8 +248,8 @@ impl Tally {
         }
     }
 
-    /// Takes over the moving windows of the time before the period, and its lasting excursions if the course `is_unbroken`.
-    /// Totals begin anew.
+    /// Takes over the moving windows from `lead`, the summary of the time before the period. If the course
+    /// `is_unbroken`, excursions in progress are taken over too. Totals start again from zero.
     fn go_on_from(&mut self, lead: Self, is_unbroken: bool) {
         self.spread = lead.spread;
         self.kinetic = lead.kinetic.into_iter().map(Kinetic::without_past_windows).collect();
@@ -255,8 +261,9 @@ impl Tally {
         }
     }
 
-    /// The summary with which the time after an edit begins; `None` if there was no sample. No edit renews an allowance. An excursion
-    /// and its delay go on if the last sample breaks the new limit too. Moving windows go on if the requirement `is_unchanged`.
+    /// Returns the initial summary for the time after an edit, or `None` if there was no sample. An edit
+    /// never resets the used time of an allowance. An excursion and its alarm delay continue if the last
+    /// sample also breaks the new limit. Moving windows continue if the requirement `is_unchanged`.
     pub(super) fn handed_over(&self, before: &Limits, after: &Limits, is_unchanged: bool) -> Option<Self> {
         let last = self.last?;
         let mut next = Self { last: Some(last), ..Self::new(after, last.time) };
@@ -276,7 +283,8 @@ impl Tally {
                     .position(|old| !is_unchanged && old.beyond == level.beyond)
                     .unwrap_or(at);
                 let permitted = &after.allowances[level.allowance];
-                // A shorter allowance is not broken by the time before its edit alone.
+                // Cap the used time, so that the time before an edit cannot by itself exceed a shortened
+                // allowance.
                 let most = permitted
                     .in_total
                     .or(permitted.either)
@@ -293,7 +301,7 @@ impl Tally {
             next.go_on_from(self.clone(), true);
             next.present = self.present;
         }
-        // A line leads on from the last sample only if the summary ends there.
+        // The course is interpolated from the last sample only if the summary ends exactly at that sample.
         if is_unchanged || next.sides.iter().any(|side| side.open.is_some()) {
             next.origin = Some(last.time);
         } else {
@@ -303,7 +311,7 @@ impl Tally {
         Some(next)
     }
 
-    /// Goes on to `time`. Returns whether the time until then counts as seen.
+    /// Advances the summary to `time`. Returns false if the time in between counts as a gap.
     fn reach(&mut self, time: Timestamp, max_gap: TimeSpan) -> bool {
         let length = self.until.abs_diff(time.max(self.until));
         if length > max_gap {
@@ -315,7 +323,8 @@ impl Tally {
         true
     }
 
-    /// `previous` is the sample before, if a straight line leads from it to this one.
+    /// Adds a moment. `previous` is the preceding sample, if the course can be interpolated from it to this
+    /// one.
     fn push(&mut self, limits: &Limits, previous: Option<Sample>, moment: &Moment<'_>) {
         let Moment { sample, states_accuracy, follows_held, .. } = *moment;
         let readings = moment.readings();
@@ -372,7 +381,8 @@ impl Tally {
         }
     }
 
-    /// Whether the excursion that still lasts has used up the time of an allowance, as measured.
+    /// Returns whether the excursion in progress has exceeded the time of an allowance, on the course as
+    /// measured.
     fn is_overdue(&self, limits: &Limits) -> bool {
         let spells = || {
             let sides = self.sides.iter().zip(&limits.sides);
@@ -395,14 +405,14 @@ impl Tally {
         }
     }
 
-    /// Counts the time up to `until` as unseen.
+    /// Counts the time up to `until` as a gap.
     pub(super) fn gap(&mut self, until: Timestamp) {
         if until <= self.until {
             return;
         }
         self.unassessed += self.until.abs_diff(until);
         let mut gap = Gap { from: self.until, until };
-        // Only a sample separates two gaps.
+        // Merge with the previous gap unless a sample lies between them.
         if self.last.is_none_or(|last| last.time < gap.from)
             && let Some(before) = self.gaps.kept.iter().position(|(_, before)| before.until == gap.from)
         {

@@ -1,5 +1,6 @@
-//! Readings that a running inquiry cannot put into its course: they came after their time was judged, or before it. If such
-//! a reading may lie beyond the limits, the requirement is at best undecided.
+//! Handles readings that a running inquiry cannot add to its course, because they arrived after their time
+//! was judged or are dated in the future. If such a reading may lie beyond the limits, the requirement is at
+//! best undecided.
 
 use std::collections::BTreeMap;
 
@@ -16,13 +17,14 @@ use crate::points::{Point, Points};
 pub(super) struct Judging<'t, 'a> {
     pub(super) plan: &'t Plan,
     pub(super) record: &'t Record<'t, 'a>,
-    /// `None` for an input of a formula. The limits say nothing about its readings, so each one is doubtful.
+    /// `None` for an input of a formula. The limits do not apply to its readings directly, so every reading
+    /// counts as doubtful.
     pub(super) limits: Option<&'t Limits>,
     pub(super) period: Period,
 }
 
 impl Judging<'_, '_> {
-    /// Tells whether a reading lies beyond the limits or in their guard band.
+    /// Returns a predicate for doubtful readings: those that lie beyond the limits or in their guard band.
     fn doubt(&self) -> impl Fn(Point) -> bool {
         move |point| self.limits.is_none_or(|limits| !limits.is_inside(&self.record.value(point).sample()))
     }
@@ -38,7 +40,8 @@ impl Judging<'_, '_> {
         let id = self.record.id;
         let (called, is_doubtful) = (called.get(id).copied(), self.doubt());
         let is_known = |point: &Point| Some(self.record.table.observed(point.row).time) <= called;
-        // A file may be read again. Without any of the judged readings, only those after all of them are certainly new.
+        // A file may be read again. If none of the judged readings is left to compare with, only readings
+        // later than all judged ones are certainly new.
         let can_compare = self.plan.source_of_id(id).is_some_and(Substrate::is_read_once)
             || self.record.points().iter().any(|point| is_known(&point));
         let new_after = heard.get(id).copied().filter(|_| !can_compare);
@@ -57,7 +60,8 @@ impl Judging<'_, '_> {
             .count()
     }
 
-    /// The latest time of a doubtful reading that has come already and is dated after now. `end` is that of the requirement.
+    /// Returns the latest time of a doubtful reading that has already arrived but is dated in the future.
+    /// `end` is the end of the requirement's period.
     pub(super) fn ahead(&self, end: Option<Timestamp>) -> Option<Timestamp> {
         let Period { from, until, .. } = self.period;
         if end == Some(until) {
@@ -83,16 +87,17 @@ impl Judging<'_, '_> {
         excluded.chunk_by(|a, b| a.time == b.time).filter(|moment| moment.iter().all(is_late)).count()
     }
 
-    /// Nanoseconds that a reading may be ahead, and still be judged before its round is forgotten. Settling takes up to half
-    /// of the history, and the summary may lag by another third.
+    /// Returns how far a reading may be ahead and still be judged before its round is forgotten. This margin
+    /// is small, because settling takes up to half of the history and the summary may lag by another third.
     pub(super) fn slack(&self) -> TimeSpan {
         let planned = self.plan.instruments.get(self.record.id);
         let interval = planned.and_then(|planned| planned.probe_interval).unwrap_or(TimeSpan::MAX);
         self.record.max_gap.min((interval * self.plan.execution.history.into()) / 8)
     }
 
-    /// The time of a doubtful reading that is dated before the period and before `since`, and that came after readings which
-    /// are not. A device that restarts may count from 1970 again.
+    /// Returns the time of a backdated doubtful reading. Such a reading is dated before both the period and
+    /// `since`, but arrived after readings with later dates. This happens when a device restarts and counts
+    /// from 1970 again.
     pub(super) fn backdated(&self, since: Timestamp) -> Option<Timestamp> {
         let (points, is_doubtful) = (self.record.points(), self.doubt());
         let (before, after) = points.split_at_time(since.min(self.period.from));

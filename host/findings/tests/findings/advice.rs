@@ -58,7 +58,7 @@ fn an_axiom_that_excludes_every_reading_is_named() {
     );
 }
 
-/// A record with missing stretches, and with readings near the upper limit.
+/// A record with gaps, and with readings near the upper limit.
 fn records() -> impl Strategy<Value = Vec<f64>> {
     let run = (0..80_usize, 1..20_usize, prop_oneof![2 => Just(f64::NAN), 1 => 7.0..8.4_f64]);
     prop::collection::vec(run, 0..3).prop_map(|runs| record(100, &runs))

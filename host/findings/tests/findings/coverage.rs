@@ -10,7 +10,8 @@ use crate::common::{normal, of_series, plan, temperatures};
 
 const TRIALS: u64 = 500;
 const TRUTH: f64 = 20.0;
-/// Largest part of all records that may get an interval without the truth, if most records get no interval.
+/// The largest share of all records whose interval may miss the true value, in cases where most records get
+/// no interval.
 const MOST_MISSED: f64 = 0.06;
 /// Standard uncertainty that each instrument states for its systematic error, K.
 const STATED: f64 = 0.1;
@@ -18,9 +19,9 @@ const STATED: f64 = 0.1;
 /// What else is wrong with the instruments.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Trouble {
-    /// Nothing: scatter, and the systematic error that they state.
+    /// No further problem: only scatter, and the systematic error that the instruments state.
     None,
-    /// They differ, and state nothing.
+    /// The instruments differ, and state no accuracy.
     Differences,
     /// Their real errors are twice what they state. Two instruments that happen to agree cannot show this.
     FalseStatements,
@@ -28,7 +29,7 @@ enum Trouble {
     SharedReference,
     /// Each reading depends on the one before (lag-1 correlation 0.9).
     Memory,
-    /// The same, and the instruments state nothing.
+    /// Like `Memory`, but the instruments state no accuracy.
     MemoryAlone,
 }
 
@@ -70,7 +71,8 @@ fn covers(plan: &Plan, ids: &[&str], readings: usize, trouble: Trouble, seed: u6
             let differ = matches!(trouble, Trouble::Differences | Trouble::FalseStatements);
             let difference = if differ { 2.0 * STATED * draw() } else { 0.0 };
             let own = difference + STATED * draw();
-            // If a single instrument states nothing, nobody can know its systematic error, so it has none here.
+            // The systematic error of a single instrument without a stated accuracy cannot be detected, so it
+            // gets none here.
             let error = TRUTH + shared + if states_nothing && ids.len() == 1 { 0.0 } else { own };
             let memory =
                 if matches!(trouble, Trouble::Memory | Trouble::MemoryAlone) { 0.9_f64 } else { 0.0 };

@@ -1,4 +1,4 @@
-//! A consensus hides nothing: an instrument that read something else is named.
+//! Tests that a consensus names any instrument that read something different.
 
 use inquisitor_findings::finding::{
     InstrumentReading, JudgedReading, Reason, SubjectReason, Verdict, Withheld,
@@ -124,7 +124,8 @@ fn places_that_were_read_once_each_conform_at_that_moment() {
 
 #[test]
 fn an_error_of_the_instrument_moves_the_whole_course() {
-    // A fridge that cycles between 5 and 8.1 °C: how much of that was above 8 °C hangs on a tenth of a kelvin.
+    // A fridge that cycles between 5 and 8.1 °C. Its excess above 8 °C is sensitive to an error of a tenth of
+    // a kelvin.
     let cycle = |error: f64| move |i: usize| 6.55 + error + 1.55 * (i as f64 / 37.0).sin();
     let values: Vec<f64> = (0..3000).map(cycle(0.0)).collect();
     let excess =

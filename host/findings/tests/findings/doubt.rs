@@ -1,4 +1,5 @@
-//! Records that say less than they seem to: too few witnesses, forgotten readings, coarse displays, no confidence.
+//! Records that prove less than they seem to: too few instruments, forgotten readings, coarse displays, zero
+//! confidence.
 
 use inquisitor_findings::finding::{
     Reason, Rule, Side, SubjectReason, TooFewInstruments, Unjudged, Verdict, Withheld,
@@ -94,7 +95,8 @@ fn belief_needs_the_instruments_that_may_not_fail() {
     assert_eq!(decide(&["a", "b", "c", "d"], &of_three, true, 1).verdict, Verdict::Verified);
 }
 
-/// The findings of a running inquiry after each of these readings, of which the latest `history` are at hand.
+/// Returns the findings of a running inquiry after each of these readings. Only the latest `history` readings
+/// are kept.
 fn run(plan: &mut Plan, values: &[f64], uncertainty: f64, history: usize) -> Vec<Draft> {
     plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE);
     let mut memory = Carryover::default();
@@ -177,8 +179,9 @@ fn a_reading_without_any_confidence_counts_for_nothing() {
     assert_eq!(finding.exclusion_counts[0].rule_detail, Some(Rule::SomeConfidence));
 }
 
-/// How many of 20 records of 864 readings, which scatter around a steady value, are said to violate 2 to 8 °C. The sensor measures at
-/// each `held`-th reading and shows multiples of `step`. At last it is as warm as `then`.
+/// Returns how many of 20 records are found to violate 2 to 8 °C. Each record has 864 readings that scatter
+/// around a steady value, followed by the values in `then`. The sensor takes a new measurement at every
+/// `held`-th reading, and shows multiples of `step`.
 fn falsified((around, scatter, accuracy): (f64, f64, f64), step: f64, held: usize, then: &[f64]) -> usize {
     let record = |seed| {
         let measured = normal(seed).flat_map(|noise| vec![around + scatter * noise; held]);
@@ -230,7 +233,7 @@ fn a_doubtful_reading_that_comes_after_its_time_or_before_it_confirms_nothing() 
         vec![Requirement { of: Some(Subject::EachInstrument), max_gap, ..strict_consensus() }];
     plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE);
     let clock = Clock { since: START, now: steady(5.0).times[90], has_ended: false };
-    // Most of the time was judged while nothing had come.
+    // Most of the time was already judged before any reading arrived.
     let (_, memory) = conclude_running(&plan, &[], &[], clock, &Carryover::default());
     let early = Unjudged::EarlyReading { at: steady(5.0).times[95] };
     for (at, cause) in [(10, Unjudged::LateReadings { moments: 1 }), (95, early)] {

@@ -366,7 +366,8 @@ fn expressions_see_the_reading_and_its_neighbours() {
         2
     );
 
-    // A name that nothing measures applies to nothing, and says so.
+    // An expression with a quantity that no instrument measures applies to no reading, and the finding
+    // reports that.
     let finding = run("humidty <= 100");
     assert!(finding.exclusions.is_empty());
     assert_has_reason(

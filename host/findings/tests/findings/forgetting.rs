@@ -35,7 +35,8 @@ fn reading(second: i64, value: f64) -> Series {
     }
 }
 
-/// The last finding. All is well, except in the rounds for which `of_b` has a reading.
+/// Returns the final finding. All readings are within the limits, except in the rounds for which `of_b`
+/// supplies a reading.
 fn run(plan: &Plan, of_b: impl Fn(i64) -> Option<Series>) -> Draft {
     let (mut memory, mut kept, mut last) = (Carryover::default(), Vec::new(), None);
     for round in 0..=ROUNDS {

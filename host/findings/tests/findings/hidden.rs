@@ -1,4 +1,5 @@
-//! Records that could hide a violation of the limits. None of them may be called good.
+//! Tests with records that could hide a violation of the limits. None of these records may be reported as
+//! conforming.
 
 use inquisitor_findings::conclude;
 use inquisitor_findings::finding::{Remark, SubjectReason, Verdict};
@@ -13,7 +14,7 @@ use crate::common::{
 
 const MINUTE: TimeSpan = TimeSpan::MINUTE;
 
-/// Readings at these minutes.
+/// Returns a logger with the given readings, each a pair of minute and value.
 fn logger(id: &str, readings: &[(f64, f64)], uncertainty: f64) -> Observed {
     let values: Vec<f64> = readings.iter().map(|(_, value)| *value).collect();
     let mut series = temperatures(&values, uncertainty);
@@ -21,7 +22,7 @@ fn logger(id: &str, readings: &[(f64, f64)], uncertainty: f64) -> Observed {
     of_series(id, series)
 }
 
-/// Every ten minutes for twelve hours, about a level.
+/// Returns a reading every ten minutes for twelve hours, with a little noise around `level`.
 fn steady(level: f64, seed: u64) -> Vec<(f64, f64)> {
     (0..72).map(|i| f64::from(i) * 10.0).zip(noise(seed).map(|unit| level + 0.1 * (unit - 0.5))).collect()
 }
@@ -106,7 +107,8 @@ fn several_rows_of_one_time_do_not_average_each_other() {
 
 #[test]
 fn an_alarm_shortly_after_a_regular_reading_is_seen() {
-    // A compressor goes on and off; twelve times all loggers read 11 °C, twenty seconds after a usual reading.
+    // A compressor cycles on and off. Twelve times, all loggers read 11 °C twenty seconds after a regular
+    // reading.
     let with_alarms = |seed| {
         let mut rows = Vec::new();
         for (number, (minute, value)) in steady(5.0, seed).into_iter().enumerate() {
@@ -148,7 +150,7 @@ fn a_logger_that_reads_more_often_while_it_is_warm_does_not_warm_the_mean() {
     assert!((mean - 6.0).abs() < 0.1, "{mean}");
 }
 
-/// Between 2 and 8 °C at each of these places, without excursions.
+/// Returns a requirement of 2 to 8 °C for each of these instruments, with no excursions allowed.
 fn at_each(ids: &[&str]) -> Requirement {
     let instruments = ids.iter().map(|id| (*id).to_owned()).collect();
     Requirement { allow: Vec::new(), instruments, ..storage(Subject::EachInstrument) }
@@ -276,7 +278,7 @@ fn a_certificate_with_one_point_reaches_as_far_in_every_unit() {
     assert_eq!(verdict("[degF]", 41.0, 75.0, 77.0), Verdict::Inconclusive);
 }
 
-/// Three meters, asked one after the other, each twice within milliseconds.
+/// Three meters are polled one after the other. Each takes two readings within milliseconds.
 #[test]
 fn instruments_that_read_several_times_in_a_call_are_compared_and_outvoted() {
     let mut plan = plan(&["a", "b", "c"]);

@@ -1,4 +1,5 @@
-//! Data that existed and were not read confirm nothing, unless others outvote the instrument or the manifest tolerates the loss.
+//! Tests of lost data, which existed but were not read. A loss prevents confirmation, unless other
+//! instruments outvote the affected one or the manifest tolerates the loss.
 
 use std::sync::atomic::AtomicBool;
 
@@ -34,7 +35,7 @@ fn asking(ids: &[&str], asked: Requirement) -> Plan {
     plan
 }
 
-/// The finding over ten readings of each instrument, of which the last is near `last`.
+/// Computes the finding from ten readings per instrument. The last reading of each is near `last`.
 fn find(plan: &Plan, last: f64, losses: &[(&str, Loss)]) -> Draft {
     let observed = plan.instruments.keys().zip(0..).map(|(id, own)| {
         let value = |minute: i32| if minute == 9 { last } else { 5.0 } + 0.01 * f64::from((minute + own) % 4);

@@ -1,4 +1,5 @@
-//! Findings from readings: by the rules, by reference data, by simulation.
+//! Tests of computing findings from readings. They check the rules, compare with reference data, and run
+//! simulations.
 
 #![allow(
     missing_docs,

@@ -82,7 +82,8 @@ fn simon_and_lesage() {
 
 #[test]
 fn atomic_weight_of_silver() {
-    // Seven leading digits are constant, so only about eight of the sixteen digits of a number show the differences.
+    // The seven leading digits are constant, so only about eight of a number's sixteen digits carry the
+    // differences.
     anova(
         include_str!("data/AtmWtAg.dat"),
         (1.0, 3.638_341_875_000_00E-09),

@@ -1,4 +1,4 @@
-//! What is measured across the start of a period, and what begins anew.
+//! Tests of which measures carry over the start of a period, and which restart with it.
 
 use inquisitor_findings::Draft;
 use inquisitor_findings::finding::Verdict;

@@ -1,5 +1,5 @@
-//! Cases whose answers come from other implementations. `tests/reference` in the repository names them, and calculates
-//! the cases.
+//! Test cases whose expected answers come from other implementations. `tests/reference` in the repository
+//! names those implementations and calculates the cases.
 use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
@@ -11,7 +11,8 @@ use inquisitor_manifest::{Catalogue, PluginInfo, PluginReference, Quantity, Reso
 use inquisitor_values::{Digest, Timestamp};
 use serde_json::{Value, json};
 
-/// Every instrument is a plugin of its own, which declares what it measures.
+/// A catalogue with a separate plugin for each instrument. Each plugin declares the quantities that it
+/// measures.
 struct Instruments(Vec<(String, Vec<String>)>);
 
 impl Catalogue for Instruments {
@@ -129,7 +130,7 @@ fn find(case: &Value) -> Draft {
     conclude(&plan, &observed, &[])
 }
 
-/// A figure of a case: what it is, the expected answer, ours.
+/// One figure of a case: its name, the expected answer and our answer.
 type Row = (String, Value, Value);
 
 fn compare(expected: &Value, finding: &Finding) -> Vec<Row> {
@@ -215,7 +216,7 @@ fn compare(expected: &Value, finding: &Finding) -> Vec<Row> {
     rows
 }
 
-/// Whether our answer is the expected one, or lies where it must.
+/// Returns whether our answer equals the expected one, or lies in the expected set or range.
 fn agrees(expected: &Value, own: &Value, tolerance: f64) -> bool {
     if let Some(not) = expected.get("not") {
         return own != not;
@@ -232,7 +233,7 @@ fn agrees(expected: &Value, own: &Value, tolerance: f64) -> bool {
             let bound = |key: &str| range.get(key).and_then(Value::as_f64);
             bound("min").is_none_or(|min| own >= min) && bound("max").is_none_or(|max| own <= max)
         }
-        // If the right answer is a range, it is no mistake to state none.
+        // If the expected answer is a range, giving no answer is acceptable.
         (Value::Object(_), None) => own.is_null(),
         _ => expected == own,
     }
@@ -244,7 +245,8 @@ const KNOWN: [(&str, &str); 1] = [(
     "the drift of an instrument enters Monte Carlo as normal and not as rectangular, which is wider",
 )];
 
-/// How far apart two numbers are, relative to the expected one; `None` if an answer is no number.
+/// Returns the difference between two numbers, relative to the expected one. Returns `None` if either answer
+/// is not a number.
 fn difference(expected: &Value, own: &Value) -> Option<f64> {
     let (expected, own) = (expected.as_f64()?, own.as_f64()?);
     Some(if expected == own { 0.0 } else { (own - expected).abs() / expected.abs().max(1e-9) })
@@ -273,9 +275,9 @@ fn shown(value: &Value) -> String {
     }
 }
 
-/// A row of the table: of all figures of a case, the one that is farthest off.
+/// Formats the table row for a case. The row shows the figure that differs most from its expected value.
 fn row(case: &Value, figures: &[Row]) -> String {
-    // A range is more interesting than an exact match, and a match more than a word.
+    // Prefer to show a range over an exact numeric match, and a numeric match over a text.
     let off = |row: &Row| difference(&row.1, &row.2).unwrap_or(if row.1.is_object() { 1e-9 } else { -1.0 });
     let (what, expected, own) =
         figures.iter().reduce(|worst, row| if off(row) > off(worst) { row } else { worst }).unwrap();

@@ -1,4 +1,5 @@
-//! Requirements: rules that hold for every record, and what a running inquiry remembers.
+//! Tests of requirements: rules that hold for every record, and the state that a running inquiry carries
+//! over.
 
 use inquisitor_findings::finding::{Decision, Finding, Reason, RequirementFinding, SubjectReason, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
@@ -12,7 +13,7 @@ use crate::common::{SECOND, START, of_series, plan, shifted_by, storage, tempera
 
 const MINUTE: TimeSpan = TimeSpan::MINUTE;
 
-/// Between 2 and 8 °C and nothing else, over the hours from the start.
+/// Returns a requirement of 2 to 8 °C with no allowances, for the first `hours` hours.
 fn strict(of: Subject, hours: u64) -> Requirement {
     Requirement {
         from: Some(START),
@@ -64,7 +65,8 @@ fn an_excursion_is_told_with_its_length_and_extreme() {
     let place = &only(&finding).subjects[0];
     assert_eq!((place.decision, place.excursion_count), (Decision::DoesNotConform, 1));
     let excursion = place.excursions[0];
-    // Straight lines lead from 5 to 12 °C and back, and cross 8 °C after three sevenths of a minute.
+    // Linear interpolation from 5 to 12 °C and back crosses 8 °C three sevenths of a minute from the 5 °C
+    // readings.
     assert_eq!(excursion.from.since(START).as_nanos() / SECOND.as_nanos(), 29 * 60 + 25);
     assert_eq!(excursion.until.since(START).as_nanos() / SECOND.as_nanos(), 40 * 60 + 34);
     assert_eq!(excursion.extreme, 12.0);
@@ -79,7 +81,8 @@ fn an_excursion_is_told_with_its_length_and_extreme() {
 
 #[test]
 fn permitted_excursions_are_counted_by_value_time_and_kinetic_temperature() {
-    // Three days, a reading each ten minutes; hours at another temperature from the second day on.
+    // Three days with a reading every ten minutes. On the second day, the temperature changes to `value` for
+    // `hours` hours.
     let shipment = |hours: usize, value: f64| {
         let mut values = vec![5.0; 433];
         values[200..200 + 6 * hours].fill(value);
@@ -105,7 +108,7 @@ fn what_a_running_inquiry_forgets_stays_in_its_summary() {
     let mut memory = Carryover::default();
     let mut last = None;
     for round in 0..600_u64 {
-        // An hour of excursion in the second hour; each time the last 30 readings are at hand.
+        // The excursion lasts for the whole second hour. Each evaluation sees only the last 30 readings.
         let kept: Vec<u64> = ((round - 29).max(0)..=round).collect();
         let values: Vec<f64> = kept.iter().map(|i| if (60..120).contains(i) { 12.0 } else { 5.0 }).collect();
         let minutes: Vec<f64> = kept.iter().map(|i| *i as f64).collect();
@@ -128,7 +131,7 @@ fn what_a_running_inquiry_forgets_stays_in_its_summary() {
     assert!(serde_json::to_string(&memory).unwrap().len() < 2000);
 }
 
-/// One of three meters lies. It is the first to be read in each round.
+/// One of three meters reports wrong values. That meter is read first in each round.
 #[test]
 fn the_answer_does_not_change_while_a_round_is_under_way() {
     let ids = ["a", "b", "c"];
@@ -191,7 +194,7 @@ fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
     let mut memory = Carryover::default();
     let mut sizes = Vec::new();
     let mut last = None;
-    // The finding is drawn each half hour, with the readings of an hour at hand.
+    // The finding is computed every half hour, from the readings of the last hour.
     for round in (0..=total).step_by(180) {
         let kept = (round - KEPT + 1).max(0)..=round;
         let observed = ids.map(|id| {
@@ -288,7 +291,7 @@ fn a_permitted_excursion_that_is_read_again_in_each_round_stays_permitted() {
     }
 }
 
-/// A course of corners, straight in between: minutes and values.
+/// Generates a piecewise linear curve as its corner points, each a pair of minute and value.
 fn corners() -> impl Strategy<Value = Vec<(f64, f64)>> {
     prop::collection::vec(
         (1.0..10.0_f64, prop_oneof![3 => 3.0..7.5_f64, 1 => 7.0..9.0_f64, 1 => 1.0..20.0_f64]),
@@ -313,7 +316,7 @@ proptest! {
     fn what_nobody_saw_is_never_verified(course in corners(), from in 0.0..0.8_f64, both in any::<bool>()) {
         let until = course[course.len() - 1].0;
         let hours = (until / 60.0).ceil() as u64;
-        // A stretch longer than the longest gap of 15 minutes, somewhere in the record.
+        // Remove an interval somewhere in the record that is longer than the maximum gap of 15 minutes.
         let (start, end) = (from * until, from * until + 16.0);
         let left: Vec<(f64, f64)> =
             course.iter().copied().filter(|(minute, _)| !(start..end).contains(minute)).collect();
@@ -428,7 +431,8 @@ fn repeated_readings_of_one_item_are_judged_by_their_mean() {
 
 #[test]
 fn time_that_nobody_saw_is_no_warm_time() {
-    // One reading, 20 hours of silence, four hours at 12 °C: nobody knows the mean kinetic temperature of the day.
+    // One reading, 20 hours without readings, then four hours at 12 °C. The day's mean kinetic temperature is
+    // unknown.
     let minutes: Vec<f64> =
         std::iter::once(0.0).chain((0..49).map(|i| 1200.0 + 5.0 * f64::from(i))).collect();
     let finding = decide(
@@ -449,7 +453,8 @@ fn instruments_with_different_intervals_keep_a_complete_summary() {
     }
     for round in 0..400_u64 {
         let now = START + round * 30 * SECOND;
-        // The last 60 readings of each are at hand, so the quick one reaches back ten minutes.
+        // Only the last 60 readings of each instrument are available, so those of the quick instrument cover
+        // ten minutes.
         let kept = |interval: u64| {
             let last = round * 30 / interval;
             let seconds: Vec<u64> = ((last - 59).max(0)..=last).map(|i| i * interval).collect();

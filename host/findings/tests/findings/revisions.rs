@@ -1,4 +1,4 @@
-//! A record during which the manifest was edited.
+//! Tests of records during which the manifest was edited.
 
 use std::sync::atomic::AtomicBool;
 
@@ -24,7 +24,7 @@ fn watching(ids: &[&str], asked: &Requirement) -> Plan {
     }
 }
 
-/// The answers for 100 minutes with an edit at minute 50.
+/// Checks the answers for a record of 100 minutes whose manifest is edited at minute 50.
 fn assert_answers(
     before: Plan,
     after: &Plan,

@@ -9,7 +9,8 @@ use crate::common::{MINUTE, START, checked, fridge, logger, of_series, plan, rec
 
 const HISTORY: usize = 20;
 
-/// The finding after each minute of a logger whose old rounds are forgotten. NaN is a missing reading.
+/// Returns the finding after each minute, for a logger whose old rounds are dropped. NaN is a missing
+/// reading.
 fn watch(asked: Requirement, values: &[f64]) -> Vec<Draft> {
     let mut plan = plan(&["a"]);
     plan.requirements = vec![asked];

@@ -18,10 +18,11 @@ use inquisitor_manifest::spec::FileGrant;
 
 use crate::folder::{Error, Folder, plain};
 
-/// A directory that the guest sees. It is already open, because a path that somebody gave could lead elsewhere later.
+/// A directory that the guest can see. It is held open, because a user-supplied path could resolve to another
+/// directory later.
 #[derive(Debug, Clone)]
 pub struct FolderGrant {
-    /// What the guest calls it.
+    /// The path under which the guest sees the directory.
     pub path: String,
     /// The directory.
     pub folder: Folder,
@@ -29,7 +30,7 @@ pub struct FolderGrant {
     pub read_only: bool,
 }
 
-/// Who can allow what an inquiry may not do, and how.
+/// The party that can permit a denied access, and the option to use.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum AllowedBy {
     /// Nobody: the manifest has to ask for something else.
@@ -43,16 +44,16 @@ pub enum AllowedBy {
 /// Why a file or folder was not opened.
 #[derive(Debug, thiserror::Error)]
 pub enum Refusal {
-    /// Nothing is there, or the system refuses to open it. A later attempt may succeed.
+    /// The path does not exist, or the operating system refuses to open it. A later attempt may succeed.
     #[error("{0}")]
     Unavailable(String),
-    /// The inquiry may not use it.
+    /// The inquiry is not allowed to use the path.
     #[error("{0}")]
     Denied(String, AllowedBy),
 }
 
 impl Refusal {
-    /// The message names the path as it was given, and no other.
+    /// Converts an error into a refusal. The message names only the path as it was given.
     pub fn of(path: &str, error: &Error) -> Self {
         let message = format!("`{path}` {error}");
         match error {
@@ -62,17 +63,21 @@ impl Refusal {
     }
 }
 
-/// Open a granted folder beneath one of `roots` that contains it and allows as much. Roots are opened by name: the operator or
-/// the user of this machine chose them. For the user's own inquiries the roots are the grants themselves. So a grant inside
-/// another one, where a plugin may write, is not reached through a link that the plugin made.
+/// Opens a granted folder beneath one of the `roots` that contains the folder and allows the requested
+/// access.
+///
+/// Roots are opened by name, because the operator or the user of this machine chose them. For the user's own
+/// inquiries, the roots are the grants themselves. If one grant lies inside another that a plugin may write
+/// to, the inner grant is therefore never reached through a link that the plugin made.
 ///
 /// # Errors
-/// When no root has it, a symbolic link is on the way from there, or it cannot be opened.
+/// Fails if no root contains the folder, if the path from the root passes through a symbolic link, or if the
+/// folder cannot be opened.
 pub fn open_grant(grant: &FileGrant, roots: &[FileGrant]) -> Result<FolderGrant, Refusal> {
     let FileGrant { path, read_only } = grant;
     let below = |root: &FileGrant| Path::new(path).strip_prefix(&root.path).ok().map(Path::to_owned);
     let allowing = roots.iter().filter(|root| *read_only || !root.read_only);
-    // The outermost root: no plugin can write to the folder that contains it.
+    // Use the outermost root, because no plugin can write to the folder that contains that root.
     let found =
         allowing.filter_map(|root| Some((root, below(root)?))).min_by_key(|(root, _)| root.path.len());
     let Some((root, rest)) = found else {
@@ -101,7 +106,8 @@ pub fn readable_files(folder: &str, base_dir: Option<&Path>, allowed: &BTreeSet<
     names
 }
 
-/// Opens the file of a source. It must lie beneath `base_dir`, and there beneath a path that `allowed` names.
+/// Opens the file of a source. The file must lie beneath `base_dir`, and also beneath one of the paths in
+/// `allowed`.
 ///
 /// # Errors
 /// If the file is not allowed or cannot be opened.
@@ -136,7 +142,8 @@ pub fn substrate_file(
             AllowedBy::Administrator("--substrate-files", relative.to_string_lossy().into_owned()),
         ));
     };
-    // An allowed path may itself be a link to something beside it, as in a mounted ConfigMap. Links in it must not lead out.
+    // An allowed path may itself be a link to a sibling, as in a mounted ConfigMap. Links inside the allowed
+    // path must not lead out of it.
     let parent = root.enter(covering.parent().unwrap_or(Path::new(""))).map_err(refused)?;
     let name = Path::new(covering.file_name().unwrap_or_default());
     let rest = relative.strip_prefix(&covering).unwrap_or(Path::new(""));
@@ -148,8 +155,8 @@ pub fn substrate_file(
     opened.map_err(refused)
 }
 
-/// Make an absolute path below the folder relative to it, whether it names the folder as written or with its links followed.
-/// Other paths stay as they are.
+/// Converts an absolute path below `folder` into a relative path. The path may begin with the folder as
+/// written or with its links resolved. Other paths are returned unchanged.
 fn relative_to(folder: &Path, path: &Path) -> std::path::PathBuf {
     let real = || path.strip_prefix(std::fs::canonicalize(folder).ok()?).ok();
     path.strip_prefix(folder).ok().or_else(real).unwrap_or(path).to_owned()
@@ -184,7 +191,8 @@ pub fn destination_folder(
         Ok(rest) if Path::new(path).is_absolute() => rest,
         _ => &relative,
     };
-    // Check the path before opening anything: one that leads out is refused even if nothing is there.
+    // Check the path before opening anything, so that a path that escapes the folder is refused even if its
+    // target does not exist.
     let opened =
         plain(relative).and_then(|relative| open(&open(&Folder::open(root)?, Path::new(tenant))?, &relative));
     opened.map_err(|error| Refusal::of(path, &error))

@@ -23,7 +23,7 @@ fn destinations_stay_in_the_folder_of_their_tenant() {
     }
     for path in ["../other", "a/../../other", "/etc", &within("acme/../../other"), &within("../x")] {
         assert!(matches!(made("acme", path), Err(Refusal::Denied(..))), "{path}");
-        // Also before there is a folder.
+        // The path is also refused while the tenant has no folder yet.
         assert!(
             matches!(destination_folder(root, "new", path, Folder::within), Err(Refusal::Denied(..))),
             "{path}"
@@ -44,7 +44,7 @@ fn a_symbolic_link_into_the_folder_of_another_tenant_is_refused() {
     assert_eq!(refused, "`link/reports` leads out of the folder that it is confined to");
 }
 
-/// What is read of a substrate's file, or why it is not.
+/// Returns the content of a substrate file, or the reason why reading it is refused.
 fn read(base: &Path, path: &str, allowed: &[&str]) -> String {
     let allowed: BTreeSet<String> = allowed.iter().map(|path| (*path).to_owned()).collect();
     match substrate_file(path, Some(base), Some(&allowed)) {

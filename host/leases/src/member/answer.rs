@@ -37,8 +37,8 @@ impl WorkerService {
         Self { credentials, member, roster, large_puts: Semaphore::new(MAX_LARGE_PUTS) }
     }
 
-    /// Keeps the pool filled with the workers that take attempts. This is for the leader. It never ends, and dropping the future
-    /// removes them.
+    /// Keeps the pool up to date with the workers that accept attempts. The leader runs this. The future
+    /// never completes, and dropping it removes the workers from the pool.
     pub async fn lead(&self) {
         self.roster.lead().await;
     }
@@ -124,7 +124,7 @@ impl WorkerService {
         let worker = worker.ok_or_else(|| Response::refuse(Refusal::Busy, "this member does not lead"))?;
         let mut unanswered = Unanswered { roster: &self.roster, worker: Some(peer) };
         if worker.is_open() {
-            // After the wait, the answer is an empty list.
+            // If the wait times out, the response is an empty list.
             let _ = timeout(POLL_WAIT, worker.ordered.notified()).await;
         }
         unanswered.worker = None;
@@ -159,7 +159,7 @@ impl Drop for Unanswered<'_> {
     }
 }
 
-/// Accepts a claim. The answer has a byte for each [`BEAT`], and ends when the attempt is over.
+/// Accepts a claim. The response sends one byte every [`BEAT`], and ends when the attempt is over.
 fn claim(worker: &RemoteWorker, path: &str, body: Body) -> HandlerResult {
     let ticket = path.strip_prefix(protocol::CLAIM).and_then(|ticket| ticket.parse().ok());
     let over = ticket.and_then(|ticket| worker.claim(ticket, body)).ok_or_else(not_leased)?;
@@ -200,7 +200,7 @@ fn encode(reply: &impl Serialize) -> HandlerResult {
     serde_json::to_vec(reply).map(Payload::from).map_err(failed)
 }
 
-/// The same refusal whether or not the thing exists.
+/// Returns a refusal that does not reveal whether the requested resource exists.
 fn not_leased() -> Response {
     Response::refuse(Refusal::Invalid, "this worker holds no lease that needs it")
 }

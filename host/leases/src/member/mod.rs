@@ -1,6 +1,7 @@
-//! A member's side of the protocol of workers.
+//! A member's side of the worker protocol.
 //!
-//! `roster` knows the workers that are connected, `remote` is one of them as an executor, and `answer` handles their requests.
+//! `roster` tracks the connected workers, `remote` presents one worker as an executor, and `answer` handles
+//! the workers' requests.
 
 mod answer;
 mod remote;
@@ -19,19 +20,20 @@ pub use roster::ConnectedWorker;
 
 /// The parts of a member that serve workers.
 pub trait Member: Send + Sync + 'static {
-    /// The inputs of attempts, and the place for their results.
+    /// Returns the store that has the inputs of attempts and takes their results.
     fn store(&self) -> &dyn AttemptStore;
 
     /// The executors that the leader chooses from.
     fn pool(&self) -> Arc<dyn Executors>;
 
-    /// What workers are told about this member.
+    /// Returns the status that this member reports to workers.
     fn report(&self) -> MemberReport;
 
     /// Whether the disk is too full for results.
     fn is_full(&self) -> bool;
 
-    /// Lets a tenant store this many more bytes. Returns the limit that forbids it, if there is one.
+    /// Checks whether a tenant may store `bytes` more bytes. Returns the limit that would be exceeded, if
+    /// any.
     fn exceeded_limit(&self, tenant: &str, bytes: u64) -> Option<String>;
 
     /// Whether the API takes new connections.

@@ -19,7 +19,7 @@ use super::Member;
 use crate::protocol::Order;
 use crate::{STEP_LEASE, stream};
 
-/// The blobs that are remembered of each worker. A record names four at most.
+/// The number of stored blobs that the leader remembers for each worker. A record refers to at most four.
 const MAX_STORED: NonZeroUsize = NonZeroUsize::new(4096).unwrap();
 
 pub(super) struct RemoteWorker {
@@ -36,7 +36,7 @@ struct State {
     leases: BTreeMap<u64, Lease>,
     /// The orders that no poll has fetched yet.
     orders: Vec<Order>,
-    /// The blobs that it has stored, with their sizes.
+    /// The blobs that the worker has stored, with their sizes.
     stored: LruCache<Digest, u64>,
 }
 
@@ -56,12 +56,12 @@ impl RemoteWorker {
         Self { member, state: Mutex::new(state), ordered: Notify::new() }
     }
 
-    /// Lets it be given attempts.
+    /// Allows attempts to be assigned to the worker.
     pub(super) fn open(&self, newest_format: DataFormat) {
         self.state.lock().reads = Some(newest_format);
     }
 
-    /// Gives it no more attempts, and takes back those that it has not claimed.
+    /// Stops assigning attempts to the worker, and takes back those that it has not claimed.
     pub(super) fn close(&self) {
         let mut state = self.state.lock();
         state.reads = None;
@@ -77,8 +77,8 @@ impl RemoteWorker {
         std::mem::take(&mut self.state.lock().orders)
     }
 
-    /// Hands the stream of an attempt to its driver. The token is cancelled when the attempt is over. `None` if the ticket is not
-    /// open.
+    /// Hands the stream of an attempt to its driver. The returned token is cancelled when the attempt is
+    /// over. Returns `None` if the ticket is unknown or already claimed.
     pub(super) fn claim(&self, ticket: u64, body: Body) -> Option<CancellationToken> {
         let driver = self.state.lock().leases.get_mut(&ticket)?.unclaimed.take()?;
         let over = CancellationToken::new();
@@ -86,7 +86,7 @@ impl RemoteWorker {
         Some(over)
     }
 
-    /// Whether it has claimed a lease that passes the test.
+    /// Returns whether the worker has claimed a lease that satisfies `test`.
     pub(super) fn holds(&self, test: impl Fn(&Assignment) -> bool) -> bool {
         self.state.lock().leases.values().any(|lease| lease.unclaimed.is_none() && test(&lease.assignment))
     }
@@ -119,8 +119,9 @@ impl RemoteWorker {
         Ok((Ticket { worker: self, number: ticket }, claimed))
     }
 
-    /// The size of the blobs that a record names. They must be the worker's own: by naming another blob as the instrument's state,
-    /// it could read that blob with its next lease.
+    /// Returns the total size of the blobs that a record refers to. The worker must have stored these blobs
+    /// itself. Otherwise it could name any blob as the instrument's state, and read that blob with its next
+    /// lease.
     fn size_of_blobs(&self, record: &StepRecord) -> Result<u64, Lost> {
         let state = self.state.lock();
         let foreign =
@@ -138,7 +139,7 @@ impl Executor for RemoteWorker {
         };
         let (record, json_bytes) = stream::receive(&mut body, &on_message).await?;
         let bytes = self.size_of_blobs(&record)? + json_bytes as u64;
-        // A worker knows no quota, so the leader applies it.
+        // Workers do not know the quotas, so the leader enforces them.
         match self.member.exceeded_limit(&assignment.scope.tenant, bytes) {
             Some(message) => {
                 let failure = Failure::Unavailable { message, retry_after: None };

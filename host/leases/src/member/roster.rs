@@ -27,7 +27,8 @@ pub struct ConnectedWorker {
 
 pub(super) struct Roster {
     member: Arc<dyn Member>,
-    /// By the id that each worker draws when it starts. `None` while this member does not lead.
+    /// The workers, by the random id that each generates at startup. `None` while this member is not the
+    /// leader.
     workers: Mutex<Option<HashMap<Uuid, Entry>>>,
 }
 
@@ -57,7 +58,8 @@ impl Roster {
                 if is_silent {
                     self.withdraw(entry);
                 }
-                // A worker that is stopping polls no more, and still needs the inputs of its attempts.
+                // A worker that is stopping has ceased to poll, but still needs the inputs of its running
+                // attempts.
                 !is_silent || entry.worker.running() > 0
             });
             self.member
@@ -72,8 +74,9 @@ impl Roster {
         let all = all.as_mut()?;
         if !all.contains_key(&peer.incarnation) {
             let name = format!("{WORKER_PREFIX}{}", peer.name);
-            // A restarted worker must get its old name, because the steps that may have crashed it wait for that name. If the
-            // earlier holder is alive after all, it goes on under a numbered name.
+            // A restarted worker must get its old name, because the steps that may have crashed it wait for
+            // that name. If the previous holder of the name is still alive, it continues under a numbered
+            // name.
             let numbered = numbered(&name, all);
             if let Some(earlier) = all.values_mut().find(|other| other.name == name) {
                 self.withdraw(earlier);
@@ -133,7 +136,7 @@ impl Roster {
     }
 }
 
-/// The name with the lowest number that no worker has.
+/// Returns `name` with the lowest numeric suffix that no worker uses.
 fn numbered(name: &str, all: &HashMap<Uuid, Entry>) -> String {
     let mut candidates = (2..all.len() + 3).map(|number| format!("{name}/{number}"));
     candidates.find(|candidate| all.values().all(|other| other.name != *candidate)).unwrap_or_default()

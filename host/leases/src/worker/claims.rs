@@ -52,7 +52,8 @@ pub async fn take_steps(
         }
     }
     if let Some(leader) = members.leader() {
-        // Without this last poll, the leader notices after a few seconds.
+        // Without this last poll, the leader would notice only after a few seconds that the worker has
+        // stopped.
         let _ = poll(&leader.channel, worker.as_ref(), None).await;
     }
     attempts.close();
@@ -64,14 +65,14 @@ async fn poll(leader: &Channel, worker: &dyn Worker, offer: Option<Offer>) -> Re
     let call =
         Call::new(protocol::POLL).body(serde_json::to_vec(&poll).unwrap_or_default()).deadline(STEP_LEASE);
     let answer = leader.call(Class::Consensus, call).await?;
-    // The leader takes back the orders that are not claimed.
+    // Unreadable orders can be ignored, because the leader takes back orders that are not claimed.
     let orders = serde_json::from_slice(&answer);
     Ok(orders
         .inspect_err(|error| tracing::error!(%error, "the leader's orders cannot be read"))
         .unwrap_or_default())
 }
 
-/// Runs an attempt, for as long as the leader's answer to the claim lasts.
+/// Claims an attempt, and runs it as long as the leader's response to the claim stays open.
 async fn claim(
     leader: Channel,
     worker: Arc<dyn Worker>,

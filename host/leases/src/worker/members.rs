@@ -21,7 +21,7 @@ use crate::protocol::{self, MemberReport, STATUS_EVERY};
 
 /// How long a member may take to report.
 const STATUS_DEADLINE: Duration = Duration::from_secs(3);
-/// How often a worker asks while it knows no leader.
+/// How often a worker requests the members' status while it knows no leader.
 const STATUS_SOON: Duration = Duration::from_millis(100);
 
 /// The name of a member, and the address of its Raft port.
@@ -41,7 +41,7 @@ pub struct Members {
 pub struct Reached {
     /// The address of its Raft port.
     pub address: Address,
-    /// The way to it.
+    /// The channel to the member.
     pub channel: Channel,
     /// Its last report.
     pub report: Arc<MemberReport>,
@@ -50,9 +50,10 @@ pub struct Reached {
 }
 
 impl Members {
-    /// Nobody is asked before [`Members::follow`] runs.
+    /// Creates the tracker. No member is contacted until [`Members::follow`] runs.
     pub fn new(name: MemberName, credentials: Credentials, listed: Vec<Listed>) -> Self {
-        // The version of the protocol between members does not concern a worker. Each poll says which formats it reads.
+        // The version of the protocol between members is irrelevant to a worker. Instead, each poll states
+        // which data formats the worker reads.
         let local = LocalMember::new(name, 0, Uuid::new_v4(), Protocol::new(1, u16::MAX));
         let options = ClientOptions { backoff_max: STATUS_EVERY, ..ClientOptions::default() };
         let peers = Peers::new(&Endpoint { member: Arc::new(local), credentials }, options);
@@ -90,24 +91,26 @@ impl Members {
         leaders.max_by_key(|member| member.report.leads_in).cloned()
     }
 
-    /// Why each member that does not answer cannot be reached.
+    /// Returns the error for each member that cannot be reached.
     pub fn problems(&self) -> Vec<String> {
         self.heard.borrow().values().filter_map(|heard| heard.as_ref().err().cloned()).collect()
     }
 
-    /// The listed members, and those that the best-informed member reports.
+    /// Returns the configured members, plus those that the leader reports. Without a leader, the report of
+    /// the best reachable member is used.
     pub fn known(&self) -> BTreeSet<Listed> {
         let best = self.leader().or_else(|| self.reached().into_iter().next());
         let reported = best.iter().flat_map(|best| &best.report.members);
         let reported =
             reported.filter_map(|member| Some((member.name.parse().ok()?, member.address.parse().ok()?)));
-        // The list wins, because a worker may have to reach a member at another address than its peers do.
+        // A configured address takes precedence, because a worker may have to reach a member at a different
+        // address than other members do.
         let unlisted =
             reported.filter(|(name, _): &Listed| self.listed.iter().all(|(listed, _)| listed != name));
         unlisted.chain(self.listed.iter().cloned()).collect()
     }
 
-    /// Asks one member until it has left the cluster, and returns it.
+    /// Polls the status of one member until that member has left the cluster. Returns the member.
     async fn follow_one(&self, member: Listed) -> Listed {
         let channel = self.peers.channel(&member.1, Some(&member.0));
         let (mut gone, mut answered) = (CancellationToken::new(), Instant::now());

@@ -1,4 +1,4 @@
-//! The inputs of a worker's attempts and the place for their results, both at the leader.
+//! A worker's access to the leader's store, which has the inputs of attempts and takes their results.
 
 use std::time::Duration;
 

@@ -1,6 +1,8 @@
-//! Gives a `stream` source to an instrument whose own parameters name an MQTT broker, so that the host listens for it.
+//! Gives a `stream` source to an instrument whose own parameters name an MQTT broker, so that the host
+//! subscribes on the instrument's behalf.
 //!
-//! The plugin's schema asks for this, and not its name: earlier components of the `mqtt` plugin connect to the broker themselves.
+//! A keyword in the plugin's schema turns this on. The plugin's name cannot decide it, because earlier
+//! components of the `mqtt` plugin connect to the broker themselves.
 
 use crate::catalogue::PluginInfo;
 use crate::spec::{Capabilities, OF_INSTRUMENT, Parameters, Substrate};
@@ -8,7 +10,8 @@ use crate::spec::{Capabilities, OF_INSTRUMENT, Parameters, Substrate};
 /// The keyword in the schema of a plugin's parameters. `docs/reference/contract.md` describes it.
 const KEYWORD: &str = "x-inquisitor-source";
 
-/// The source only marks the instrument. It has no copy of the login, so policies treat the secrets as those of the plugin.
+/// Returns the `stream` source for an instrument, if its plugin asks for one. The source is only a marker and
+/// has no copy of the credentials, so policies treat the secrets as the plugin's.
 pub(super) fn source(
     plugin: &PluginInfo,
     parameters: &Parameters,

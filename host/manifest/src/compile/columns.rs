@@ -16,10 +16,12 @@ use crate::spec::{Instrument, Manifest, Parameters, Substrate};
 /// Columns that a stream has without a declaration.
 const OF_EVERY_STREAM: [&str; 2] = ["topic", "received"];
 
-/// Most pairs of a named and a declared column that are compared loosely. A million take about a second.
+/// The maximum number of loose comparisons between a named column and a declared column. A million take about
+/// a second.
 const MAX_COMPARISONS: usize = 1_000_000;
 
-/// The type of a column. If instruments need different types, the later one wins: `where` can compare any of them.
+/// The type of a column. If instruments need different types for one column, the later variant wins, because
+/// `where` can compare values of any type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Type {
@@ -32,7 +34,8 @@ enum Type {
 /// The derived columns would take too much memory or time.
 pub(super) struct TooManyColumns;
 
-/// The manifest with the columns that its instruments name. Sources that are written alike get the same columns.
+/// Returns the manifest with the columns that its instruments name added to its sources. Identical sources
+/// get the same columns.
 pub(super) fn with_columns<'m>(
     manifest: &'m Manifest,
     catalogue: &dyn Catalogue,

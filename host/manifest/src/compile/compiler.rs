@@ -10,11 +10,11 @@ use crate::tree::At;
 /// Help for a wrong unit.
 pub(super) const UNITS: &str = "units are UCUM codes and case-sensitive, as `Cel`, `K`, `%`, `m/s`";
 
-/// Dependencies between steps of a plan. Two phases of a thousand parallel steps each have a million: every step of the
-/// second waits for all of the first.
+/// The maximum number of dependencies between the steps of a plan. Two phases of a thousand parallel steps
+/// each have a million, because every step of the second phase waits for all steps of the first.
 pub const MAX_EDGES: usize = 1_000_000;
 
-/// Memory that the parameters of all steps of a plan take, in MiB.
+/// The maximum memory for the parameters of all steps of a plan, in MiB.
 pub(super) const MAX_PARAMETERS_MIB: usize = 32;
 
 /// What the stages of compiling share.
@@ -23,11 +23,11 @@ pub(crate) struct Compiler<'a> {
     pub(crate) manifest: &'a Manifest,
     pub(crate) catalogue: &'a dyn Catalogue,
     pub(crate) diagnostics: Diagnostics,
-    /// Bytes of the expressions and formulas that were judged.
+    /// The total bytes of the expressions and formulas checked so far.
     pub(crate) judged: usize,
-    /// For each declared instrument, the instruments of the plan that it stands for.
+    /// For each declared instrument, the instruments of the plan that it expands to.
     pub(crate) members: Vec<Vec<Member>>,
-    /// Bytes of memory that the members of patterns take.
+    /// The bytes of memory used by the instruments that file patterns expand to.
     pub(crate) copied: usize,
 }
 
@@ -39,7 +39,7 @@ pub(crate) struct Member {
 }
 
 impl<'a> Compiler<'a> {
-    /// The value of a field of the body with its path.
+    /// Returns the value at the path `keys` in the manifest's body.
     pub(super) fn field(&self, keys: &[Key]) -> Option<At<'a>> {
         self.parsed.body()?.at(keys)
     }

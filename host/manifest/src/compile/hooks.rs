@@ -1,5 +1,5 @@
-//! Units, expressions and the parameters of substrate, tests, charts and reports. The catalogue judges them; this
-//! module finds their places in the manifest.
+//! Checks of units, expressions and the parameters of the substrate, tests, charts and reports. The catalogue
+//! does the checking, and this module finds their locations in the manifest.
 
 use std::collections::HashMap;
 
@@ -15,14 +15,14 @@ use crate::spec::{
 };
 use crate::tree::At;
 
-/// Bytes of all expressions of axioms and formulas of derived quantities together. Each is parsed and tried out,
-/// which takes up to a tenth of a second.
+/// The maximum total size of all axiom expressions and formulas of derived quantities. Each is parsed and
+/// tried out, which takes up to a tenth of a second.
 const MAX_EXPRESSIONS_BYTES: usize = 64 << 10;
 /// Extra bytes that each pattern (`matches`) counts for, because it is compiled to an automaton.
 const PATTERN_BYTES: usize = 1 << 10;
 
 impl<'a> Compiler<'a> {
-    /// Have every unit and every expression judged.
+    /// Lets the catalogue check every unit and every expression.
     pub(super) fn ask_catalogue(&mut self) {
         // Many axioms use the same unit, and each check may have to parse it.
         let mut judged: HashMap<&'a str, Result<(), String>> = HashMap::new();
@@ -79,7 +79,7 @@ impl<'a> Compiler<'a> {
                 "with it the expressions have more than {MAX_EXPRESSIONS_BYTES} bytes together, for which each `matches` counts {PATTERN_BYTES}"
             ))
         } else {
-            // Reported only once.
+            // An earlier expression has already reported that the limit is exceeded.
             Ok(T::default())
         }
     }

@@ -1,4 +1,4 @@
-//! Instruments: which plugin each of them is, and whether the manifest gives it what it needs.
+//! Resolves the plugin of each instrument, and checks that the manifest gives the plugin what it needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -141,7 +141,8 @@ impl<'a> Compiler<'a> {
         self.diagnostics.push(found);
     }
 
-    /// Warn once of each access that a plugin would like but does not get. It runs without, but not as its author intended.
+    /// Warns once about each capability that a plugin requests but is not granted. The plugin runs without
+    /// it, but not as its author intended.
     fn capabilities(
         &mut self,
         at: Option<At<'a>>,
@@ -230,7 +231,8 @@ impl<'a> Compiler<'a> {
     }
 }
 
-/// Access that a plugin would like but does not get, and the line that grants it.
+/// Returns each capability that a plugin requests but is not granted, with the manifest line that would grant
+/// it.
 fn missing(
     wanted: &WantedCapability,
     asked: &Capabilities,
@@ -261,7 +263,7 @@ fn missing(
     match wanted {
         WantedCapability::Http(wanted) => network("http", "HTTP", wanted, &asked.http, servers(parameters)),
         WantedCapability::Tcp(wanted) => {
-            // A serial port stands in for a server, with any port number.
+            // A granted serial port matches an address that has its name as the host, with any port number.
             let is_serial = |address: &String| {
                 address.rsplit_once(':').is_some_and(|(host, _)| asked.serial.iter().any(|name| name == host))
             };
@@ -296,7 +298,8 @@ fn missing(
     }
 }
 
-/// Parameters that are `host:port`: where a plugin connects if its parameters decide.
+/// Returns the parameter values of the form `host:port`. These are the addresses of a plugin whose parameters
+/// determine where it connects.
 fn devices(parameters: &Parameters) -> Vec<String> {
     let texts = parameters.values().filter_map(Value::as_str);
     texts.filter(|text| TextRule::Authority.check(text).is_ok()).map(str::to_owned).collect()

@@ -130,10 +130,10 @@ impl Compiler<'_> {
     }
 }
 
-/// A manifest that went through both stages.
+/// A manifest that has been parsed and compiled.
 #[derive(Debug, Clone)]
 pub struct Validated {
-    /// The text and what was understood of it.
+    /// The text and the result of parsing it.
     pub parsed: Parsed,
     /// The plan; `None` if there are errors.
     pub plan: Option<Plan>,

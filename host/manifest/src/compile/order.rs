@@ -1,13 +1,14 @@
 //! The order of steps.
 //!
-//! Units (a step of the manifest, or a phase given as a plain name) fall into groups that run one after the other;
-//! within a group only `depends_on` orders. A sequential protocol has a group for each unit, a hybrid one a group for
-//! each phase, `dag` and `parallel` one for all. What the host does itself (analysis, reports, closing) comes in groups
-//! after everything that observes, whatever the protocol: it works on what was observed.
+//! A unit is a step of the manifest, or a phase given as a plain name. Units fall into groups that run one
+//! after the other. Within a group, only `depends_on` imposes an order. A sequential protocol has a group for
+//! each unit, and a hybrid protocol has a group for each phase. `dag` and `parallel` have one group for all
+//! units. The host's own work (analysis, reports, closing) uses the observations, so its groups come after
+//! all observing units in every protocol.
 //!
-//! Between two groups, not every pair of units needs a dependency. The first units of a group (they wait for nothing
-//! else in it) wait for the last units of the group before (nothing else in it waits for them). This is the
-//! transitive reduction over the barrier.
+//! Between two groups, not every pair of units needs a dependency. The first units of a group, which wait for
+//! no other unit in it, wait for the last units of the previous group, for which no other unit in that group
+//! waits. This is the transitive reduction over the barrier.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -21,16 +22,16 @@ const MAX_CYCLES: usize = 100;
 /// One item to put in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Unit {
-    /// What it does, in the order in which the host must do it.
+    /// The kind of work that the unit does.
     pub(super) rank: Rank,
     pub(super) phase: usize,
-    /// Steps of the plan that it becomes.
+    /// The number of plan steps that the unit expands to.
     pub(super) parts: usize,
     /// Units that must be done before, by `depends_on`; may include the unit itself.
     pub(super) after: Vec<usize>,
 }
 
-/// What a unit does, in the order in which the host must do it.
+/// The kind of work that a unit does. The variants are in the order in which the host must do the work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Rank {
     /// Calls instruments.
@@ -45,13 +46,14 @@ pub(super) enum Rank {
 pub(super) struct Arranged {
     /// Units in a topological order. Where that leaves a choice, the manifest's order decides.
     pub(super) units: Vec<usize>,
-    /// For each step of the plan (the units' parts, one after the other) the steps before it that must be done.
+    /// For each step of the plan, the earlier steps that it waits for. The steps are the parts of the units,
+    /// in order.
     pub(super) after: Vec<Vec<usize>>,
     /// Those of `after` that `depends_on` names.
     pub(super) needs: Vec<Vec<usize>>,
 }
 
-/// Why units have no order.
+/// The reason why the units cannot be ordered.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Disorder {
     /// Units that wait for each other: each waits for the next, the last for the first.
@@ -63,7 +65,7 @@ pub(super) enum Disorder {
 /// Units that wait for each other.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Cycle {
-    /// By `depends_on` alone: each waits for the next, the last for the first.
+    /// A cycle of `depends_on` alone. Each unit waits for the next, and the last waits for the first.
     Declared(Vec<usize>),
     /// The first names the second in `depends_on`, but the protocol runs the second after the first.
     AgainstProtocol(usize, usize),
@@ -185,7 +187,8 @@ fn walk(start: usize, within: &[Vec<usize>], done: &[bool]) -> Vec<usize> {
         path.push(unit);
         match within[unit].iter().copied().find(|&before| !done[before]) {
             Some(before) => unit = before,
-            // Should not happen: when no unit is free, each one left waits for another one left.
+            // This should not happen. If no unit is free, every remaining unit waits for another remaining
+            // unit.
             None => break,
         }
     }
@@ -214,8 +217,8 @@ impl Barriers<'_> {
         self.groups.iter().map(ends).collect()
     }
 
-    /// The units of the group before that a unit waits for. None if it waits for another unit of its own group, which
-    /// already does.
+    /// Returns the units of the previous group that `unit` waits for. The list is empty if `unit` waits for
+    /// another unit of its own group, because that unit already waits for the previous group.
     fn barrier<'b>(&self, unit: usize, ends: &'b [Vec<usize>]) -> &'b [usize] {
         match (self.within[unit].is_empty(), self.group_of[unit]) {
             (false, _) | (true, 0) => &[],
@@ -223,7 +226,8 @@ impl Barriers<'_> {
         }
     }
 
-    /// How many of a unit's parts the next group waits for. In a sequential protocol only the last, which waits for the rest.
+    /// Returns how many of a unit's parts the next group waits for. In a sequential protocol this is only the
+    /// last part, which itself waits for the others.
     fn outlets(&self, unit: usize, kind: ProtocolKind) -> usize {
         match kind {
             ProtocolKind::Sequential => self.units[unit].parts.min(1),

@@ -1,4 +1,4 @@
-//! Checks parameters against the plugin's JSON Schema, and finds the place of each refused value in the text.
+//! Checks parameters against the plugin's JSON Schema, and locates each refused value in the text.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,15 +18,17 @@ use crate::secret;
 use crate::spec::{Instrument, Manifest, Parameters, Phase, Protocol, Step};
 use crate::tree::At;
 
-/// Budget for checking all parameters of a manifest. The cost is roughly the values of the parameters times the
-/// values of their schema. Ten thousand steps with ten parameters each and a schema of a hundred values use a tenth of it.
+/// The budget for checking all parameters of a manifest. The cost is roughly the number of parameter values
+/// times the number of values in their schema. Ten thousand steps with ten parameters each and a schema of a
+/// hundred values use a tenth of the budget.
 const MAX_WORK: usize = 100_000_000;
 
 /// Following this many states of a pattern over one byte costs as much as checking one value against one value of the
 /// schema. A linear-time engine may have to follow all states.
 const STATES_LIKE_A_NODE: usize = 2;
 
-/// Errors of one object of parameters. A schema can refuse the same value many times over.
+/// The maximum number of errors reported for one object of parameters. A schema can refuse the same value
+/// many times over.
 const MAX_ERRORS: usize = 100;
 
 /// Which of a plugin's two schemas.
@@ -42,7 +44,7 @@ struct Schemas<'a> {
     work_left: usize,
 }
 
-/// Parameters and their place in the manifest.
+/// Parameters and their location in the manifest.
 struct Subject<'a> {
     parameters: &'a Parameters,
     /// The instrument or the step that has them.
@@ -333,7 +335,8 @@ fn excused(error: &ValidationError<'_>) -> bool {
     }
 }
 
-/// Number of values in parameters, and bytes of their texts and names. Patterns are tried on these bytes.
+/// Returns the number of values in the parameters, and the total bytes of their strings and names. The
+/// schema's patterns are matched against these bytes.
 fn count(parameters: &Parameters) -> (usize, usize) {
     fn of(value: &Value) -> (usize, usize) {
         match value {
@@ -352,7 +355,7 @@ fn count(parameters: &Parameters) -> (usize, usize) {
     sum(parameters.values().map(of))
 }
 
-/// A JSON Pointer as the rest of a path.
+/// Converts a JSON Pointer into a suffix for a manifest path.
 pub(super) fn path_of(root: Option<At<'_>>, pointer: &str) -> String {
     let mut path = String::new();
     let mut at = root;

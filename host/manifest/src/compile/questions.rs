@@ -1,4 +1,5 @@
-//! Checks of requirements and derived quantities against the instruments: whether any reading could ever answer them.
+//! Checks whether the declared instruments could ever supply the readings that the requirements and derived
+//! quantities need.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +15,7 @@ use crate::spec::{
 use crate::tree::At;
 
 impl<'a> Compiler<'a> {
-    /// Judge what the manifest asks by what its instruments can measure.
+    /// Checks the manifest's requirements and derived quantities against what its instruments can measure.
     pub(super) fn questions(&mut self, resolved: &Resolved) {
         self.limits_as_axioms();
         self.settling();
@@ -37,7 +38,7 @@ impl<'a> Compiler<'a> {
         self.unwatched(&plugins);
     }
 
-    /// Warns of a continuous instrument that has no limits, although others have.
+    /// Warns about a continuous instrument that no requirement covers, if the manifest has any requirements.
     fn unwatched(&mut self, plugins: &[&PluginInfo]) {
         let manifest = self.manifest;
         for (index, (instrument, plugin)) in manifest.instruments.iter().zip(plugins).enumerate() {
@@ -143,7 +144,8 @@ impl<'a> Compiler<'a> {
         }
     }
 
-    /// Report a consensus with fewer instruments than its method needs to tolerate `max_faulty` of them.
+    /// Reports a consensus requirement that has too few instruments for its method to tolerate `max_faulty`
+    /// faulty ones.
     fn quorum(&mut self, at: Option<At<'a>>, path: &str, asked: &Requirement, measuring: usize) {
         let arbitration = &self.manifest.arbitration;
         let needed = arbitration.method.instruments_needed(arbitration.max_faulty);
@@ -207,7 +209,8 @@ impl<'a> Compiler<'a> {
         }
     }
 
-    /// Warn of a limit that is written as an axiom. An axiom excludes impossible readings; it does not ask a question.
+    /// Warns about a limit that is written as an axiom. An axiom only excludes impossible readings. It does
+    /// not check whether a quantity stayed within limits.
     fn limits_as_axioms(&mut self) {
         let manifest = self.manifest;
         let axioms = self.field(&[Manifest::FALSIFICATION, Falsification::AXIOMS]);
@@ -265,8 +268,9 @@ impl<'a> Compiler<'a> {
 }
 
 impl Manifest {
-    /// Rounds that a continuous inquiry must keep. Requirements use a reading only when no axiom can exclude it any
-    /// more. The result is twice the rounds that this takes, because half of the history may be summarized at once.
+    /// Returns the number of rounds that a continuous inquiry must keep. Requirements use a reading only
+    /// after the last moment at which an axiom could exclude it. The result is twice the number of rounds
+    /// until that moment, because half of the history may be summarized at once.
     pub(crate) fn history_needed(&self) -> u64 {
         let intervals = || self.instruments.iter().filter_map(|instrument| instrument.probe_interval);
         let (Some(shortest), Some(longest)) = (intervals().min(), intervals().max()) else { return 0 };
@@ -289,8 +293,8 @@ fn declares(plugin: &PluginInfo, quantity: &str) -> bool {
 }
 
 impl Method {
-    /// How many instruments the method needs to tolerate `faulty` ones that may report anything: a majority must be
-    /// honest, and for the fusion of Brooks and Iyengar more than two thirds.
+    /// Returns how many instruments the method needs to tolerate `faulty` instruments that may report
+    /// anything. A majority must be correct, or more than two thirds for Brooks-Iyengar fusion.
     pub fn instruments_needed(self, faulty: u32) -> u64 {
         let faulty = u64::from(faulty);
         if self == Self::BrooksIyengar { 3 * faulty + 1 } else { 2 * faulty + 1 }

@@ -20,7 +20,7 @@ enum Expanded {
 }
 
 impl Compiler<'_> {
-    /// Find the members of every declared instrument. Returns the substrate of the plan.
+    /// Expands every declared instrument into its members. Returns the substrate of the plan.
     pub(super) fn expand_sources(&mut self) -> Option<Substrate> {
         let manifest = self.manifest;
         let shared = manifest.substrate.as_ref().and_then(|source| self.expand_source(source, None));
@@ -67,7 +67,7 @@ impl Compiler<'_> {
         }
     }
 
-    /// The ids in the plan that a declared instrument stands for.
+    /// Returns the ids of the plan's instruments that a declared instrument expands to.
     pub(super) fn members_of<'s>(&'s self, id: &'s str) -> Vec<&'s str> {
         let declared = self.manifest.instruments.iter().position(|instrument| instrument.id == id);
         match declared.and_then(|index| self.members.get(index)) {
@@ -81,7 +81,8 @@ impl Compiler<'_> {
         *ids = ids.iter().flat_map(|id| self.members_of(id)).map(str::to_owned).collect();
     }
 
-    /// Look up the patterns of a source. `owner` is the position of its instrument. `None` after a mistake.
+    /// Expands the patterns of a source. `owner` is the index of the source's instrument. Returns `None` if
+    /// an error was reported.
     fn expand_source(&mut self, source: &Substrate, owner: Option<usize>) -> Option<Expanded> {
         let named = source.files();
         let mut paths = Vec::new();
@@ -121,7 +122,8 @@ impl Compiler<'_> {
         })
     }
 
-    /// Whether the plan can hold a copy of these instruments for each of their files. Reports the last one if not.
+    /// Returns whether the plan can hold one copy of each of these instruments per file. If not, reports an
+    /// error for the last instrument.
     fn has_room_for(&mut self, files_of: &[(usize, Vec<String>)]) -> bool {
         let Some((last, files)) = files_of.last().filter(|(last, _)| last + 1 == self.members.len()) else {
             return true;

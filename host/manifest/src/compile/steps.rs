@@ -1,4 +1,4 @@
-//! Steps: what each of the manifest's steps and plain phases becomes in the plan.
+//! Expands the manifest's steps and plain phases into the steps of the plan.
 
 use std::collections::{HashMap, HashSet};
 
@@ -32,7 +32,7 @@ impl Work {
         }
     }
 
-    /// What a phase given as a plain name does, and whether the name is one that the host knows.
+    /// Returns the work of a phase that is given as a plain name, and whether the host knows that name.
     fn of_phase(name: &str) -> (Self, bool) {
         match name {
             "initialization" => (Self::SelfTest, true),
@@ -119,7 +119,7 @@ impl<'a> Compiler<'a> {
                 return None;
             }
         };
-        // With mistakes there is no plan, so do not build steps that may be many.
+        // A manifest with errors gets no plan, so skip building the steps, of which there may be many.
         if self.diagnostics.has_errors() || self.parsed.diagnostics.has_errors() {
             return None;
         }
@@ -202,7 +202,7 @@ impl<'a> Compiler<'a> {
         self.complain(at, &format!("protocol.phases[{index}]"), Code::UnknownPhase, message, Some(help));
     }
 
-    /// Where a step or a plain phase stands.
+    /// Returns the node of a step or a plain phase in the manifest.
     fn at(&self, source: &Source<'_>) -> Option<At<'a>> {
         let phase = self.field(&[Manifest::PROTOCOL, Protocol::PHASES])?.item(source.phase_index)?;
         match source.step {
@@ -247,7 +247,8 @@ impl<'a> Compiler<'a> {
         self.complain(at, &path, Code::IgnoredField, message, Some("leave it out".to_owned()));
     }
 
-    /// Warn of analysis, reporting and cleanup steps that stand before steps they must wait for.
+    /// Warns about analysis, reporting and cleanup steps that are listed before steps that they must wait
+    /// for.
     fn note_late(&mut self, sources: &[Source<'a>]) {
         let kind = self.manifest.protocol.kind;
         if !matches!(kind, ProtocolKind::Sequential | ProtocolKind::Hybrid) {
@@ -296,7 +297,7 @@ impl<'a> Compiler<'a> {
     }
 
     fn cycle(&mut self, sources: &[Source<'a>], cycle: &Cycle) {
-        /// Names shown of a long cycle.
+        /// The maximum number of names shown for a long cycle.
         const MOST: usize = 20;
         let (first, second, message, help) = match cycle {
             Cycle::Declared(members) => {

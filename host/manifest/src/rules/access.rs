@@ -43,7 +43,8 @@ impl Rules<'_> {
         }
     }
 
-    /// Headers that the host adds must have one line of text, and must not frame the request.
+    /// Checks the headers that the host adds. Each must have one line of text, and must not control the
+    /// framing of the request.
     fn added_headers(&mut self, grant: At<'_>, path: &Path<'_>) {
         let path = path.field(HttpGrant::HEADERS);
         for header in grant.get(HttpGrant::HEADERS).into_iter().flat_map(At::entries) {

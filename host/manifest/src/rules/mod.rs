@@ -1,4 +1,4 @@
-//! Checks how values fit together: names are unique, references lead somewhere, ranges are not empty.
+//! Checks how values fit together: names are unique, references resolve, and ranges are not empty.
 
 mod access;
 mod belief;
@@ -19,12 +19,13 @@ use crate::spec::{
 use crate::text_rule::suggest;
 use crate::tree::At;
 
-/// Artifacts and visualizations of an inquiry, together.
+/// The maximum combined number of artifacts and visualizations of an inquiry.
 pub const MAX_REPORTS: usize = 64;
-/// All reports go to all destinations at once.
+/// The maximum number of destinations. It is limited because all reports are sent to all destinations at
+/// once.
 const MAX_DESTINATIONS: usize = 16;
 
-/// Judges a body.
+/// Checks the body of a manifest.
 pub(crate) struct Rules<'a> {
     pub(crate) manifest: &'a Manifest,
     pub(crate) diagnostics: &'a mut Diagnostics,
@@ -123,8 +124,8 @@ impl<'m> Rules<'m> {
         }
     }
 
-    /// Whether every declared instrument has a name. Otherwise an unknown reference probably means the nameless one,
-    /// and is no second mistake.
+    /// Returns whether every declared instrument has an id. If one has none, an unknown reference probably
+    /// means that instrument, and is not reported as a second mistake.
     fn instruments_are_named(&self) -> bool {
         self.manifest.instruments.iter().all(|instrument| !instrument.id.is_empty())
     }
@@ -238,7 +239,7 @@ impl<'m> Rules<'m> {
         let Some(faulty_at) = at.get(Arbitration::MAX_FAULTY) else { return };
         let needed = arbitration.method.instruments_needed(arbitration.max_faulty);
         let declared = self.manifest.instruments.len() as u64;
-        // A pattern stands for any number of instruments.
+        // A pattern may expand to any number of instruments.
         let is_pattern =
             |source: &Substrate| matches!(source, Substrate::File { path, .. } if pattern::is_pattern(path));
         if declared < needed && declared > 0 && !self.manifest.sources().any(is_pattern) {
@@ -258,8 +259,9 @@ impl<'m> Rules<'m> {
         }
     }
 
-    /// Pushed data arrive during the inquiry, so only instruments that are observed again and again can read them.
-    /// Rows are sent to the inquiry as a whole, so all its sources of this type must be the same.
+    /// Checks the `push` sources. Pushed data arrive during the inquiry, so only repeatedly observed
+    /// instruments can read them. Rows are sent to the inquiry as a whole, so all of its `push` sources must
+    /// be identical.
     fn pushed(&mut self, body: At<'_>, path: &Path<'_>) {
         let manifest = self.manifest;
         let substrate = path.field(Manifest::SUBSTRATE);
@@ -406,7 +408,8 @@ impl<'m> Rules<'m> {
         let mut seen = BTreeSet::new();
         for (index, group) in groups.items().enumerate() {
             self.reference(group, &path.index(index));
-            // Its readings would count twice, and the result would look more certain than it is.
+            // A duplicate instrument's readings would count twice, and the result would look more certain
+            // than it is.
             if let Some(id) = group.text()
                 && !seen.insert(id)
             {

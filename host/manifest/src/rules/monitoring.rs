@@ -95,7 +95,7 @@ impl Rules<'_> {
         }
     }
 
-    /// The hysteresis must leave values at which an alarm closes.
+    /// Checks a requirement's alarm. The hysteresis must be small enough that some value can close the alarm.
     pub(super) fn alarm(&mut self, requirement: At<'_>, path: &Path<'_>) {
         let Some(alarm) = requirement.get(Requirement::ALARM) else { return };
         self.needs_rounds(alarm, Requirement::ALARM, path);

@@ -70,7 +70,8 @@ impl Rules<'_> {
         }
     }
 
-    /// A continuous inquiry is judged from its submission on, whatever its instruments have recorded.
+    /// Refuses `period: recorded` in a continuous inquiry. Such an inquiry is evaluated from its submission
+    /// on, regardless of what its instruments have recorded.
     fn recorded_period(&mut self, requirement: At<'_>, path: &Path<'_>) {
         let Some(at) =
             requirement.get(Requirement::PERIOD).filter(|at| Extent::read(*at) == Some(Extent::Recorded))
@@ -109,7 +110,7 @@ impl Rules<'_> {
         }
     }
 
-    /// A permitted excursion must lead out of the required range; otherwise it permits nothing.
+    /// Checks that each allowance extends beyond the required range. Otherwise it would permit nothing.
     fn allowances(&mut self, requirement: At<'_>, path: &Path<'_>) {
         let Some(list) = requirement.get(Requirement::ALLOW) else { return };
         let path = path.field(Requirement::ALLOW);

@@ -21,8 +21,6 @@ pub struct Limits {
     #[field(value = integer(1..=i64::MAX as u64))]
     pub fuel: Option<u64>,
     /// Wall time, as `10s` or in seconds; 30 s where nothing is said, 10 min at most.
-    ///
-    /// The value is in nanoseconds.
     #[field(value = duration())]
     pub wall: Option<TimeSpan>,
 }
@@ -41,7 +39,7 @@ pub struct Capabilities {
     pub trust: Vec<Trust>,
     /// Addresses (`host:port`) for outgoing TCP.
     pub tcp: Vec<String>,
-    /// The addresses of `tcp` at which the host speaks TLS for the instrument.
+    /// The addresses of `tcp` at which the host handles TLS for the instrument.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tls: Vec<Trust>,
     /// The addresses of `tcp` that serve one client at a time.
@@ -57,7 +55,7 @@ pub struct Capabilities {
     pub files: Vec<FileGrant>,
 }
 
-/// Headers that say how a request is sent and where it ends.
+/// Headers that control how a request is sent and framed.
 const OF_THE_REQUEST: [&str; 10] = [
     "accept-encoding",
     "connection",
@@ -71,7 +69,8 @@ const OF_THE_REQUEST: [&str; 10] = [
     "upgrade",
 ];
 
-/// Why a manifest cannot add a header of this name to a request, as "belongs to …".
+/// Returns the reason why a manifest cannot add a header of this name to a request, if there is one. The
+/// reason is a phrase such as "belongs to …".
 pub fn header_fault(name: &str) -> Option<&'static str> {
     let is_sign = |byte| b"!#$%&'*+-.^_`|~".contains(&byte);
     if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || is_sign(byte)) {
@@ -111,7 +110,7 @@ impl Capabilities {
         !self.serial.is_empty() || !self.exclusive.is_empty()
     }
 
-    /// The access of both together.
+    /// Returns the union of both sets of capabilities.
     #[must_use]
     pub fn and(&self, others: &Self) -> Self {
         Self {
@@ -142,7 +141,7 @@ pub struct AddedHeaders {
 pub struct Trust {
     /// The authority, which is one of [`Capabilities::http`] or of [`Capabilities::tcp`].
     pub to: String,
-    /// The trusted certificates as PEM; if empty, those of public authorities.
+    /// The trusted certificates as PEM. If empty, the public certificate authorities are trusted.
     pub certificates: String,
     /// The host's own certificate and private key, with secret references.
     #[serde(default, skip_serializing_if = "Option::is_none")]

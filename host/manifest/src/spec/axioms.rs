@@ -50,8 +50,6 @@ pub enum Axiom {
         #[field(value = positive(), sign)]
         max_rate: f64,
         /// In this time.
-        ///
-        /// In nanoseconds.
         #[field(value = duration())]
         per: TimeSpan,
     },
@@ -78,8 +76,6 @@ pub enum Axiom {
         #[field(value = TextRule::Name)]
         quantity: String,
         /// The longest time without a change.
-        ///
-        /// In nanoseconds.
         #[field(name = "frozen", value = duration(), sign)]
         longest: TimeSpan,
     },
@@ -93,7 +89,8 @@ pub enum Axiom {
 }
 
 impl Axiom {
-    /// The quantity that it speaks of. An expression may speak of any.
+    /// Returns the quantity that the axiom applies to. Returns `None` for an expression, which may use any
+    /// quantity.
     pub fn quantity(&self) -> Option<&str> {
         match self {
             Self::Bounds { quantity, .. }

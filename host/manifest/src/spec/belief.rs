@@ -10,7 +10,7 @@ use crate::declare::{Declared, TextRule, duration, list_of, map_of, number_above
 /// States of a belief. The cost of each moment grows with the square of their number.
 const MAX_STATES: usize = 32;
 
-/// A question of state over time.
+/// A model that gives the probability of the system's state over time.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Belief {
     /// The states; the first is the one that the inquiry asserts.
@@ -19,19 +19,20 @@ pub struct Belief {
     pub quantity: String,
     /// The range of the quantity for each state that has one.
     pub ranges: BTreeMap<String, StateRange>,
-    /// Probability of going from one state to another within `per`. The rest of each row up to 1 is the probability to stay.
+    /// The probability of going from one state to another within `per`. The probability of staying in a state
+    /// is 1 minus the sum of its row.
     pub transition: BTreeMap<String, BTreeMap<String, f64>>,
-    /// The time for which `transition` holds, in nanoseconds.
+    /// The time for which `transition` holds.
     #[serde(default = "default_transition_time")]
     pub per: TimeSpan,
-    /// Probability from which a state counts as decided, above 0.5 and up to 1.
+    /// The probability at which a state counts as decided. It is above 0.5 and at most 1.
     pub decide_at: f64,
-    /// The longest loss of data that is tolerated, in nanoseconds. `None` tolerates no loss.
+    /// The longest loss of data that is tolerated. `None` tolerates no loss.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_loss: Option<TimeSpan>,
 }
 
-/// `belief.per` where the manifest does not say: an hour.
+/// The default of `belief.per`, which is one hour.
 pub const DEFAULT_TRANSITION_TIME: TimeSpan = TimeSpan::HOUR;
 
 fn default_transition_time() -> TimeSpan {

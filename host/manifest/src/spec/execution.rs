@@ -18,8 +18,8 @@ pub struct Execution {
     pub attempt_timeout: Option<u64>,
     /// Time limit of the whole inquiry in seconds.
     pub timeout: Option<u64>,
-    /// How many observations of each step a continuous inquiry keeps and weighs, 1 to [`MAX_HISTORY`]. Of older ones,
-    /// only the digests stay in the ledger.
+    /// How many observations of each step a continuous inquiry keeps and evaluates, from 1 to
+    /// [`MAX_HISTORY`]. For older observations, only the digests remain in the ledger.
     pub history: u32,
 }
 
@@ -30,7 +30,7 @@ pub const MAX_HISTORY: u32 = 10_000;
 /// After this many later readings, no axiom except `frozen` can exclude a reading any more. Only then may it leave
 /// the history of a continuous inquiry.
 pub const SETTLING_ROUNDS: u32 = 8;
-/// `execution.history` where the manifest does not say.
+/// The default of `execution.history`.
 pub const DEFAULT_HISTORY: u32 = 256;
 
 impl Default for Execution {

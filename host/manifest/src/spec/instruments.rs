@@ -12,8 +12,8 @@ use crate::declare::{
     one_or_many, positive,
 };
 
-/// Shortest interval at which a continuous inquiry may observe an instrument, in nanoseconds (10 ms). Each
-/// observation stays in the ledger for ever.
+/// Shortest interval at which a continuous inquiry may observe an instrument (10 ms). Each observation stays
+/// in the ledger for ever.
 pub const MIN_PROBE_INTERVAL: TimeSpan = TimeSpan::from_millis(10);
 
 const MAX_CALIBRATION_POINTS: usize = 1000;
@@ -43,8 +43,6 @@ pub struct Instrument {
     #[field(default)]
     pub parameters: Parameters,
     /// Makes the inquiry continuous: the instrument is observed at this interval until the inquiry is stopped.
-    ///
-    /// In nanoseconds.
     #[field(name = "probeInterval", value = duration_at_least(MIN_PROBE_INTERVAL))]
     pub probe_interval: Option<TimeSpan>,
     /// What its calibration certificate says; a list where it measures several quantities.
@@ -75,13 +73,9 @@ pub struct Calibration {
     #[field(value = TextRule::Name)]
     pub serial: Option<String>,
     /// When it was calibrated.
-    ///
-    /// In nanoseconds since the Unix epoch.
     #[field(value = date())]
     pub date: Option<Timestamp>,
     /// When the next calibration is due.
-    ///
-    /// In nanoseconds since the Unix epoch.
     #[field(value = date())]
     pub due: Option<Timestamp>,
     /// Corrections by reading.

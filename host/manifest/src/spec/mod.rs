@@ -62,13 +62,13 @@ pub use self::requirements::*;
 pub use self::serial::*;
 pub use self::sources::*;
 
-/// Steps of a plan. A step that runs on every instrument counts once for each.
+/// The maximum number of steps in a plan. A step that runs on every instrument counts once for each.
 pub const MAX_STEPS: usize = 20_000;
 
-/// Instruments of a manifest.
+/// The maximum number of instruments in a manifest.
 pub const MAX_INSTRUMENTS: usize = 1000;
 
-/// Files of one source, and files that are sent with one submission.
+/// The maximum number of files in one source, and of files sent with one submission.
 pub const MAX_FILES: usize = 1000;
 
 /// Entries of a list in which each entry costs the host work: axioms for every reading, charts and reports in every artifact.

@@ -11,9 +11,9 @@ use super::receivers::{Route, WrittenRoute};
 use crate::declare::{Declared, TextRule, converted, duration_at_least, list_of, not_negative};
 
 const MAX_RECEIVERS: usize = 8;
-/// The shortest time between two reminders, in nanoseconds.
+/// The shortest time between two reminders.
 const MIN_REMIND: TimeSpan = TimeSpan::SECOND;
-/// `alarms.remind` if the manifest does not say, in nanoseconds.
+/// The default of `alarms.remind`.
 pub const DEFAULT_REMIND: TimeSpan = TimeSpan::HOUR;
 /// The shortest history of an inquiry with periods. Rounds wait in the history until they are archived.
 pub const MIN_PERIOD_HISTORY: u32 = 16;
@@ -21,9 +21,9 @@ pub const MIN_PERIOD_HISTORY: u32 = 16;
 /// The settings of a continuous inquiry that opens alarms.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Monitoring {
-    /// Nanoseconds between two reminders of an alarm that nobody has acknowledged.
+    /// The time between two reminders of an alarm that nobody has acknowledged.
     pub remind: TimeSpan,
-    /// Who gets notices of alarms, and when.
+    /// The routes, which determine who gets notices of alarms and when.
     pub receivers: Vec<Route>,
     /// How the record is divided into periods, if it is.
     pub calendar: Option<Calendar>,
@@ -67,8 +67,6 @@ impl From<WrittenMonitoring> for Monitoring {
 pub struct AlarmRule {
     /// How long an excursion or a silence lasts before its alarm opens; by default the `per_excursion` of an allowance,
     /// or none.
-    ///
-    /// In nanoseconds.
     #[field(value = duration_at_least(TimeSpan::ZERO))]
     pub delay: Option<TimeSpan>,
     /// How far a value must be back within the limit to close the alarm; by default the guard band.

@@ -1,4 +1,5 @@
-//! The receivers of notices. A manifest describes one itself, or names one that its tenant keeps.
+//! The receivers of notices. A manifest either describes a receiver inline, or names one that its tenant has
+//! saved.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +13,7 @@ use crate::declare::{Declared, Key, TextRule, duration_at_least, headers, list_o
 
 const SMTP: Schemes = &[("smtp", 587), ("smtps", 465)];
 const PAGERDUTY: &str = "https://events.pagerduty.com/v2/enqueue";
-/// The most addresses of one receiver of e-mail.
+/// The maximum number of addresses in one e-mail receiver.
 pub const MAX_RECIPIENTS: usize = 20;
 /// The names that a body template can have between `{{` and `}}`.
 pub const PLACEHOLDERS: [&str; 4] = ["subject", "text", "link", "status"];
@@ -20,10 +21,10 @@ pub const PLACEHOLDERS: [&str; 4] = ["subject", "text", "link", "status"];
 /// An entry of `alarms.notify`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Route {
-    /// Who is told.
+    /// The receiver to notify.
     #[serde(flatten)]
     pub target: Target,
-    /// The receiver is told only of alarms that nobody has acknowledged after this many nanoseconds.
+    /// If set, the receiver is notified only of alarms that are still unacknowledged after this time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<TimeSpan>,
 }
@@ -53,16 +54,16 @@ impl WrittenRoute {
     }
 }
 
-/// Where a route leads.
+/// The receiver of a route.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Target {
-    /// To a receiver that the tenant keeps.
+    /// A receiver that the tenant has saved.
     Named {
         /// Its name.
         receiver: String,
     },
-    /// To a receiver that the manifest describes. Its texts may have secret references.
+    /// A receiver that the manifest describes. Its texts may have secret references.
     Inline(Box<Receiver>),
 }
 
@@ -72,7 +73,7 @@ impl Route {
         if let Target::Inline(receiver) = &self.target { Some(receiver) } else { None }
     }
 
-    /// The receiver's name, if the tenant keeps it.
+    /// Returns the receiver's name, if the route refers to a saved receiver.
     pub fn name(&self) -> Option<&str> {
         if let Target::Named { receiver } = &self.target { Some(receiver) } else { None }
     }
@@ -182,7 +183,8 @@ impl ReceiverKind {
         }
     }
 
-    /// The fields that the service needs and those that it may have, beside `url` and `certificates`.
+    /// Returns the required fields and the optional fields of the service, apart from `url` and
+    /// `certificates`.
     pub fn fields(self) -> (&'static [&'static str], &'static [&'static str]) {
         const BODY: &str = Receiver::BODY.name();
         const FROM: &str = Receiver::FROM.name();
@@ -201,7 +203,7 @@ impl ReceiverKind {
         }
     }
 
-    /// An address as the service has them.
+    /// Returns an example address for the service.
     pub fn example(self) -> &'static str {
         match self {
             Self::Webhook => "https://hooks.example.com/fridge",
@@ -273,7 +275,8 @@ impl Receiver {
         all.into_iter().filter(|(_, is_set)| *is_set).map(|(key, _)| key).collect()
     }
 
-    /// Each wrong field, with the words that follow its name in a message. They quote no secret.
+    /// Returns each invalid field, with the rest of the message that follows the field's name. The messages
+    /// never quote a secret.
     pub fn faults(&self) -> Vec<(&'static str, String)> {
         let mut faults = Vec::new();
         let path = self.url.split('?').next().unwrap_or_default();
@@ -339,7 +342,8 @@ fn is_mailbox(text: &str) -> bool {
         && address.split_once('@').is_some_and(|(user, domain)| is_part(user) && is_part(domain))
 }
 
-/// Fills in a body template. `value` gets a position in [`PLACEHOLDERS`]. The result is `None` if a placeholder is unknown.
+/// Fills in a body template. `value` is called with the index of each placeholder in [`PLACEHOLDERS`].
+/// Returns `None` if a placeholder is unknown.
 pub fn fill(template: &str, value: impl Fn(usize) -> String) -> Option<String> {
     let mut parts = template.split("{{");
     let first = parts.next()?.to_owned();

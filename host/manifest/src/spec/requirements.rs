@@ -50,13 +50,9 @@ pub struct Requirement {
     #[field(value = list_of(TextRule::Name, 0..=MAX_INSTRUMENTS), default)]
     pub instruments: Vec<String>,
     /// Beginning of the period; the first reading.
-    ///
-    /// In nanoseconds since the Unix epoch.
     #[field(value = date())]
     pub from: Option<Timestamp>,
     /// End of the period; the last reading, or now.
-    ///
-    /// In nanoseconds since the Unix epoch.
     #[field(value = date())]
     pub until: Option<Timestamp>,
     /// The period where `from` or `until` is missing. `whole`: from the first reading of any instrument to the last.
@@ -65,13 +61,9 @@ pub struct Requirement {
     #[serde(default, skip_serializing_if = "Extent::is_whole")]
     pub period: Extent,
     /// Longest time between two readings that counts as seen; three times each instrument's usual interval.
-    ///
-    /// In nanoseconds.
     #[field(value = duration())]
     pub max_gap: Option<TimeSpan>,
     /// The longest loss of data that is tolerated. By default, any loss prevents VERIFIED.
-    ///
-    /// In nanoseconds.
     #[field(value = duration())]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_loss: Option<TimeSpan>,
@@ -136,19 +128,13 @@ pub struct Allowance {
     /// Smallest value during the excursion.
     pub down_to: Option<f64>,
     /// A duration that decides only if `per_excursion` and `in_total` would give the same answer.
-    ///
-    /// In nanoseconds.
     #[field(name = "for", value = duration(), after = in_total)]
     pub longest: Option<TimeSpan>,
     /// Longest duration of each excursion, such as an alarm delay or a defrost.
-    ///
-    /// In nanoseconds.
     #[field(value = duration())]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub per_excursion: Option<TimeSpan>,
     /// Longest duration of all excursions together, such as a stability budget.
-    ///
-    /// In nanoseconds.
     #[field(value = duration())]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_total: Option<TimeSpan>,
@@ -165,8 +151,6 @@ pub struct KineticBound {
     /// In the requirement's unit.
     pub max: f64,
     /// Over every period of this length; at least 1 h.
-    ///
-    /// In nanoseconds.
     #[field(value = duration_at_least(MIN_KINETIC_WINDOW))]
     pub window: TimeSpan,
 }
@@ -187,7 +171,7 @@ pub enum DecisionRule {
     SimpleAcceptance,
 }
 
-/// Risk of a false statement where the manifest does not say.
+/// The default risk of a false statement.
 pub const DEFAULT_RISK: f64 = 0.05;
 
 /// How measurement uncertainty enters the decision (JCGM 106).

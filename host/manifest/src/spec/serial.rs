@@ -20,7 +20,7 @@ pub(crate) const FORMAT_RULE: &str =
 const MIN_BAUD: u32 = 50;
 /// The highest speed of a line, in baud: that of the fastest USB adapters.
 const MAX_BAUD: u32 = 12_000_000;
-/// The speed of a line that states none.
+/// The default speed of a line, in baud.
 const DEFAULT_BAUD: u32 = 9600;
 
 /// A serial port with its device. Only `inquisitor run` accepts this form.

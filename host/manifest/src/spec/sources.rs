@@ -1,4 +1,4 @@
-//! Where the data of an inquiry come from, and who is told of its verdict.
+//! The data sources of an inquiry, and the webhooks that are notified of its verdict.
 
 use inquisitor_values::Digest;
 use serde::{Deserialize, Serialize};
@@ -136,7 +136,8 @@ impl WrittenSubstrate {
     }
 }
 
-/// The only parameter of a stream that the compiler has made for an instrument. A manifest cannot write it.
+/// The parameter that marks a stream which the compiler created for an instrument. It is that stream's only
+/// parameter, and a manifest cannot set it.
 pub(crate) const OF_INSTRUMENT: &str = "of_instrument";
 
 /// One file of a source.
@@ -216,7 +217,7 @@ impl Substrate {
         }
     }
 
-    /// Whether each round reads all rows again, and may find other ones.
+    /// Returns whether each round reads all rows again. The rows may have changed in between.
     pub fn is_read_again(&self) -> bool {
         self.reads_host_files() || matches!(self, Self::Api { .. } | Self::Database { .. })
     }
@@ -305,7 +306,7 @@ pub(crate) const HTTP: Schemes = &[("https", 443), ("http", 80)];
 pub(crate) const AMAZON: Schemes = &[("s3", 443)];
 pub(crate) const DATABASES: Schemes =
     &[("postgres", 5432), ("postgresql", 5432), ("mysql", 3306), ("mariadb", 3306)];
-/// MQTT, and NATS, which calls its encrypted addresses `tls`.
+/// The schemes of MQTT and NATS. NATS uses `tls` for encrypted addresses.
 pub(crate) const BROKERS: Schemes = &[("mqtts", 8883), ("mqtt", 1883), ("nats", 4222), ("tls", 4222)];
 
 /// `host:port` of an address; `None` if it has none of these schemes.
@@ -327,7 +328,7 @@ fn host_and_port(rest: &str, default_port: Option<u16>) -> Option<String> {
     if authority.is_empty() || !authority.bytes().all(is_plain) {
         return None;
     }
-    // An IPv6 address stands in brackets and has colons of its own.
+    // An IPv6 address is enclosed in brackets and contains colons itself.
     match authority.rsplit(']').next()?.split_once(':') {
         None => Some(format!("{authority}:{}", default_port?)),
         Some((_, port)) => port.parse::<u16>().is_ok().then(|| authority.to_owned()),

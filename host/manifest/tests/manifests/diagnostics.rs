@@ -1,4 +1,4 @@
-//! Every kind of mistake is reported at its place, and all of them at once.
+//! Tests that every kind of mistake is reported at its location, and that all mistakes are reported at once.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use inquisitor_manifest::{
     validate,
 };
 
-/// A manifest without mistakes, into which the tests put one.
+/// A valid manifest, into which each test inserts a mistake.
 const GOOD: &str = r#"version: "1.0.0"
 id: a
 name: A
@@ -236,7 +236,7 @@ fn many_instruments(count: usize) -> String {
         .fold("instruments:\n".to_owned(), |text, n| text + &format!("  - {{ type: rfid, id: r{n} }}\n"))
 }
 
-/// Nested aliases that stand for ten times ten times … ten values.
+/// Returns nested aliases that expand tenfold at each level.
 fn bomb() -> String {
     let mut text = "a: &a [1, 1, 1, 1, 1, 1, 1, 1, 1, 1]\n".to_owned();
     for (before, name) in "abcdefghi".chars().zip("bcdefghij".chars()) {

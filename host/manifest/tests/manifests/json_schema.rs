@@ -1,5 +1,5 @@
 //! The published JSON Schema and the parser agree.
-// Helpers of tests are not tests to the linter.
+// The linter does not treat test helpers as tests.
 
 use crate::common::Installed;
 use inquisitor_manifest::{Code, parse, schema, validate};
@@ -14,7 +14,7 @@ fn validator() -> jsonschema::Validator {
     jsonschema::draft202012::new(&schema()).unwrap()
 }
 
-/// YAML as JSON, through the parameters of a manifest, where anything may stand.
+/// Converts YAML to JSON by parsing it as the parameters of a manifest, which accept any value.
 fn as_json(yaml: &str) -> Value {
     let indented: String = yaml.lines().map(|line| format!("      {line}\n")).collect();
     let parsed = parse("y", &format!("instruments:\n  - type: a\n    parameters:\n{indented}"));
@@ -117,7 +117,7 @@ fn it_refuses_what_the_parser_refuses_and_accepts_what_it_accepts() {
     for (pointer, to, right) in cases {
         let value = changed(good.clone(), &format!("{body}{pointer}"), to);
         assert_eq!(validator.is_valid(&value), right, "schema: {pointer}");
-        // The parser alone, because a schema cannot know what the catalogue knows.
+        // Use only the parser, because a schema lacks the catalogue's knowledge.
         let parsed = parse("v", &serde_json::to_string(&value).unwrap());
         assert_eq!(parsed.diagnostics.has_errors(), !right, "parser: {pointer} {:?}", parsed.diagnostics);
     }

@@ -1,5 +1,5 @@
-//! What holds for every text.
-// Helpers of tests are not tests to the linter.
+//! Properties that hold for every input text.
+// The linter does not treat test helpers as tests.
 
 use crate::common::Installed;
 use inquisitor_manifest::plan::Action;
@@ -13,7 +13,7 @@ const SEEDS: [&str; 3] = [
     include_str!("fixtures/cold-chain.yaml"),
 ];
 
-/// Whatever the input, nothing panics, and every diagnostic has its place in the text.
+/// Checks that nothing panics on this input, and that every diagnostic points into the text.
 fn survives(bytes: &[u8]) -> Result<(), TestCaseError> {
     let parsed = parse_bytes("m", bytes);
     let _ = parsed.secrets();
@@ -33,7 +33,8 @@ fn survives(bytes: &[u8]) -> Result<(), TestCaseError> {
     Ok(())
 }
 
-/// Replaces each number of a good manifest by extreme ones: divisors, sizes and counts are among them.
+/// Replaces each number of a valid manifest with extreme values. These numbers include divisors, sizes and
+/// counts.
 #[test]
 fn no_number_does_harm() {
     for seed in SEEDS.into_iter().chain([include_str!("../../../../examples/telegraf/inquiry.yaml")]) {

@@ -1,4 +1,5 @@
-//! Both spellings, and the value that each section becomes.
+//! Tests of both manifest forms (plain and Kubernetes resource), and of the value that each section is parsed
+//! into.
 
 use inquisitor_manifest::plan::Action;
 use inquisitor_manifest::spec::{Axiom, Center, Destination, Method, ProtocolKind, Substrate, TestKind};

@@ -9,10 +9,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Conversation {
-    /// By `host:port` or the name of a serial port. A device without turns refuses connections.
+    /// The turns of each device, by `host:port` or by the name of a serial port. A device without turns
+    /// refuses connections.
     #[serde(skip_serializing_if = "is_default")]
     pub devices: BTreeMap<String, Vec<Turn>>,
-    /// In the order of their answers.
+    /// The HTTP exchanges, in the order in which their responses arrived.
     #[serde(skip_serializing_if = "is_default")]
     pub requests: Vec<Exchange>,
 }
@@ -47,9 +48,9 @@ pub struct Exchange {
     /// The body of the request.
     #[serde(skip_serializing_if = "is_default")]
     pub send: Data,
-    /// `None` if no whole response came.
+    /// The response's status, or `None` if no complete response arrived.
     pub status: Option<u16>,
-    /// Those of the response.
+    /// The headers of the response.
     #[serde(skip_serializing_if = "is_default")]
     pub headers: BTreeMap<String, String>,
     /// The body of the response.

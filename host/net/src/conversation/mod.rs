@@ -1,6 +1,7 @@
-//! What a plugin and its devices said to each other, for the tests of the plugin's author.
+//! The recorded traffic between a plugin and its devices, which plugin authors use in their tests.
 //!
-//! The tape of a proof fits one component only. A conversation has bytes and requests, so it fits a plugin in any language.
+//! The tape of a proof works for only one component. A conversation consists of bytes and requests, so it
+//! works for a plugin in any language.
 
 mod format;
 mod player;
@@ -13,11 +14,11 @@ pub use self::format::{Conversation, Data, Exchange, Turn};
 pub use self::player::Player;
 pub use self::recorder::Recorder;
 
-/// What stands between a session and its devices.
+/// Intercepts the traffic between a session and its devices.
 #[derive(Debug, Clone)]
 pub enum Tap {
-    /// The devices are real.
+    /// Records the traffic with real devices.
     Recorder(Arc<Recorder>),
-    /// The session reaches no network and no serial port.
+    /// Replays recorded traffic. The session reaches no network and no serial port.
     Player(Arc<Player>),
 }

@@ -1,6 +1,8 @@
-//! Stands in for the devices of a conversation, and finds the first place at which a plugin departs from it.
+//! Simulates the devices of a recorded conversation, and finds the first point at which a plugin deviates
+//! from the recording.
 //!
-//! It does not matter how a plugin divides its bytes into writes, or in which order it asks different devices.
+//! It does not matter how a plugin divides its bytes into writes, or in which order it talks to different
+//! devices.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -13,14 +15,14 @@ use serde_json::Value;
 use super::format::{Conversation, Data, Exchange, Turn};
 use super::secrets::Secrets;
 
-/// The address of the first name that the plugin looks up. No network uses 240.0.0.0/4.
+/// The fake address for the first name that the plugin looks up. No network uses 240.0.0.0/4.
 const FIRST_NAME: u32 = Ipv4Addr::new(240, 1, 0, 1).to_bits();
 
 /// The recorded devices and servers.
 #[derive(Debug, Default)]
 pub struct Player {
     devices: BTreeMap<String, Mutex<Device>>,
-    /// Those that the plugin has not made yet.
+    /// The recorded requests that the plugin has not made yet.
     requests: Mutex<Vec<Exchange>>,
     names: Mutex<Vec<String>>,
     difference: OnceLock<String>,
@@ -29,7 +31,7 @@ pub struct Player {
 #[derive(Debug)]
 struct Device {
     turns: Vec<Turn>,
-    /// The position of the present turn, and what the plugin has sent for it.
+    /// The index of the current turn. `sent` has the bytes that the plugin has sent for that turn.
     position: usize,
     sent: Vec<u8>,
     last_event: Instant,
@@ -39,7 +41,8 @@ struct Device {
 }
 
 impl Device {
-    /// Answers each complete question. Returns when the next answer is due, if only its wait holds it back.
+    /// Answers each request that the plugin has sent completely. If the next answer only waits for its delay,
+    /// returns the time at which it is due.
     fn advance(&mut self) -> Option<Instant> {
         loop {
             let turn = self.turns.get(self.position).filter(|turn| {
@@ -64,7 +67,7 @@ impl Device {
         }
     }
 
-    /// The position and the bytes of the next question.
+    /// Returns the index of the next turn in which the plugin must send, and the expected bytes.
     fn expected(&self) -> (usize, Data) {
         let next =
             self.turns.iter().enumerate().skip(self.position).find(|(_, turn)| !turn.send.0.is_empty());
@@ -100,7 +103,7 @@ impl Player {
         Self { devices, requests: requests.into(), ..Self::default() }
     }
 
-    /// An address that stands for a name. No name server is asked.
+    /// Returns a fake address for a name, without asking a name server.
     pub fn resolve(&self, name: &str) -> IpAddr {
         name.parse().unwrap_or_else(|_| {
             let mut names = self.names.lock();
@@ -137,7 +140,8 @@ impl Player {
         device.advance();
     }
 
-    /// At most so many bytes; `None` if the device has hung up. It does so after a wrong question, so that the test ends at once.
+    /// Returns up to `most` bytes, or `None` if the device has hung up. The device hangs up after an
+    /// unexpected request, so that the test ends at once.
     pub fn receive(&self, name: &str, most: usize) -> Option<Vec<u8>> {
         let mut device = self.devices[name].lock();
         device.advance();
@@ -149,7 +153,8 @@ impl Player {
         (!device.is_closed || !device.unread.is_empty()).then(|| device.unread.drain(..count).collect())
     }
 
-    /// When there is something to receive; `None` if the device waits for the plugin.
+    /// Returns the time at which there will be something to receive, or `None` if the device is waiting for
+    /// the plugin.
     pub fn readable_at(&self, name: &str) -> Option<Instant> {
         let mut device = self.devices[name].lock();
         let due = device.advance();
@@ -173,7 +178,8 @@ impl Player {
         Some(requests.remove(found?))
     }
 
-    /// After the call: the first wrong question, or else the first one that was not asked.
+    /// Describes the first unexpected request, or else the first recorded request that the plugin did not
+    /// send. Use this after the call has ended.
     pub fn difference(&self) -> Option<String> {
         let unsent = self.devices.iter().find_map(|(name, device)| device.lock().difference(name));
         self.difference.get().cloned().or(unsent).or(self

@@ -9,9 +9,11 @@ use parking_lot::Mutex;
 
 use super::format::{Conversation, Exchange, Turn};
 
-/// Silences are rounded down to a multiple of this. Shorter ones occur within one answer on a serial line.
+/// Silences are rounded down to a multiple of this many milliseconds. Shorter silences occur within a single
+/// answer on a serial line.
 const RESOLUTION_MS: u32 = 50;
-/// The least that is kept of a silence on which the plugin has acted, as it does when it empties its input.
+/// The minimum recorded length of a silence that the plugin has reacted to, for example when it drains its
+/// input.
 const NOTICED_MS: u32 = 10;
 const MAX_UNPACKED: u64 = 64 << 20;
 
@@ -26,14 +28,17 @@ pub struct Recorder {
 struct Device {
     turns: Vec<Turn>,
     last_event: Option<Instant>,
-    /// How long after that event the device is known to have been silent. The plugin may read an answer much later.
+    /// How long the device is known to have been silent after the last event. The plugin may read an answer
+    /// much later than it arrived.
     silent_ms: u32,
-    /// How often the plugin has begun to wait since that event. It has given up all waits but the last.
+    /// How often the plugin has started to wait since the last event. It has abandoned every wait except the
+    /// last.
     waits: u32,
 }
 
 impl Recorder {
-    /// The plugin begins to connect, or finds that nothing has arrived.
+    /// Notes that the device has been silent until now. Call this when the plugin starts to connect, or finds
+    /// that nothing has arrived.
     pub fn silence(&self, name: &str) {
         let mut devices = self.devices.lock();
         let device = devices.entry(name.to_owned()).or_default();
@@ -47,7 +52,8 @@ impl Recorder {
         self.devices.lock().entry(name.to_owned()).or_default().waits += 1;
     }
 
-    /// Adds a turn that has one part. It joins the turn before if the order of the parts allows that.
+    /// Adds a turn that has only one part. It is merged into the previous turn if the order of the parts
+    /// allows that.
     pub fn event(&self, name: &str, mut next: Turn) {
         let mut devices = self.devices.lock();
         let device = devices.entry(name.to_owned()).or_default();
@@ -68,7 +74,8 @@ impl Recorder {
 
     /// An HTTP request has ended.
     pub fn exchange(&self, mut exchange: Exchange) {
-        // Some servers compress without being asked, which would keep their secrets from being found.
+        // Decompress the body. Some servers compress without being asked, and secrets cannot be found in
+        // compressed data.
         let mut plain = Vec::new();
         let is_packed =
             MultiGzDecoder::new(&exchange.receive.0[..]).take(MAX_UNPACKED).read_to_end(&mut plain).is_ok();

@@ -1,4 +1,5 @@
-//! Keeps secrets out of a recording. One word replaces them in the parameters and in the traffic, so a replay still fits.
+//! Keeps secrets out of a recording. The same placeholder replaces them in the parameters and in the traffic,
+//! so a replay still matches.
 
 use std::collections::BTreeSet;
 
@@ -9,15 +10,16 @@ use serde_json::Value;
 use super::format::{Conversation, Data, Exchange, Turn};
 use crate::redact::{REDACTED, Redactor};
 
-/// No usual encoding changes this word.
+/// The placeholder for a secret. No common encoding changes this text.
 pub const HIDDEN: &str = "hidden-secret";
-/// Replaces a secret that must stay a number. A PIN has at least as many digits; shorter numbers would match ordinary data.
+/// The placeholder for a secret that must remain a number. Only numbers with at least this many digits are
+/// hidden. A PIN is that long, and shorter numbers would match ordinary data.
 const HIDDEN_NUMBER: &str = "9999";
 
-/// The values that were found under the name of a secret.
+/// The values that were found in fields whose names indicate a secret.
 #[derive(Default)]
 pub struct Secrets {
-    /// Those names.
+    /// The names of those fields.
     pub names: BTreeSet<String>,
     redactor: Redactor,
     numbers: Redactor,
@@ -31,7 +33,8 @@ impl Secrets {
         }
     }
 
-    /// Looks for values that their name or their JSON Schema marks as secret, and into URLs.
+    /// Collects the values that their name or their JSON Schema marks as secret. Also searches URLs for
+    /// secrets.
     pub fn find(&mut self, name: &str, value: &Value, schema: &Value) {
         let is_secret = is_sensitive(name) || is_marked(schema) || name.eq_ignore_ascii_case("authorization");
         match value {
@@ -51,7 +54,8 @@ impl Secrets {
         }
     }
 
-    /// The body of a form has the same pairs as a query.
+    /// Collects the secrets in a URL's password and query. This also works for a form body, which has the
+    /// same syntax as a query.
     fn find_in_url(&mut self, text: &str) {
         let password = text
             .split('/')
@@ -84,12 +88,14 @@ impl Secrets {
         [&mut exchange.send, &mut exchange.receive].into_iter().for_each(|body| self.hide_in_bytes(body));
     }
 
-    /// Also finds the secrets of requests, such as the token that a login returns.
+    /// Hides the secrets in a conversation. This first collects further secrets from the HTTP exchanges, such
+    /// as the token that a login returns.
     pub fn hide_in_conversation(&mut self, Conversation { devices, requests }: &mut Conversation) {
         requests.iter().for_each(|exchange| self.find_in_exchange(exchange));
         requests.iter_mut().for_each(|exchange| self.hide_in_exchange(exchange));
         for turns in devices.values_mut() {
-            // A slow device may pause in the middle of a secret that it repeats.
+            // Join consecutive answers, because a slow device may pause in the middle of a secret that it
+            // echoes.
             if self.redactor.is_in(&Vec::from_iter(turns.iter().flat_map(|turn| turn.receive.0.clone()))) {
                 turns.dedup_by(join_answers);
             }
@@ -130,7 +136,9 @@ impl Secrets {
     }
 }
 
-/// Many servers answer with pairs such as `{"key": "voltage", "value": 5}`. No server issues a plain word as a credential.
+/// Removes `key` fields whose value is a plain word, so that they are not taken for secrets. Many servers
+/// respond with pairs such as `{"key": "voltage", "value": 5}`, and no server issues a plain word as a
+/// credential.
 fn without_labels(answer: Value) -> Value {
     let is_word = |text: &str| text.chars().all(|one| one.is_lowercase() || one == '_');
     match answer {

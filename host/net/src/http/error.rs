@@ -11,7 +11,7 @@ use crate::connect::LookupError;
 /// The body of an answer.
 pub type Body = UnsyncBoxBody<Bytes, HttpError>;
 
-/// Why there is no answer, or no more of it.
+/// The reason why a response did not arrive or was cut short.
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
     /// The URI has no valid host.
@@ -41,7 +41,7 @@ pub enum HttpError {
     /// The server was silent for too long.
     #[error("connection read timeout")]
     ReadTimeout,
-    /// The answer is compressed in a way that hides secrets from redaction, or its gzip data are damaged.
+    /// The response uses a compression that would hide secrets from redaction, or its gzip data are damaged.
     #[error("unsupported or damaged HTTP response content coding: {0:?}")]
     ContentCoding(String),
     /// The exchange broke the protocol, or was cut off.

@@ -16,9 +16,9 @@ use tokio::time::{Instant, sleep};
 
 use super::link::{Link, Origin};
 
-/// An unused connection is closed after this time, or up to half as much later.
+/// An idle connection is closed after this time, or at the latest after 1.5 times as long.
 pub const KEEP_ALIVE: Duration = Duration::from_secs(10);
-/// If a new connection has no answer after this time, the idle connections may be in its way.
+/// If a new connection gets no response within this time, the idle connections may be blocking it.
 const PATIENCE: Duration = Duration::from_millis(250);
 /// A server that was not asked for this long is forgotten.
 const REMEMBERED: Duration = Duration::from_secs(600);
@@ -67,7 +67,7 @@ impl KeepAlive {
         Self { tenant: tenant.to_owned(), ..self.clone() }
     }
 
-    /// Takes an idle connection to one of the addresses that were checked for this request.
+    /// Takes an idle connection to one of `addresses`, which were checked for this request.
     pub(super) fn take(&self, origin: &Origin, addresses: &[SocketAddr]) -> Option<Link<Empty<Bytes>>> {
         let mut servers = self.servers.lock();
         let idle = &mut servers.get_mut(origin).filter(|server| server.clients == Clients::Several)?.idle;
@@ -115,7 +115,8 @@ impl KeepAlive {
         true
     }
 
-    /// Waits for the answer on a new connection, and makes way for it if that takes long.
+    /// Waits for the response on a new connection. If that takes long, closes the idle connections to the
+    /// server, which may be blocking it.
     pub(super) async fn making_way<T>(&self, origin: &Origin, answer: impl Future<Output = T>) -> T {
         let mut answer = std::pin::pin!(answer);
         loop {

@@ -72,7 +72,7 @@ impl<B: RequestBody> Link<B> {
         !self.sender.is_closed()
     }
 
-    /// Sends a request, and waits this long for the head of the answer.
+    /// Sends a request, and waits up to `patience` for the head of the response.
     pub(super) async fn ask(
         &mut self,
         request: Request<B>,

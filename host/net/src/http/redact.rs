@@ -14,8 +14,8 @@ use super::error::{Body, HttpError};
 use crate::grants::HostHeaders;
 use crate::redact::{REDACTED, Redactor};
 
-/// An extension of a request, which says that the host itself chose the `Range` to continue a partial answer. The host must not join
-/// parts that may cut a secret in two. A guest cannot set extensions.
+/// A request extension that marks the `Range` header as chosen by the host itself, to resume a partial
+/// response. The host must not join parts whose boundary may split a secret. A guest cannot set extensions.
 #[derive(Debug, Clone, Copy)]
 pub struct HostRange;
 
@@ -34,7 +34,8 @@ pub(super) fn add<B>(request: &mut Request<B>, added: &HostHeaders) {
     headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
 }
 
-/// The content codings in which secrets can be found. An object store sends gzip whatever the request accepts.
+/// The content codings in which secrets can be found. gzip is included because an object store sends it
+/// regardless of what the request accepts.
 const READABLE: [&str; 4] = ["", "identity", "gzip", "x-gzip"];
 
 /// The answer without the secrets. gzip is unpacked as the body is read, so the reader's limit applies to the unpacked size.
@@ -73,23 +74,23 @@ pub(super) fn redact(response: Response<Body>, redactor: Redactor) -> Result<Res
     Ok(Response::from_parts(parts, body))
 }
 
-/// How gzip data begin (RFC 1952). These bytes decide whether a body is unpacked, because a file such as `.csv.gz` has no
-/// header that says so.
+/// The first bytes of gzip data (RFC 1952). They decide whether a body is unpacked, because a file such as
+/// `.csv.gz` is served without a header that marks it as compressed.
 const GZIP: [u8; 2] = [0x1f, 0x8b];
-/// Bytes that are unpacked at a time. They may become a thousand times as many.
+/// The number of compressed bytes that are unpacked at a time. They may expand a thousandfold.
 const UNPACKED_AT_ONCE: usize = 256;
 
 struct RedactedResponse {
-    /// `None` at its end.
+    /// The rest of the body, or `None` once it has ended.
     body: Option<Body>,
     /// The first bytes are not those of gzip.
     is_plain: bool,
-    /// The gzip data lack their end. The error follows the bytes that could be unpacked.
+    /// Whether the gzip data are truncated. The error is returned after the bytes that could be unpacked.
     is_torn: bool,
     gzip: Option<MultiGzDecoder<Vec<u8>>>,
     /// Bytes that have come and are not unpacked yet.
     packed: Bytes,
-    /// The last bytes, in which a secret may have begun.
+    /// The most recent bytes. They are held back because they may contain the start of a secret.
     held: Vec<u8>,
     redactor: Redactor,
 }
@@ -126,11 +127,12 @@ impl RedactedResponse {
 
     async fn next(mut self) -> Result<Option<(Frame<Bytes>, Self)>, HttpError> {
         while self.body.is_some() {
-            // Unpacking and searching may wait for no network, and others need the thread too.
+            // Yield, because unpacking and searching may never wait for the network, and other tasks need the
+            // thread too.
             tokio::task::yield_now().await;
             self.read().await?;
             if !self.is_plain && self.held.starts_with(&GZIP) {
-                // What is packed twice is refused.
+                // A body that is compressed twice is refused.
                 if self.gzip.replace(MultiGzDecoder::new(Vec::new())).is_some() {
                     return Err(unreadable());
                 }

@@ -87,7 +87,8 @@ pub fn send(
     }
     Ok(async move {
         let addresses = reachable(&gate, "http", &host, port, bounded(timeouts.connect)).await?;
-        // A kept connection must not lend its certificates to another inquiry.
+        // Do not pool a connection with custom certificates, because another inquiry could then reuse its
+        // trust settings.
         let keep_alive = gate.grants().keep_alive.as_ref().filter(|_| trust.is_none());
         let tls = (default == HTTPS).then(|| trust.unwrap_or_else(public));
         let route = Route { origin: Origin { host, port, has_tls: tls.is_some() }, addresses, tls, timeouts };
@@ -106,7 +107,8 @@ pub fn send(
 
 /// Moves the authority of a request from its URI to its `Host` header.
 fn address<B>(request: &mut Request<B>) -> Result<(), HttpError> {
-    // Always the granted host, whatever header the guest set: one address may serve many hosts (RFC 9112, 3.2).
+    // Always send the granted host, whatever header the guest set, because one address may serve many hosts
+    // (RFC 9112, 3.2).
     let authority = request.uri().authority().map(Authority::as_str).unwrap_or_default();
     let named = authority.rsplit('@').next().and_then(|host| HeaderValue::from_str(host).ok());
     request.headers_mut().insert(HOST, named.ok_or(HttpError::InvalidUri)?);
@@ -116,7 +118,8 @@ fn address<B>(request: &mut Request<B>) -> Result<(), HttpError> {
     Ok(())
 }
 
-/// A server may close a kept connection at any moment, and the request is then sent again (RFC 9112, 9.3.1).
+/// Returns whether a request is safe to send again. A server may close a pooled connection at any moment, and
+/// the request is then retried (RFC 9112, 9.3.1).
 fn may_be_repeated<B>(request: &Request<B>) -> bool {
     request.method() == Method::GET
         && ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| request.headers().contains_key(name))
@@ -125,7 +128,7 @@ fn may_be_repeated<B>(request: &Request<B>) -> bool {
 /// The head of an answer, and the connection that brings its body.
 type Asked<B> = Result<(Response<Incoming>, Link<B>), HttpError>;
 
-/// The way to a server whose addresses were checked.
+/// The settings for reaching a server whose addresses were checked.
 struct Route {
     origin: Origin,
     addresses: Vec<SocketAddr>,

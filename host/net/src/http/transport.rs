@@ -1,4 +1,4 @@
-//! One request with a bounded answer, for protocols that both a host and the command line speak.
+//! Sends one request with a size-limited response, for protocols that both a host and the command line use.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use bytes::Bytes;
@@ -11,7 +11,7 @@ pub type Exchange<'a> = BoxFuture<'a, Result<Response<Vec<u8>>, String>>;
 
 /// Sends HTTP requests, and follows no redirect.
 pub trait Transport: Sync {
-    /// Stops reading the body once that has more than `limit` bytes.
+    /// Sends a request. Stops reading the response body once it has more than `limit` bytes.
     fn send(&self, to: Destination, request: Request<Bytes>, limit: usize) -> Exchange<'_>;
 }
 

@@ -14,12 +14,12 @@ use crate::message::{Item, Message};
 /// Alertmanager's settings for how long it holds an alert back, with their defaults.
 const WAITS: [(&str, TimeSpan); 2] =
     [("group_wait", TimeSpan::from_secs(30)), ("group_interval", TimeSpan::from_mins(5))];
-/// An alert outlasts those waits by this time.
+/// An alert fires for this much longer than the longest of those waits.
 const MARGIN: TimeSpan = TimeSpan::from_secs(5);
 
-/// `key` is that of the recipient.
+/// Posts the alarms as alerts. `key` is the recipient's key.
 pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendResult {
-    // A host that dies must not resolve its open alarms at once.
+    // An open alert ends a day from now, so that it does not resolve as soon as this host dies.
     let end = |item: &Item| {
         item.alarm().closing.map_or(Timestamp::now() + TimeSpan::DAY, |closing| {
             closing.until.max(item.alarm().incident.raised)
@@ -31,7 +31,8 @@ pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendRe
         let until = item.one.deliveries.get(key).map_or_else(Timestamp::now, |first| first.last) + shortest;
         if !item.is_open() && Timestamp::now() < until { Some(alert(channel, item, until)) } else { None }
     };
-    // Alertmanager never shortens a firing alert. So a short alarm resolves, and at once fires for its remaining time.
+    // Alertmanager never moves the end of a firing alert earlier. A short alarm is therefore resolved first,
+    // and then fired again at once for its remaining time.
     let rounds = [
         Vec::from_iter(items.iter().map(|item| alert(channel, item, end(item)))),
         items.iter().filter_map(held).collect(),
@@ -63,7 +64,8 @@ fn url(channel: &Channel, resource: &str) -> String {
     )
 }
 
-/// How long an alert must fire. Alertmanager tells nobody of one that resolves while it is held back.
+/// Returns the minimum time for which an alert must fire. Alertmanager notifies nobody of an alert that
+/// resolves while it is still held back.
 async fn shortest_alert(channel: &Channel) -> TimeSpan {
     let status: Value = serde_json::from_str(&channel.get(&url(channel, "status")).await.unwrap_or_default())
         .unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The way to one receiver, and the HTTP that its services share.
+//! The channel to one receiver, and the HTTP code that all services share.
 
 use std::time::Duration;
 
@@ -16,7 +16,8 @@ use tokio::time::timeout;
 
 /// The timeout of each part of a request.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
-/// The bytes of an answer that are read, and those of a reason.
+/// The maximum number of bytes that are read from a response, and the maximum length in bytes of a failure's
+/// reason.
 const MAX_ANSWER: usize = 256 << 10;
 const MAX_WHY: usize = 400;
 
@@ -37,17 +38,17 @@ impl<E: std::fmt::Display> From<E> for Undelivered {
 }
 
 pub(crate) struct Channel {
-    /// With its secrets.
+    /// The receiver, with its secrets resolved.
     pub(crate) receiver: Receiver,
     pub(crate) egress: Egress,
     pub(crate) grants: Grants,
     pub(crate) redactor: Redactor,
-    /// What links begin with.
+    /// The base URL for links to the pages.
     pub(crate) pages: String,
 }
 
 impl Channel {
-    /// The outcome as it may be shown. A server may repeat a secret in its answer.
+    /// Removes secrets from an error so that it can be shown. A server may echo a secret in its response.
     pub(crate) fn redacted(&self, sent: SendResult) -> SendResult {
         sent.map_err(|mut error| {
             self.redactor.redact(&mut error.why);
@@ -83,7 +84,8 @@ impl Channel {
         let mut answer = Box::pin(self.egress.send(self.grants.clone(), request, TIMEOUT)).await?;
         let status = answer.head.status();
         let wait = retry_after(answer.head.headers());
-        // With 410, a program says that it wants no more notices. Slack says so that the channel is archived, and nobody was told.
+        // A program answers 410 to decline further notices, which counts as delivered. Slack's 410 means that
+        // the channel is archived and nobody was notified, so it is a failure.
         let is_declined = status == StatusCode::GONE
             && matches!(kind, ReceiverKind::Webhook | ReceiverKind::Alertmanager)
             && !self.receiver.is_person();

@@ -1,4 +1,5 @@
-//! Slack, Microsoft Teams and ntfy. Each has a form for text in which it looks for no markup and no mentions.
+//! Slack, Microsoft Teams and ntfy. Each offers a plain-text format in which it interprets neither markup nor
+//! mentions.
 
 use inquisitor_values::text::cut;
 use serde_json::json;
@@ -6,8 +7,8 @@ use serde_json::json;
 use super::channel::{Channel, SendResult};
 use crate::message::{Message, Status};
 
-/// The bytes of a subject and of a text. A section of Slack takes 3,000 characters, a message of ntfy 4,096 bytes, and a card of
-/// Teams 28 kB.
+/// The maximum sizes in bytes of a subject and of a text. A Slack section allows 3,000 characters, an ntfy
+/// message 4,096 bytes, and a Teams card 28 kB.
 const MAX_SUBJECT: usize = 500;
 const MAX_TEXT: usize = 2900;
 const OPEN: &str = "Open in Inquisitor";
@@ -27,7 +28,7 @@ pub(super) async fn slack(channel: &Channel, message: &Message) -> SendResult {
 }
 
 pub(super) async fn teams(channel: &Channel, message: &Message) -> SendResult {
-    // A `TextBlock` would read Markdown.
+    // Use `TextRun`, because a `TextBlock` would interpret Markdown.
     let line = |(at, line): (usize, &str)| {
         let run =
             json!({ "type": "TextRun", "text": line, "weight": if at == 0 { "Bolder" } else { "Default" } });
@@ -48,7 +49,7 @@ pub(super) async fn teams(channel: &Channel, message: &Message) -> SendResult {
 }
 
 pub(super) async fn ntfy(channel: &Channel, message: &Message) -> SendResult {
-    // JSON goes to the root of the server, and names its topic.
+    // ntfy accepts JSON at the root of the server, with the topic in the body.
     let url = &channel.receiver.url;
     let (path, query) = url.split_at(url.find('?').unwrap_or(url.len()));
     let (root, topic) = path.trim_end_matches('/').rsplit_once('/').ok_or("the address has no topic")?;

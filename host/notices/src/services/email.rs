@@ -1,4 +1,5 @@
-//! SMTP. lettre speaks the protocol, on a connection that the host has made and encrypted under its own rules.
+//! Sends e-mail over SMTP. lettre implements the protocol, but the host opens and encrypts the connection
+//! under its own rules.
 
 use std::io;
 use std::net::SocketAddr;
@@ -26,7 +27,7 @@ pub(super) async fn send(channel: &Channel, message: &Message) -> SendResult {
     let mail = lettre::Message::builder()
         .from(from)
         .to(channel.receiver.to.concat().parse()?)
-        // A mail program would decode an encoded word in a name.
+        // Break up `=?`, or a mail program would decode a MIME encoded word inside a name.
         .subject(message.subject.replace("=?", "=\u{200b}?"))
         .message_id(Some(format!("<{}@{domain}>", uuid::Uuid::new_v4())))
         .raw_header(HeaderValue::new(
@@ -66,7 +67,8 @@ async fn log_in(channel: &Channel, hello: &ClientId) -> SendResult<AsyncSmtpConn
     if !is_encrypted && session.can_starttls() {
         session.command(Starttls).await?;
         let (reader, writer) = tokio::io::split(encrypt(&gate, &authority, plain).await.map_err(untrusted)?);
-        // A new session forgets all that came before TLS (RFC 3207, 4.2). It expects a greeting, which the server does not repeat.
+        // Start a new session, which discards all state from before TLS (RFC 3207, 4.2). A new session
+        // expects a greeting, and the server does not repeat it, so supply one here.
         let greeted = SharedStream::new(Box::new(tokio::io::join(b"220 again\r\n".chain(reader), writer)));
         (session, is_encrypted) =
             (AsyncSmtpConnection::connect_with_transport(Box::new(greeted), hello).await?, true);

@@ -1,4 +1,5 @@
-//! The services that receive notices. Each builds one request, in which users' text stays text.
+//! The services that receive notices. Each builds one request, in which users' text is never interpreted as
+//! markup.
 
 pub(super) mod alertmanager;
 mod channel;
@@ -14,7 +15,7 @@ use crate::message::Message;
 
 pub(super) use self::channel::{Channel, SendResult, Undelivered};
 
-/// Sends a message. Services that get alarms as data take it as a test.
+/// Sends a message. Services that normally get alarms as structured data treat the message as a test.
 pub(super) async fn tell(channel: &Channel, message: &Message) -> SendResult {
     match channel.receiver.kind {
         ReceiverKind::Email => Box::pin(email::send(channel, message)).await,

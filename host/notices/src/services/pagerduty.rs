@@ -11,7 +11,7 @@ use crate::message::{Item, Message};
 /// A summary may have 1,024 characters.
 const MAX_SUMMARY: usize = 1000;
 
-/// `incident` is one alarm, or alarms of one outage.
+/// Sends one event. `incident` is a single alarm, or the alarms of one outage.
 pub(crate) async fn post(channel: &Channel, incident: &[Item], notice: Notice) -> SendResult {
     let first = &incident[0];
     let alarm = incident[0].alarm();
@@ -28,7 +28,7 @@ pub(crate) async fn post(channel: &Channel, incident: &[Item], notice: Notice) -
         .await
 }
 
-/// The incident stays open, so that it pages somebody.
+/// Triggers a test incident, and leaves it open so that it pages somebody.
 pub(super) async fn test(channel: &Channel, message: &Message) -> SendResult {
     event(channel, "trigger", &format!("test-{}", Timestamp::now().as_nanos()), "Inquisitor", message).await
 }

@@ -14,8 +14,9 @@ const KEY_BASE64: GeneralPurpose = GeneralPurpose::new(
         .with_decode_allow_trailing_bits(true),
 );
 
-/// The signatures of a notice. After the prefix `whsec_`, a key is in Base64. Without the prefix, some receivers take the key as it
-/// is and the reference libraries decode it, so the notice is signed in both ways. A receiver accepts any signature that matches.
+/// Returns the signatures of a notice. A key with the prefix `whsec_` is Base64. Without the prefix, some
+/// receivers use the key literally while the reference libraries decode it, so the notice is signed both
+/// ways. A receiver accepts the notice if any signature matches.
 pub(super) fn signature(key: &str, id: &str, at: i64, body: &[u8]) -> Result<String, String> {
     let decode = |key: &str| KEY_BASE64.decode(key.split_whitespace().collect::<String>());
     if let Some(key) = key.strip_prefix("whsec_") {

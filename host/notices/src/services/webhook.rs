@@ -1,4 +1,4 @@
-//! Webhooks: events as data for programs, or a message in the body that a template describes.
+//! Webhooks. They send either events as JSON for programs, or a message whose body is built from a template.
 
 use http::Request;
 use inquisitor_api_types::alarms::Alarm;
@@ -13,9 +13,9 @@ use super::channel::{Channel, SendResult};
 use super::signature::signature;
 use crate::message::{Item, Message};
 
-/// Each attempt at the same notice has the same `id`.
+/// Posts a body with the Standard Webhooks headers. Every attempt at the same notice must use the same `id`.
 pub(crate) async fn post(channel: &Channel, id: &str, body: &(impl ToString + Sync)) -> SendResult {
-    // Dots separate the parts of the signed text.
+    // Remove dots from the id, because dots separate the parts of the signed text.
     let id = id.replace('.', "_");
     let body = body.to_string();
     let now = Timestamp::now().as_secs();

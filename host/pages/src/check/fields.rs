@@ -1,4 +1,5 @@
-//! The fields of the form. Each stands for the option of `inquisitor check` with the same name, and is parsed by its rules.
+//! The fields of the form. Each corresponds to the option of `inquisitor check` with the same name, and is
+//! parsed by that option's rules.
 
 use std::error::Error as _;
 
@@ -117,10 +118,10 @@ fn all() -> Vec<Field> {
     groups().into_iter().flat_map(|group| group.fields).collect()
 }
 
-/// The options that a form gives.
+/// Parses a form into options.
 ///
 /// # Errors
-/// What is wrong with a field.
+/// A message that describes the mistake in a field.
 pub(super) fn options(form: &Form) -> Result<Options, String> {
     let all = all();
     let arguments = all.iter().flat_map(|field| {

@@ -28,7 +28,7 @@ use crate::frame::{Frame, render, size};
 
 pub(super) use self::reading::TAG;
 
-/// How long the form waits for the finding. After that, the page of the inquiry shows how far it is.
+/// How long a submitted form waits for the finding. After that, the inquiry's page shows the progress.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 #[derive(Template)]
@@ -43,10 +43,10 @@ struct Check {
     questions: Vec<Question>,
 }
 
-/// What a form comes to.
+/// The result of processing a form.
 enum FormResult {
     Read(Vec<Reading>, Vec<String>),
-    /// The text, and the names of the files that it reads.
+    /// The text of the manifest, and the names of the files that it reads.
     Manifest(String, Vec<String>),
 }
 
@@ -63,7 +63,7 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result
     })
 }
 
-/// Shows how the files are read, or submits their check.
+/// Handles the submitted form: either shows how the files are read, or submits an inquiry that checks them.
 pub(super) async fn submit(
     Caller(app, principal): Caller,
     frame: Frame,
@@ -100,7 +100,7 @@ pub(super) async fn submit(
     Ok((status, render(&Check { frame, form, max_bytes, readings, not_read, questions })?).into_response())
 }
 
-/// The options of a form that lacks nothing.
+/// Returns the form's options, or an error if required input is missing.
 fn complete(form: &Form, only_reads: bool) -> Result<Options, String> {
     let options = fields::options(form)?;
     if form.files.is_empty() {
@@ -132,7 +132,7 @@ fn mistake(text: String) -> Vec<Question> {
     vec![Question { text, ..Question::default() }]
 }
 
-/// Submits the manifest with its files, and leads to the page of the inquiry.
+/// Submits the manifest with its files, and redirects to the inquiry's page.
 async fn run(
     app: &Arc<App>,
     principal: &Principal,

@@ -10,7 +10,7 @@ use inquisitor_report::{Audience, Times};
 use inquisitor_substrate::description::Zone;
 use inquisitor_values::Timestamp;
 
-/// The records of a file that are listed.
+/// The maximum number of a file's records that are listed.
 const MAX_RECORDS: usize = 8;
 /// The tag of the inquiries that this page submits.
 pub(crate) const TAG: &str = "check";
@@ -20,7 +20,7 @@ const PURPOSE: Purpose = Purpose { report: Some("pdf"), is_saved: false, tag: So
 pub(super) struct Reading {
     pub(super) name: String,
     pub(super) records: Vec<String>,
-    /// The logger, and the roles of the columns: each a name with its text.
+    /// Facts about the logger and the roles of the columns, as pairs of label and text.
     pub(super) facts: Vec<(String, String)>,
     pub(super) rows: u64,
     pub(super) period: Option<String>,
@@ -29,7 +29,8 @@ pub(super) struct Reading {
     pub(super) first_lines: Vec<String>,
 }
 
-/// The files of a form by their names. A name has no folder and no wildcard, and differs from the others.
+/// Returns the files of a form by name. Folders are stripped from the names, wildcards are replaced, and
+/// duplicate names are numbered.
 pub(super) fn named(files: &[(String, Bytes)]) -> BTreeMap<String, Bytes> {
     let mut named = BTreeMap::new();
     for (name, content) in files {
@@ -55,7 +56,8 @@ pub(super) fn open(
     Ok(tokio::runtime::Handle::current().block_on(inquisitor_check::open(&inputs, options, PURPOSE)))
 }
 
-/// The manifest, or what is wrong with the options. The page of the finding could not show an assumption, so that is an error too.
+/// Returns the manifest, or a message about the mistake in the options. If the manifest rests on an
+/// assumption, that is an error too, because the finding's page could not show the assumption.
 pub(super) fn manifest(files: &Files, options: &Options) -> Result<String, String> {
     let written = inquisitor_check::write(options, PURPOSE, files).map_err(|error| format!("{error:#}"))?;
     match written.assumptions.first() {

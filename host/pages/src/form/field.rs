@@ -20,7 +20,7 @@ pub(crate) enum Kind {
     Date,
     Lines,
     Checkbox,
-    /// One of these values, each with its words.
+    /// A choice among these values, each with its label.
     Choice(Vec<(String, String)>),
 }
 
@@ -52,7 +52,8 @@ impl Field {
         Self { is_required, ..self }
     }
 
-    /// The box with which a host-wide administrator grants the addresses in a form. It is ticked at first.
+    /// Returns the checkbox with which a host-wide administrator allows the addresses in a form. It is ticked
+    /// by default.
     pub(crate) fn grant(frame: &Frame, form: &mut Form) -> Option<Self> {
         form.suggest(GRANT, "on");
         let field = Self::new(
@@ -85,7 +86,8 @@ impl Field {
 pub(crate) struct Group {
     pub(crate) heading: &'static str,
     pub(crate) fields: Vec<Field>,
-    /// Whether the reader opens it first, unless it has values.
+    /// Whether the group is collapsed until the reader opens it. A group that has values is always shown
+    /// open.
     pub(crate) is_folded: bool,
 }
 

@@ -14,7 +14,7 @@ use crate::frame::{Frame, render};
 pub(crate) struct FormPage {
     pub(crate) title: String,
     pub(crate) intro: String,
-    /// A warning above the fields, with the words and the address of a link that helps.
+    /// A warning above the fields: its text, followed by the label and the URL of a helpful link.
     pub(crate) warning: Option<(&'static str, &'static str, String)>,
     pub(crate) groups: Vec<Group>,
     pub(crate) button: &'static str,
@@ -32,7 +32,8 @@ struct Shown<'a> {
 }
 
 impl FormPage {
-    /// Shows the form. If it was sent, this awaits `change` and leads to the page that it names. After a problem, the form keeps its values.
+    /// Shows the form. If the form was submitted, awaits `change` and redirects to the path that it returns.
+    /// If `change` fails, the form is shown again with its values.
     pub(crate) async fn answer(
         self,
         frame: &Frame,
@@ -53,7 +54,8 @@ impl FormPage {
         Ok((status, render(&shown)?).into_response())
     }
 
-    /// The reader sees neither the lines of a manifest nor the names of fields.
+    /// Rewords a problem for the form. The reader sees neither the manifest's lines nor the fields' names, so
+    /// the messages omit the lines and use the fields' labels.
     fn mistakes(&self, error: &HttpError) -> Vec<String> {
         let mut texts: Vec<String> = match error {
             HttpError::App(AppError::InvalidManifest { diagnostics, .. }) => {

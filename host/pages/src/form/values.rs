@@ -17,16 +17,17 @@ use inquisitor_values::TimeSpan;
 use multer::Multipart;
 
 pub(super) const GRANT: &str = "grant";
-/// The bytes of a form without files.
+/// The maximum size in bytes of a form without files.
 const MAX_PLAIN: u64 = 32 << 10;
-/// The fields and files of a form.
+/// The maximum number of fields and files in a form.
 const MAX_PARTS: usize = 1100;
 
 /// The fields and the files of a form, in their order.
 #[derive(Clone, Default)]
 pub(crate) struct Form {
     fields: Vec<(String, String)>,
-    /// Whether somebody has sent the form. Otherwise the page with the form is asked for, and the fields are those of the query.
+    /// Whether the form was submitted. If not, the request asks for the page with the form, and the fields
+    /// come from the query.
     pub(crate) is_sent: bool,
     /// The name and the content of each file.
     pub(crate) files: Vec<(String, Bytes)>,
@@ -84,14 +85,15 @@ impl Form {
         self.fields.iter().filter(move |(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
-    /// Fills in a field of a form that is shown for the first time. A link cannot fill it with anything else.
+    /// Pre-fills a field of a form that is shown for the first time. This value takes precedence over any
+    /// value in the link's query.
     pub(crate) fn suggest(&mut self, name: &str, value: impl Into<String>) {
         if !self.is_sent {
             self.fields.insert(0, (name.to_owned(), value.into()));
         }
     }
 
-    /// A decimal comma is read unless it could separate thousands.
+    /// Parses a field as a number. A decimal comma is accepted unless it could be a thousands separator.
     pub(crate) fn number(&self, name: &str) -> Result<Option<f64>> {
         let read = |text: &str| {
             let number =
@@ -111,7 +113,7 @@ impl Form {
         self.filled(GRANT).is_some()
     }
 
-    /// In nanoseconds.
+    /// Parses a field as a duration.
     pub(crate) fn duration(&self, name: &str) -> Result<Option<TimeSpan>> {
         let read = |text: &str| {
             let words = [
@@ -137,7 +139,7 @@ impl Form {
         self.filled(name).map(read).transpose()
     }
 
-    /// One header of HTTP in each line.
+    /// Parses a field that has one HTTP header on each line.
     pub(crate) fn headers(&self, name: &str) -> Result<BTreeMap<String, String>> {
         let lines = self.get(name).lines().filter(|line| !line.trim().is_empty());
         let pairs = lines.map(|line| {
@@ -148,7 +150,7 @@ impl Form {
         })
     }
 
-    /// The page that the field `back` names, or else `otherwise`. It is always one of this host.
+    /// Returns the path in the field `back` if it is a path on this host, and `otherwise` if it is not.
     pub(crate) fn back<'a>(&'a self, otherwise: &'a str) -> &'a str {
         let is_plain = |path: &str| path.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
         self.filled("back")
@@ -175,7 +177,8 @@ impl FromRequest<Arc<App>> for Form {
             }
         };
         let query = Self::parse(parts.uri.query().unwrap_or_default().as_bytes()).fields;
-        // A box that is not ticked sends nothing, so a link must not answer for it.
+        // Never take the grant checkbox from the query. An unticked box sends nothing, so a link could
+        // otherwise tick it.
         form.fields.extend(query.into_iter().filter(|(name, _)| name != GRANT));
         Ok(Self { is_sent, ..form })
     }

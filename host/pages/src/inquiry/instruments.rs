@@ -12,7 +12,7 @@ use inquisitor_values::text::cut;
 use super::{MAX_ROWS, MAX_SENTENCES};
 use crate::frame::Frame;
 
-/// The bytes of an instrument's message.
+/// The maximum length in bytes of an instrument's message.
 const MAX_MESSAGE: usize = 300;
 
 pub(super) struct Instrument {
@@ -28,7 +28,7 @@ pub(super) struct Instrument {
     pub(super) problem: Option<String>,
 }
 
-/// The instruments with a problem come first.
+/// Builds the rows of the table. Instruments with a problem come first.
 pub(super) fn of(frame: &Frame, details: &InquiryDetails, finding: Option<&Finding>) -> Vec<Instrument> {
     let times = frame.times_of(&details.step_outcomes());
     let summaries = finding.iter().flat_map(|finding| &finding.instruments);

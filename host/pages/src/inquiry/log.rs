@@ -11,10 +11,10 @@ use inquisitor_server::problem::Result;
 use inquisitor_values::InquiryId;
 use inquisitor_values::text::cut;
 
-/// The steps whose logs are merged, unless the reader chooses one.
+/// The maximum number of steps whose logs are merged when the reader has not chosen a step.
 const MAX_STEPS: usize = 8;
 const MAX_LINES: usize = 60;
-/// The bytes of a line.
+/// The maximum length of a line, in bytes.
 const MAX_LINE: usize = 500;
 
 #[derive(Default)]

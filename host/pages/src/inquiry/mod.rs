@@ -1,4 +1,4 @@
-//! The page of one inquiry, or of one of its periods: the answer, the chart, and what both rest on.
+//! The page of one inquiry or of one of its periods: the answer, the chart, and the evidence behind them.
 
 mod instruments;
 mod log;
@@ -35,23 +35,23 @@ use crate::{alarms, audience};
 /// The most rows of a table, and the most sentences of one kind.
 const MAX_ROWS: usize = 50;
 const MAX_SENTENCES: usize = 6;
-/// The periods on one page.
+/// The number of periods on one page.
 const PERIODS: usize = 14;
-/// The bytes of the manifest, and of the finding's text, that are shown.
+/// The maximum number of bytes that are shown of the manifest and of the finding's text.
 const MAX_TEXT: usize = 16 << 10;
 
 #[derive(Template)]
 #[template(path = "inquiry.html")]
 struct Inquiry {
     frame: Frame,
-    /// Without its finding.
+    /// The inquiry's details, with the finding taken out.
     details: InquiryDetails,
     /// The period that the answer is about; `None` for the whole inquiry.
     period: Option<Period>,
     answer: Option<ShownFinding>,
-    /// The last entry of the ledger that the page knows. Its stream of events begins after it.
+    /// The last ledger entry that the page reflects. The page's event stream starts after this entry.
     last_entry: u64,
-    /// When the latest push came and why it gave no reading, if it gave none.
+    /// If the latest push contained no reading: its time and the reason.
     empty_push: Option<(Rfc3339, String)>,
     alarms: Vec<Alarm>,
     pauses: Vec<Pause>,
@@ -116,7 +116,7 @@ pub(super) async fn page(
                 audience,
                 period.readings_bytes.is_some() || name == periods::RUNNING || is_range(name),
             );
-            // The running period is found only as `current`.
+            // Keep the requested name, because the running period can only be looked up as `current`.
             (Some(Period { name: name.clone(), ..period }), Some(answer))
         }
         None => (
@@ -231,7 +231,7 @@ impl Inquiry {
             .finish()
     }
 
-    /// The folder of the API that has the reports of the answer, and their names. Those that are made for reading come first.
+    /// Returns the API path of the answer's reports, and their names. PDF and HTML reports come first.
     fn reports(&self) -> (String, Vec<&String>) {
         let inquiry = format!("/v1/inquiries/{}", self.details.inquiry.id);
         let (folder, names) = match &self.period {

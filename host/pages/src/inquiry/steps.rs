@@ -8,7 +8,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use super::MAX_ROWS;
 use crate::frame::duration;
 
-/// The bytes of a step's message.
+/// The maximum length in bytes of a step's message.
 const MAX_MESSAGE: usize = 300;
 /// The width of the shortest bar in percent, so that it stays visible.
 const MIN_WIDTH: f64 = 0.6;
@@ -24,7 +24,7 @@ pub(super) struct Step {
     pub(super) position: usize,
     pub(super) name: String,
     pub(super) outcome: String,
-    /// The class of its colour.
+    /// The CSS class that sets the step's colour.
     pub(super) tone: &'static str,
     pub(super) message: Option<String>,
     pub(super) attempts: u32,
@@ -35,7 +35,7 @@ pub(super) struct Step {
 }
 
 impl Timeline {
-    /// If there are too many steps, those with a message are preferred.
+    /// Builds the timeline. If there are too many steps to show, the steps with a message are preferred.
     pub(super) fn of(details: &InquiryDetails, now: Timestamp) -> Self {
         let span = |step: &StepDetails| {
             let from = step.started?.0;

@@ -1,4 +1,4 @@
-//! The page "Now": what needs somebody, then a tile for each value that is watched.
+//! The page "Now": the matters that need attention, followed by a tile for each watched value.
 
 mod sparkline;
 
@@ -28,9 +28,9 @@ use crate::frame::{Age, Frame, render};
 
 /// The most matters that are listed.
 const MAX_MATTERS: usize = 100;
-/// The matters that are shown without a click.
+/// The number of matters that are shown before the reader expands the list.
 const SHOWN: usize = 4;
-/// The bytes of a matter's text.
+/// The maximum length in bytes of a matter's text.
 const MAX_TEXT: usize = 300;
 
 #[derive(Template)]
@@ -41,12 +41,12 @@ struct Now {
     matters: Vec<Matter>,
     /// Whether there are more matters than are listed.
     has_more: bool,
-    /// From 1.
+    /// The page number, starting at 1.
     page: usize,
     pages: usize,
 }
 
-/// Something that needs somebody.
+/// A problem that needs a person's attention.
 struct Matter {
     badge: Badge,
     title: String,
@@ -128,7 +128,7 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
     Ok(matters)
 }
 
-/// The alarms of one outage are one matter.
+/// Adds a matter for each alarm. All alarms of one outage are merged into a single matter.
 async fn add_alarms(app: &App, frame: &Frame, alarms: &[Alarm], matters: &mut Vec<Matter>) -> Result<()> {
     let mut outages = HashSet::new();
     for alarm in alarms {
@@ -155,7 +155,7 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
     let name = app.conductor.summary(&InquiryId::new(&alarm.inquiry)).await?.map(|inquiry| inquiry.name);
     let ended =
         alarm.until.as_ref().map(|until| format!("; ended {}", frame.time(until))).unwrap_or_default();
-    // A sensor with a requirement of its own name stands for itself.
+    // If the requirement is named after the sensor, the sensor's name alone is the title.
     let (title, part) = match alarm.requirement == alarm.subject {
         true => (alarm.subject.clone(), String::new()),
         false => (name.unwrap_or_else(|| alarm.manifest_id.clone()), format!("{}: ", alarm.subject)),
@@ -175,7 +175,8 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
 }
 
 impl Now {
-    /// A value may be out of limits or missing without an alarm, so the heading looks at both.
+    /// Returns the heading. It considers both the matters and the values, because a value may be out of
+    /// limits or missing without an alarm.
     fn heading(&self) -> String {
         let values =
             |states: RangeFrom<Option<State>>| self.board.states.range(states).map(|(_, count)| *count).sum();
@@ -192,7 +193,7 @@ impl Now {
         }
     }
 
-    /// The name that tells a tile from the others comes first.
+    /// Returns a tile's two titles. The name that distinguishes the tile from the others comes first.
     fn titles<'g>(&self, gauge: &'g Gauge) -> (&'g str, &'g str) {
         if gauge.goes_by_subject {
             (&gauge.subject, &gauge.inquiry.name)

@@ -17,7 +17,8 @@ pub(super) struct Sparkline {
 }
 
 impl Sparkline {
-    /// The scale includes the limits, so that noise far from them looks flat. The line has a hole at each gap.
+    /// Draws the line. The scale includes the limits, so that noise far from them looks flat. The line is
+    /// broken at each gap.
     pub(super) fn of(course: &[Spot], limits: [Option<f64>; 2], max_gap: Option<TimeSpan>) -> Self {
         let all = || course.iter().map(|spot| spot.value).chain(limits.into_iter().flatten());
         let least = all().fold(f64::INFINITY, f64::min);

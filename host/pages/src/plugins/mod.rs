@@ -63,7 +63,7 @@ pub(super) async fn list(Caller(app, principal): Caller, frame: Frame) -> Result
     render(&List { frame, plugins, loading, uses: plugin_use::all(&app, &principal).await?, upload })
 }
 
-/// The only form of this page moves running inquiries to this version.
+/// The page of one plugin. Submitting its only form moves running inquiries to this version.
 pub(super) async fn one(
     Caller(app, principal): Caller,
     frame: Frame,
@@ -90,7 +90,7 @@ pub(super) async fn one(
     })
 }
 
-/// Uploaded plugins come first. Each name has its newest version first.
+/// Sorts the plugins: uploaded ones first, then by name, then the newest version first.
 fn sort(plugins: &mut [Plugin]) {
     plugins.sort_by_cached_key(|one| {
         (one.uploaded.is_none(), one.name.clone(), Reverse(Version::parse(&one.version).ok()))

@@ -22,10 +22,10 @@ use crate::frame::Frame;
 /// The most tenants that the form offers.
 const MAX_TENANTS: usize = 200;
 
-/// What the form offers.
+/// The limits and choices that the upload form offers.
 pub(super) struct Offer {
     pub(super) max_bytes: u64,
-    /// The limit without JavaScript. The host holds such a form in memory.
+    /// The size limit for an upload without JavaScript, which the host must hold in memory.
     pub(super) max_form_bytes: u64,
     /// The tenants among which a key above tenants may choose.
     pub(super) tenants: Vec<String>,
@@ -45,7 +45,7 @@ impl Offer {
     }
 }
 
-/// The fields of the form. An empty one is not set.
+/// The fields of the form. An empty field counts as unset.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Fields {
@@ -53,7 +53,8 @@ pub(crate) struct Fields {
     replace: String,
 }
 
-/// The script sends the component as the body, which goes to the disk as it arrives.
+/// Handles an upload by the page's script, which sends the component as the raw body. The body is written to
+/// disk as it arrives.
 pub(crate) async fn raw(
     Caller(app, principal): Caller,
     Query(fields): Query<Fields>,

@@ -23,10 +23,10 @@ struct List<'a> {
     tenant: String,
     tenants: Vec<String>,
     receivers: Receivers,
-    /// The names of the watches that tell each receiver.
+    /// The names of the watches that notify each receiver.
     users: receivers::Users,
     tested: Vec<TestResult>,
-    /// The form from which the reader has come to add a receiver.
+    /// The path of the form that the reader left in order to add a receiver.
     back: &'a str,
 }
 
@@ -39,7 +39,7 @@ pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: For
         _ => admission::test_named(&app, &principal, &tenant, form.get("test")).await?.items,
     };
     let mut receivers = receivers::list(&app, &principal, &tenant).await?;
-    // Now leads here with the failures of all tenants that the reader sees.
+    // The page "Now" links here for the failures of all tenants that the reader sees, so list all of those.
     receivers.failing = receivers::failing(&app, principal.sees())?;
     let users = receivers::users(&app, &tenant).await?;
     render(&List {

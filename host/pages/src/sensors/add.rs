@@ -28,7 +28,7 @@ use crate::frame::{Frame, link, render, tenants};
 use crate::setup::sampling::{Contact, NewSecrets};
 use crate::setup::{self, Document, Sensor, Watch};
 
-/// The built-in plugins that read a device, and have no way of their own.
+/// The built-in plugins that read a device and have no dedicated connection form.
 const DEVICE_PLUGINS: [&str; 2] = ["scpi", "line"];
 
 #[derive(Template)]
@@ -38,7 +38,7 @@ struct Ways {
     title: String,
     tenant: String,
     tenants: Vec<String>,
-    /// The address of this page, to which a link adds the way.
+    /// The URL of this page. Each link appends its connection method to it.
     address: String,
     plugins: Vec<Plugin>,
 }
@@ -52,7 +52,7 @@ struct Pick {
     samples: Vec<Saved<Sample>>,
     /// The secret of the key that was just created for a gateway.
     key: Option<String>,
-    /// Those that the watch already has on this connection.
+    /// The sensors that the watch already has on this connection.
     sensors: Vec<Sensor>,
 }
 
@@ -85,7 +85,8 @@ async fn manifest_id(app: &App, tenant: &str, name: &str) -> Result<String> {
     Ok(if is_free { id } else { format!("watch-{}", &digest(name.as_bytes())[..8]) })
 }
 
-/// The watch of this id and name if it runs, and its manifest or a new one.
+/// Returns the running watch with this id, if there is one, together with its manifest. If none runs, the
+/// manifest is a new one with this id and name.
 async fn watch(
     app: &App,
     principal: &Principal,
@@ -189,7 +190,7 @@ async fn draft(
     Ok((draft, samples))
 }
 
-/// The only form of this page creates a key for the gateway.
+/// The page on which a value is picked. Submitting its only form creates a key for the gateway.
 pub(crate) async fn pick(
     Caller(app, principal): Caller,
     frame: Frame,
@@ -260,7 +261,8 @@ pub(crate) async fn finish(
             "door",
             if picked.sample.value.unit(&picked.cell).starts_with('°') { "15 min" } else { "" },
         );
-        // Sensors of one watch tend to be of one make. Their limits differ, so a person must choose those.
+        // Suggest the last sensor's `max_gap`, because the sensors of a watch tend to be of the same make.
+        // Their limits differ, so a person must choose those.
         let last = document.sensors().last().map(|last| text(&last.requirement["max_gap"]));
         form.suggest("silence", last.unwrap_or_else(|| "30 min".to_owned()));
     }
@@ -305,7 +307,7 @@ pub(crate) async fn finish(
     page.answer(&frame, &form, save).await
 }
 
-/// Gives a new sensor the requirement of the one that it replaces, so that the record goes on.
+/// Gives a new sensor the requirement of the sensor that it replaces, so that the record continues.
 fn take_over(sensor: &mut Sensor, mut old: serde_json::Value) -> Result<()> {
     let [before, after] = [&old, &sensor.requirement].map(|asked| text(&asked["unit"]));
     if !before.is_empty() && !inquisitor_findings::units::is_comparable(&before, &after) {

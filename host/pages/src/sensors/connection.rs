@@ -1,4 +1,4 @@
-//! The part of the forms that says how a sensor is reached.
+//! The section of the sensor forms that describes how to connect to a sensor.
 
 use inquisitor_api_types::plugins::PluginDetails;
 use inquisitor_journal::saved::SecretHolder;
@@ -15,14 +15,14 @@ use crate::parameters::{self, Parameter};
 use crate::setup::Document;
 use crate::setup::sampling::NewSecrets;
 
-/// The value of `via`, the title and the explanation of each built-in way.
+/// The built-in connection methods, each with its value of `via`, its title and its explanation.
 pub(super) const WAYS: [(&str, &str, &str); 4] = [
     ("webhook", "Webhook", "A gateway or a LoRaWAN network sends each message to this host."),
     ("mqtt", "MQTT", "The sensor publishes to a broker, as Tasmota, Shelly and Zigbee2MQTT do."),
     ("http", "HTTP", "This host asks the device for its values in JSON."),
     ("modbus", "Modbus", "This host reads a register over Modbus TCP or a serial port."),
 ];
-/// How often the messages that have arrived are judged.
+/// The interval at which received messages are evaluated.
 const MESSAGES_JUDGED: &str = "5s";
 
 pub(super) enum Way {
@@ -147,7 +147,7 @@ impl Way {
         [Group::open("Connection", usual), Group::folded("More settings", rare)]
     }
 
-    /// The entry for `instruments`. Passwords go to `secrets`.
+    /// Builds the manifest's entry for `instruments`. Passwords are added to `secrets`.
     pub(super) fn instrument(
         &self,
         form: &Form,
@@ -156,7 +156,7 @@ impl Way {
     ) -> Result<Value> {
         let table = |source: Value| json!({ "type": "table", "source": source, "probeInterval": MESSAGES_JUDGED, "parameters": {} });
         let mut polled = match self {
-            // The push sources of a manifest must be the same.
+            // Reuse an existing push source, because all push sources of a manifest must be identical.
             Self::Webhook => {
                 return Ok(table(sources(document, "push").next().unwrap_or(
                     json!({ "type": "push", "parameters": { "time_zone": document.time_zone() } }),
@@ -182,7 +182,8 @@ fn sources(document: &Document, kind: &str) -> impl Iterator<Item = Value> {
         .filter(move |source| source["type"] == kind)
 }
 
-/// The address in a field, and its `host:port`. Without a scheme, it has the one of its port, or else the first.
+/// Parses a field as a URL, and returns the URL and its `host:port`. If the scheme is missing, it is inferred
+/// from the port, and defaults to the first of `schemes`.
 fn address(form: &Form, name: &str, schemes: &[(&str, u16)]) -> Result<(Url, String)> {
     let typed = form.get(name);
     let (scheme, _) =
@@ -251,7 +252,7 @@ fn http(form: &Form, secrets: &mut NewSecrets) -> Result<Value> {
     )
 }
 
-/// An address with references in place of its password and of the keys in its query.
+/// Returns the URL with its password and any keys in its query replaced by references to secrets.
 fn without_secrets(url: &Url, plugin: &str, secrets: &mut NewSecrets) -> Result<String> {
     let query = url
         .query()
@@ -309,7 +310,8 @@ fn parameter_field(parameter: &Parameter) -> Field {
     }
 }
 
-/// A parameter that is not plain text is typed as it would stand in a manifest.
+/// Builds the instrument for a plugin. A parameter that is not plain text must be entered as it would be
+/// written in a manifest.
 fn plugin(details: &PluginDetails, form: &Form, secrets: &mut NewSecrets) -> Result<Value> {
     let plugin = &details.plugin.name;
     let mut instrument = json!({ "type": plugin, "parameters": {} });

@@ -1,4 +1,4 @@
-//! Between the texts of forms and the values of a manifest.
+//! Conversions between the text of form fields and the values of a manifest.
 
 use serde_json::{Value, json};
 
@@ -10,7 +10,7 @@ pub(super) fn set(object: &mut Value, name: &str, value: Option<impl Into<Value>
     }
 }
 
-/// A whole number is written without a point.
+/// Converts a number to JSON. A whole number is written without a decimal point.
 pub(super) fn number(value: f64) -> Value {
     value.to_string().parse().unwrap_or(json!(value))
 }

@@ -1,6 +1,7 @@
-//! The part of the forms with a sensor's limits, accuracy and calibration.
+//! The section of the sensor forms with limits, accuracy and calibration.
 //!
-//! Only a changed answer changes the manifest, so that a form keeps whatever somebody has written there as text.
+//! Only fields that the user changed are written to the manifest, so that the form preserves edits that were
+//! made to the manifest's text.
 
 use inquisitor_check::NamedLimits;
 use inquisitor_findings::units::Converter;
@@ -13,11 +14,12 @@ use super::json::{number, set, text};
 use crate::form::{Field, Form, Group, Kind};
 use crate::setup::Sensor;
 
-/// How far above the highest temperature a door may take it, in kelvin, unless the form says so.
+/// How far an open door may raise the temperature above the upper limit, in kelvin, unless the form gives
+/// another value.
 const DOOR_REACH: f64 = 7.0;
 const CALIBRATION: [&str; 5] = ["certificate", "serial", "date", "due", "offset"];
 
-/// Names, and ranges in °C.
+/// Returns the preset limits: a name, and a minimum and a maximum in °C.
 fn presets() -> [(&'static str, f64, f64); 4] {
     let [fridge, freezer] = [NamedLimits::Refrigerated, NamedLimits::Frozen].map(NamedLimits::range);
     [
@@ -28,7 +30,7 @@ fn presets() -> [(&'static str, f64, f64); 4] {
     ]
 }
 
-/// Fills in the answers that describe a sensor.
+/// Pre-fills the form with the sensor's current settings.
 pub(super) fn suggest(sensor: &Sensor, form: &mut Form) {
     let asked = &sensor.requirement;
     let door = &sensor.requirement["allow"][0];
@@ -99,7 +101,8 @@ pub(super) fn groups(sensor: &Sensor, has_presets: bool) -> [Group; 3] {
     ]
 }
 
-/// Without an uncertainty, a guard band would leave every day undecided.
+/// Selects simple acceptance if the sensor has no uncertainty, because a guard band would then leave every
+/// day undecided. Any other explicit rule is kept.
 pub(super) fn set_rule(sensor: &mut Sensor, has_uncertainty: bool) {
     let simple = json!({ "rule": "simple_acceptance" });
     if sensor.requirement.get("decision").is_none_or(|decision| *decision == simple) {
@@ -122,7 +125,8 @@ pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<()> {
             .ok_or_else(reach_within_limits)?;
     }
     if is_changed("silence") {
-        // A restart of the host may lose messages. That is no worse than a silence of the same length.
+        // Keep `max_loss` equal to `max_gap`. A restart of the host may lose messages, which is no worse than
+        // a silence of the same length.
         let silence = form.duration("silence")?.map(show_duration);
         if asked["max_loss"] == asked["max_gap"] {
             set(asked, "max_loss", silence.clone());
@@ -161,7 +165,7 @@ pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<()> {
     Ok(())
 }
 
-/// A temperature in the unit of a requirement.
+/// Converts a temperature from °C to the unit of a requirement.
 fn from_celsius(asked: &Value, degrees: f64) -> Option<f64> {
     Some(Converter::between("Cel", asked["unit"].as_str()?).ok()?.value(degrees))
 }
@@ -186,7 +190,8 @@ fn range(asked: &Value, form: &Form) -> Result<[Option<f64>; 2]> {
     Err(HttpError::bad_request(why))
 }
 
-/// The field of an allowance that reaches this far. The door of an incubator lowers its temperature.
+/// Returns the allowance field for `reach`: `up_to` above the maximum, or `down_to` below the minimum. Both
+/// are needed, because opening an incubator's door lowers its temperature.
 fn side(reach: f64, [min, max]: [Option<f64>; 2]) -> Option<&'static str> {
     max.filter(|max| reach > *max).map(|_| "up_to").or(min.filter(|min| reach < *min).map(|_| "down_to"))
 }
@@ -195,7 +200,8 @@ fn reach_within_limits() -> HttpError {
     HttpError::bad_request("`reach` needs a value beyond a limit, unless `door` is empty")
 }
 
-/// Writes the first allowance. The delay of the alarm follows from it, so that alarms and reports agree.
+/// Writes the door settings as the requirement's first allowance. The alarm's delay is derived from this
+/// allowance, so that alarms and reports agree.
 fn door(asked: &mut Value, range: [Option<f64>; 2], form: &Form) -> Result<()> {
     let mut allow = asked["allow"].as_array().cloned().unwrap_or_default();
     let is_plain = |one: &Value| {
@@ -226,7 +232,7 @@ fn door(asked: &mut Value, range: [Option<f64>; 2], form: &Form) -> Result<()> {
 mod tests {
     use super::*;
 
-    /// The requirement after somebody has changed these answers.
+    /// Returns the requirement after the form has been submitted with these changes.
     fn after(requirement: Value, answers: &[(&str, &str)]) -> Result<Value> {
         let mut sensor = Sensor { requirement, instrument: json!({}) };
         let mut form = Form::default();

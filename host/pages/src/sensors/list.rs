@@ -1,4 +1,4 @@
-//! The page "Sensors": each watch with its sensors, and who is told.
+//! The page "Sensors": each watch with its sensors and the receivers that it notifies.
 
 use askama::Template;
 use axum::response::Response;

@@ -1,6 +1,7 @@
 //! The pages of sensors, and the forms that add and change them.
 //!
-//! `connection`, `value`, `limits` and `told` each own a part of those forms: its fields, and what the answers write into the manifest.
+//! `connection`, `value`, `limits` and `told` each implement one section of those forms: its fields, and how
+//! their values are written to the manifest.
 
 pub(super) mod add;
 pub(super) mod change;

@@ -33,7 +33,7 @@ use crate::setup::Watch;
 
 const RANGES: [(&str, &str); 4] = [("1d", "Day"), ("7d", "Week"), ("30d", "Month"), ("365d", "Year")];
 const MAX_PAUSES: usize = 10;
-/// The bytes of the reason for a failed reading.
+/// The maximum length in bytes of the reason for a failed reading.
 const MAX_MESSAGE: usize = 300;
 
 #[derive(Template)]
@@ -147,7 +147,8 @@ pub(crate) async fn page(
     })
 }
 
-/// The numbers are those of one sensor, which has another name before each change of its calibration.
+/// Returns today's minimum and maximum. All of `numbers` belong to one sensor, although that sensor appears
+/// under a different name before each change of its calibration.
 fn extremes(
     quantity: &str,
     finding: &Finding,
@@ -165,7 +166,7 @@ fn extremes(
 }
 
 impl Sensor {
-    /// The address of this page, or of a form below it.
+    /// Returns the URL of this page, or of one of its forms if `below` is not empty.
     fn link(&self, below: &str) -> String {
         link(
             &format!("/sensors/{}{below}", self.watch.inquiry.id),

@@ -1,4 +1,4 @@
-//! The part of the forms that says who is told of a watch's alarms, and when.
+//! The section of the sensor forms that selects which receivers are notified of a watch's alarms, and when.
 
 use inquisitor_api_types::receivers::ReceiverSummary;
 use inquisitor_app::App;

@@ -1,4 +1,5 @@
-//! The part of the forms that says which value of a message is the reading, and what it means.
+//! The section of the sensor forms that selects which value of a message is the reading, and what that value
+//! means.
 
 use inquisitor_app::samples::leaf;
 use inquisitor_app::saved::Sample;

@@ -67,7 +67,8 @@ impl Document {
 
     pub(crate) fn text(&self) -> String {
         let yaml = serde_saphyr::to_string(&Ordered(&self.0)).ok();
-        // JSON is a manifest too, and has no text that reads back as something else.
+        // Fall back to JSON if the YAML does not round-trip. JSON is also a valid manifest, and always
+        // round-trips.
         yaml.filter(|text| inquisitor_manifest::parse("manifest", text).json() == self.0)
             .unwrap_or_else(|| format!("{:#}", self.0))
     }
@@ -122,7 +123,8 @@ impl Document {
 }
 
 impl Sensor {
-    /// The JSON Pointer to the parameters that state the quantity, the unit and the accuracy. Other plugins decide these themselves.
+    /// Returns the JSON Pointer to the parameters that set the quantity, the unit and the accuracy. Returns
+    /// `None` for other plugins, which determine these themselves.
     pub(crate) fn reading(&self) -> Option<&'static str> {
         let pointer = match self.instrument["type"].as_str()? {
             "table" => "/parameters",

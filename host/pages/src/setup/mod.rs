@@ -1,5 +1,5 @@
-//! What the forms for sensors work on. They keep no configuration of their own: each change is an edit of an ordinary manifest, which
-//! goes through `admission`.
+//! The model behind the sensor forms. The forms keep no configuration of their own: each change is an edit of
+//! an ordinary manifest, and goes through `admission`.
 
 mod document;
 pub(crate) mod sampling;

@@ -1,4 +1,4 @@
-//! Reaches a new sensor for the first time, under the rules that will apply to its manifest.
+//! Makes the first contact with a new sensor, under the same rules that will apply to its manifest.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,13 +26,14 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::watch;
 
-/// How long the host waits for the messages of a new sensor. Some send only once an hour.
+/// How long the host waits for the messages of a new sensor. Some sensors send only once an hour.
 const LISTENS: Duration = Duration::from_secs(70 * 60);
 const PATIENCE: Duration = Duration::from_secs(15);
-/// The brokers that a member listens to at once, and the time that it takes at least for each of their messages.
+/// The maximum number of brokers that a member listens to at once, and the minimum time between two messages
+/// that it processes from a broker.
 const MAX_LISTENERS: usize = 32;
 const PACE: Duration = Duration::from_millis(20);
-/// The bytes and the values of a document.
+/// The maximum size in bytes of a fetched document, and the maximum number of its values that are listed.
 const MAX_DOCUMENT: usize = 256 << 10;
 const MAX_VALUES: usize = 200;
 
@@ -106,7 +107,8 @@ impl Contact<'_> {
             .await
     }
 
-    /// An instrument with its secrets in place of their references. A form escapes the references that a person types.
+    /// Returns the instrument with its secret references replaced by the secrets. References that a person
+    /// types are not resolved, because the form escapes them.
     fn resolved(&self, instrument: &Value) -> Result<(Value, Redactor)> {
         let mut look_up =
             |name: &str| Some(self.app.conductor.saved::<SavedSecret>(self.tenant, name).ok()??.text);
@@ -131,7 +133,7 @@ impl Contact<'_> {
         let task = tokio::spawn(async move {
             let keeping = async {
                 while let Some((topic, body)) = messages.recv().await {
-                    // If a message cannot be kept, the device's next one is.
+                    // Ignore a failure to save the message. The device's next message will be saved instead.
                     let _ =
                         samples::keep_message(&conductor, &tenant, &draft.channel, Some(topic), body).await;
                     tokio::time::sleep(PACE).await;

@@ -78,7 +78,8 @@ pub(crate) async fn validate(
     .await
 }
 
-/// Submits a manifest in place of `before`. With `grants`, the addresses that it lacks are added to the tenant's policy.
+/// Submits a manifest that replaces `before`. If `grants` is true, the manifest's addresses are added to the
+/// tenant's policy where they are missing.
 pub(crate) async fn submit(
     app: &App,
     principal: &Principal,

@@ -1,4 +1,4 @@
-//! Who is let in with certificates, and who is not.
+//! Tests of authentication with certificates.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,7 +21,8 @@ fn authority() -> Authority {
 struct Files(TempDir);
 
 impl Files {
-    /// A certificate of `issuer` for `name`, and `trusted` as the authority.
+    /// Writes a certificate for `name` that `issuer` signed, with `trusted` as the trusted certificate
+    /// authority.
     fn new(issuer: &Authority, trusted: &Authority, name: &str) -> Self {
         let files = Self(TempDir::new().unwrap());
         files.write(issuer, trusted, name, 2090);
@@ -67,7 +68,7 @@ async fn members_with_certificates_for_their_names_know_each_other() {
     let ca = authority();
     let (a, b) = (Files::new(&ca, &ca, "a"), Files::new(&ca, &ca, "b"));
     ask(&a.endpoint("a").await, &b.endpoint("b").await).await.unwrap();
-    // Its certificate is for the host that was asked for, and `b` is known to live there.
+    // The certificate is valid for the host that was dialed, and `b` is known to run there.
     let host = Files::new(&ca, &ca, "127.0.0.1");
     ask(&a.endpoint("a").await, &host.endpoint("b").await).await.unwrap();
 }
@@ -143,7 +144,7 @@ async fn changed_files_are_used_and_damaged_ones_are_not() {
     assert!(error.contains("tls.key"), "{error}");
     ask(&a, &b).await.unwrap();
 
-    // A certificate that does not belong to the key, as between two writes.
+    // Make the key mismatch the certificate, as happens between the writes of the two files.
     std::fs::write(files_b.paths().key, KeyPair::generate().unwrap().serialize_pem()).unwrap();
     b.credentials.reload().await.unwrap_err();
     ask(&a, &b).await.unwrap();

@@ -1,4 +1,4 @@
-//! A member that answers, and what the tests know about it.
+//! A test member that answers requests, and the helpers that observe it.
 
 use std::collections::HashSet;
 use std::future::Future;
@@ -38,12 +38,13 @@ pub(crate) fn name(name: &str) -> MemberName {
     name.parse().unwrap()
 }
 
-/// Options under which no time limit of a client ends a test. A test shortens the limit that it waits for.
+/// Returns client options whose timeouts never fire during a test. A test shortens the timeout that it waits
+/// for.
 pub(crate) fn client() -> ClientOptions {
     ClientOptions { connect_timeout: LONG, ping_timeout: LONG, ..ClientOptions::default() }
 }
 
-/// The same for a server.
+/// Returns server options whose timeouts never fire during a test.
 pub(crate) fn serving() -> ServerOptions {
     ServerOptions {
         handshake_timeout: LONG,
@@ -82,10 +83,11 @@ impl Drop for Dropped<'_> {
     }
 }
 
-/// Answers the tests' requests, and tells what became of them.
+/// Answers the tests' requests, and records what happens to them.
 pub(crate) struct Subject {
     pub(crate) answered: AtomicU64,
-    /// Requests of `/wait` and `/hold` that have begun, that may end, and that were dropped or have ended.
+    /// Semaphores for the requests to `/wait` and `/hold`. They count the requests that have begun, that may
+    /// end, and that were dropped or have ended.
     pub(crate) begun: Semaphore,
     pub(crate) release: Semaphore,
     pub(crate) dropped: Semaphore,
@@ -198,7 +200,7 @@ impl Server {
     }
 }
 
-/// A network between a client and `server` that can be cut without anybody being told.
+/// A network between a client and `server` that can be cut without notifying either side.
 pub(crate) struct Network {
     pub(crate) address: SocketAddr,
     cut: tokio::sync::watch::Sender<bool>,

@@ -1,4 +1,4 @@
-//! Strangers that want to be a burden, and bodies that are larger than they may be.
+//! Tests with hostile strangers and with oversized bodies.
 
 use std::collections::VecDeque;
 use std::io::Read;
@@ -24,9 +24,11 @@ async fn garbage_and_silence_end_within_the_handshakes_time() {
     let mut slow = TcpStream::connect(server.address).await.unwrap();
     let mut garbage = TcpStream::connect(server.address).await.unwrap();
     garbage.write_all(&[0xff; 4096]).await.unwrap();
-    // The server accepts in order, so after this its time limit runs for all of them.
+    // The server accepts connections in order, so after this request its handshake timeout is running for all
+    // of them.
     echo(&channel(&endpoint("a", SECRET), "b", server.address), Class::Request).await.unwrap();
-    // The beginning of a handshake, byte by byte: each byte comes in time, the whole does not.
+    // Send the start of a handshake byte by byte. Each byte arrives within the timeout, but the whole
+    // handshake does not.
     for byte in [0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3] {
         // The last bytes may find the connection closed.
         let _ = slow.write_all(&[byte]).await;
@@ -64,7 +66,7 @@ async fn an_address_where_nobody_speaks_ends_within_the_connect_timeout() {
     assert!(error.certainly_not_processed());
 }
 
-/// The time of each of `count` small requests, in order of size.
+/// Returns the latencies of `count` small requests, in ascending order.
 pub(crate) async fn latencies(channel: &Channel, class: Class, count: usize) -> Vec<Duration> {
     let mut times = Vec::new();
     for _ in 0..count {
@@ -96,7 +98,8 @@ async fn a_thousand_strangers_keep_no_member_waiting() {
             }
             held.push_back(stream);
             if held.len() > 500 {
-                // Mostly closed by the server long ago. Many users may open only 1024 files.
+                // Close the oldest connection, because many users may open only 1024 files. The server has
+                // usually closed it long ago.
                 drop(held.pop_front());
             }
             count += 1;

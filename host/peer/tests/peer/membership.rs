@@ -1,4 +1,4 @@
-//! Who is let in with a secret, and who is not.
+//! Tests of authentication with a shared secret.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 use crate::common::*;
 
-/// A stranger who takes whatever certificate he is shown.
+/// A verifier for a stranger, which accepts any certificate.
 #[derive(Debug)]
 struct Careless;
 
@@ -55,7 +55,7 @@ fn provider() -> Arc<rustls::crypto::CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// TLS with a member, without its secret.
+/// Opens a TLS connection to a member without knowing its secret.
 pub(crate) async fn stranger(address: SocketAddr) -> TlsStream<TcpStream> {
     let mut config = rustls::ClientConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()
@@ -173,7 +173,7 @@ async fn an_impostor_without_the_secret_is_found_out() {
             let mut stream = impostor().accept(stream).await.unwrap();
             let mut hello = [0; 142];
             stream.read_exact(&mut hello).await.unwrap();
-            // Either the member's own words back, or anything of the right length.
+            // Either reflect the member's own message, or send arbitrary bytes of the right length.
             let answer = if reflect { [&[0], &hello[..]].concat() } else { vec![0; 143] };
             stream.write_all(&answer).await.unwrap();
             stream.flush().await.unwrap();

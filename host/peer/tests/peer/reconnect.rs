@@ -11,7 +11,7 @@ use inquisitor_peer::*;
 
 use crate::common::*;
 
-/// Knows where one member lives, and how often it was asked.
+/// A resolver that knows the address of one member, and counts its lookups.
 #[derive(Default)]
 struct Book {
     address: Mutex<Option<SocketAddr>>,
@@ -71,7 +71,8 @@ async fn attempts_are_paced_unless_a_request_is_urgent() {
     let channel = by_name(&book, ClientOptions { backoff: long, backoff_max: long, ..client() });
     let error = soon(channel.call(Class::Request, call("/echo"))).await.unwrap_err();
     assert_eq!(error.kind(), &ErrorKind::Unresolved("no such host".into()));
-    // Nobody waits for an attempt that comes too late: that would outlast `soon`.
+    // A request fails at once if the next attempt would come after its deadline. Waiting would outlast
+    // `soon`.
     for _ in 0..10 {
         let again = soon(channel.call(Class::Request, call("/echo"))).await.unwrap_err();
         assert_eq!(again, error);
@@ -138,7 +139,7 @@ async fn who_is_asked_for_by_the_same_address_shares_the_connection_until_it_is_
     peers.forget(&address);
     echo(&peers.channel(&address, None), Class::Request).await.unwrap();
     assert_eq!(server.subject.sources.lock().unwrap().len(), 2);
-    // Many others push out only what nobody holds.
+    // Opening many other channels evicts only the channels that nobody holds.
     let held = peers.channel(&address, None);
     for port in 1..=2 * MAX_UNHELD as u16 {
         peers.channel(&format!("other.example:{port}").parse().unwrap(), None);
@@ -211,7 +212,7 @@ async fn shutting_down_lets_requests_finish_and_takes_no_more() {
     let subject = Arc::clone(&server.subject);
     soon(subject.begun.acquire()).await.unwrap().forget();
     let stopping = tokio::spawn(server.stop());
-    // Until the goodbye has come this may still be answered on the old connection.
+    // Until the server's GOAWAY arrives, a request may still be answered on the old connection.
     let error = soon(async {
         loop {
             if let Err(error) = channel.call(Class::Request, call("/echo").urgent()).await {

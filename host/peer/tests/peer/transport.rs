@@ -1,4 +1,4 @@
-//! Bodies that flow, stop and are withdrawn.
+//! Tests of streamed bodies, backpressure and cancellation.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -47,7 +47,8 @@ async fn who_does_not_read_stops_who_writes() {
     let asking = channel.clone();
     let holding = tokio::spawn(async move { asking.call(Class::Bulk, call("/hold").body(endless)).await });
     soon(server.subject.begun.acquire()).await.unwrap().forget();
-    // Other requests on the connection go on, and by the time they are done the writer has had all the time it wants.
+    // Other requests on the connection continue. By the time they are done, the writer has had ample time to
+    // send.
     for _ in 0..200 {
         echo(&channel, Class::Bulk).await.unwrap();
     }
@@ -82,7 +83,7 @@ async fn dropping_a_reply_stops_the_writer() {
         let mut reply = soon(channel.open(Class::Request, call)).await.unwrap();
         assert!(soon(reply.body.chunk()).await.unwrap().is_some());
     }
-    // 80 MiB that nobody read take no room on the connection.
+    // The 80 MiB that nobody read do not use up the connection's window.
     let whole = call("/produce").body(vec![0; 100]).max_reply_bytes(100 * PIECE as u64);
     assert_eq!(soon(channel.call(Class::Request, whole)).await.unwrap().len(), 100 * PIECE);
 }

@@ -1,4 +1,4 @@
-//! Why there is no bundle.
+//! The errors of exporting a bundle.
 
 use inquisitor_conductor::ConductorError;
 use inquisitor_journal::JournalError;
@@ -7,7 +7,7 @@ use crate::archive::ArchiveError;
 
 pub(super) type Result<T> = std::result::Result<T, ExportError>;
 
-/// Why there is no bundle.
+/// The reason why a bundle could not be exported.
 #[derive(Debug, thiserror::Error)]
 pub enum ExportError {
     /// The inquiry is running, or was aborted.
@@ -15,21 +15,21 @@ pub enum ExportError {
         "the inquiry has no final finding; export it once it has concluded, or name one of its closed periods"
     )]
     NoFinding,
-    /// Retention, or somebody, has removed the finding or its plan.
+    /// The finding or its plan was removed, by retention or on request.
     #[error("the finding was removed; the ledger keeps only its digest")]
     Removed,
-    /// The bundle was wanted within a report.
+    /// The bundle was requested as an attachment to a PDF report, but there is no such report.
     #[error(
         "there is no PDF report to carry the bundle; ask for a tar file, or add {{ type: compliance_report, format: pdf }} to reporting.artifacts"
     )]
     NoPdf,
-    /// The operator's authority did not answer as it should.
+    /// The operator's time-stamping authority did not return a valid time stamp.
     #[error("the authority of TIMESTAMP_URL gave no time stamp: {0}")]
     NoStamp(String),
     /// The bundle is too large, or cannot be written.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// A blob cannot be had.
+    /// A blob cannot be read.
     #[error(transparent)]
     Journal(#[from] JournalError),
     /// The state cannot be read.

@@ -45,7 +45,8 @@ impl<'a> Ledger<'a> {
 
     /// The entry with the final finding of an inquiry.
     pub(super) async fn conclusion(&self, id: &InquiryId) -> Result<Found> {
-        // Otherwise the search would read all entries of an inquiry that has run for years.
+        // Check this first, because otherwise the search would read all entries of an inquiry that has run
+        // for years.
         if self.conductor.finding(id).await?.is_none_or(|finding| finding.interim) {
             return Err(ExportError::NoFinding);
         }
@@ -68,7 +69,7 @@ impl<'a> Ledger<'a> {
         Err(ExportError::Removed)
     }
 
-    /// The last entry of a kind that an inquiry has before an index.
+    /// Returns an inquiry's last entry of this kind whose index is below `before`.
     async fn last(&self, id: &InquiryId, kind: &str, mut before: u64) -> Result<Option<Found>> {
         // A canonical entry has its kind after its body, and in this form. Searching for that is quicker than parsing.
         let mark = format!(r#""kind":"{kind}","time":"#);
@@ -95,7 +96,7 @@ impl<'a> Ledger<'a> {
         members.add(layout::proof(index), proof.to_string()).await
     }
 
-    /// Adds the entry of the submission, and those of these attempts as far as they are kept.
+    /// Adds the entry of the submission, and the entries of those `attempts` that are still stored.
     pub(super) async fn add_steps(
         &self,
         members: &mut Members,
@@ -121,7 +122,7 @@ impl<'a> Ledger<'a> {
         self.add_rounds(members, id, later).await
     }
 
-    /// Adds the entries before an index that may commit to readings since a time.
+    /// Adds the entries with an index below `before` that may commit to readings from the time `since` on.
     pub(super) async fn add_commitments(
         &self,
         members: &mut Members,
@@ -140,7 +141,8 @@ impl<'a> Ledger<'a> {
         Ok(())
     }
 
-    /// Many later rounds share an entry. The entries that it stands for prove it only while all of them are kept.
+    /// Adds the entries for later rounds. Many such rounds share one ledger entry, which summarizes an entry
+    /// for each round. The shared entry can be verified only while all of those entries are still stored.
     async fn add_rounds(
         &self,
         members: &mut Members,

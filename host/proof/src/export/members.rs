@@ -1,4 +1,4 @@
-//! Writes the members of a bundle on a thread that may block, and at last the signed list of them.
+//! Writes the members of a bundle on a blocking thread, and finally the signed list of members.
 
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -13,7 +13,7 @@ use crate::archive::Writer;
 use crate::layout;
 
 pub(super) struct Members {
-    /// `None` while a member is written, and after that has failed.
+    /// The writer. It is `None` while a member is being written, and after a write has failed.
     writer: Option<Writer<Box<dyn Write + Send>>>,
     paths: BTreeSet<String>,
     /// The text of the list.
@@ -21,7 +21,7 @@ pub(super) struct Members {
 }
 
 impl Members {
-    /// `time` is that of the finding, in nanoseconds since the Unix epoch.
+    /// `time` is that of the finding.
     pub(super) fn new(output: Box<dyn Write + Send>, time: Timestamp) -> Self {
         let writer = Writer::new(output, u64::try_from(time.as_secs()).unwrap_or(0));
         Self { writer: Some(writer), paths: BTreeSet::new(), contents: format!("{}\n", layout::HEADER) }

@@ -31,7 +31,7 @@ use crate::entries::{Said, time};
 use crate::layout::{self, Attempt};
 use crate::timestamp::{self, Authority};
 
-/// Which bundle is wanted, and for whom.
+/// The options of an export: which bundle to write, and what its reader may see.
 #[derive(Clone, Copy)]
 pub struct Wanted<'a> {
     /// Id of the inquiry.
@@ -42,7 +42,7 @@ pub struct Wanted<'a> {
     pub as_pdf: bool,
     /// Whether the reader may have whole files of the host. They may hold more than the inquiry read.
     pub with_host_files: bool,
-    /// Stamps the checkpoint.
+    /// The time-stamping authority that stamps the checkpoint, if any.
     pub authority: Option<&'a Authority<'a>>,
 }
 
@@ -68,7 +68,7 @@ pub fn export<'a>(
     })
 }
 
-/// Returns the first PDF report.
+/// Writes the bundle as a tar file. Returns the first PDF report, if there is one.
 async fn tar(
     conductor: &Conductor,
     wanted: Wanted<'_>,
@@ -103,7 +103,7 @@ async fn tar(
     for Edit { predecessor, .. } in export.finding(&closing, period).await? {
         inquiries.insert(predecessor.clone());
         ledger.add_steps(&mut export.members, &predecessor, BTreeSet::new()).await?;
-        // Retention may have removed it, and the verifier says so.
+        // Retention may have removed the plan. The verifier then reports that.
         if let Some(plan) = conductor.stored_plan(&predecessor).await? {
             export.members.add(layout::earlier_plan(&predecessor), plan).await?;
         }
@@ -133,7 +133,8 @@ struct Export<'a> {
 }
 
 impl Export<'_> {
-    /// Adds the finding and its artifacts, and for a period the readings that it was drawn from. Returns the edits in the period.
+    /// Adds the finding and its artifacts. For a period, also adds the readings that the finding was computed
+    /// from. Returns the manifest's edits during the period.
     async fn finding(&mut self, closing: &Found, period: Option<&Period>) -> Result<Vec<Edit>> {
         let mut edits = Vec::new();
         let (json, inline) = match period {
@@ -166,7 +167,7 @@ impl Export<'_> {
             self.members.add(layout::artifact(&artifact.name), bytes).await?;
         }
         for until in ends {
-            // Retention may have removed them, and the verifier says so.
+            // Retention may have removed the readings. The verifier then reports that.
             let Some(chunk) = self.conductor.period_readings(self.id, until).await? else { continue };
             let path = layout::readings(&chunk.digest());
             match chunk.inline() {
@@ -202,7 +203,8 @@ impl Export<'_> {
         Ok(())
     }
 
-    /// Adds the kept records with all that they name. A period leaves out those that began after it `closed`.
+    /// Adds the stored records and everything that they refer to. For a period, records that began after the
+    /// time `closed` are left out.
     async fn steps(&mut self, plan: &Plan, closed: Option<Timestamp>) -> Result<BTreeSet<Attempt>> {
         let mut attempts = BTreeSet::new();
         for step in 0..plan.steps.len() {

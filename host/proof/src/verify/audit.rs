@@ -1,4 +1,5 @@
-//! Hands out the members of a bundle, notes which of them something vouches for, and collects what was found.
+//! The state of a verification. It gives access to the members of a bundle, tracks which of them a check has
+//! used, and collects the results.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +11,7 @@ use serde::de::DeserializeOwned;
 use super::verification::{Difference, Outcome, Verification};
 use crate::archive::Bundle;
 
-/// The most differences that are listed. Later ones mostly follow from the first.
+/// The maximum number of differences that are listed. Later ones mostly follow from the first.
 const MAX_DIFFERENCES: usize = 20;
 
 /// An error is a difference after which nothing more can be checked.
@@ -45,9 +46,11 @@ impl Audit {
         String::from_utf8(self.member(path)?.into()).map_err(|_| Difference::new(path, "it is not text"))
     }
 
-    /// A member whose digest stands in the member `named_by`. If it has another, that is noted, and the checks go on.
+    /// Returns a member whose expected digest is stated in the member `named_by`. If the actual digest
+    /// differs, records a difference and lets the checks continue.
     pub(super) fn pinned(&mut self, path: &str, digest: &str, named_by: &str) -> Result<Bytes> {
-        // A path with the digest in it cannot be named with two, and such members may be large and named often.
+        // Hash a member only once if its path contains the digest. Such a path cannot be expected to have two
+        // digests, and such members may be large and referenced often.
         let is_checked = path.contains(digest) && digest.len() == 64 && self.used.contains(path);
         let bytes = self.member(path)?;
         if !is_checked && Hash::digest(&bytes).to_string() != digest {
@@ -69,10 +72,10 @@ impl Audit {
         }
     }
 
-    /// Notes why this machine can check nothing more.
+    /// Records the reason why this machine cannot continue the verification.
     pub(super) fn give_up(&mut self, why: String) {
         self.found.gaps.push(why);
-        // Nothing has asked for the other members yet, which is no fault of theirs.
+        // Mark all members as used, so that those that no check has reached are not reported as strays.
         self.used.extend(self.bundle.members.keys().cloned());
     }
 
@@ -109,7 +112,8 @@ pub(super) fn unreadable(path: &str, error: impl std::fmt::Display) -> Differenc
     Difference::new(path, format!("it cannot be read: {error}"))
 }
 
-/// Runs work that may take long. Its input is from a stranger, so a panic is a difference of `path` and not the end.
+/// Runs slow work on a blocking thread. The input is untrusted, so a panic is reported as a difference in
+/// `path` and does not end the program.
 pub(super) async fn compute<T: Send + 'static>(
     path: &str,
     work: impl FnOnce() -> T + Send + 'static,

@@ -1,4 +1,4 @@
-//! What the person who verifies brings along.
+//! The inputs that the verifying person supplies.
 
 use std::io::{self, Read as _};
 
@@ -13,14 +13,15 @@ pub struct Auditor<'a> {
     pub signer: Option<VerifierKey>,
     /// The names and the SHA-256 of files that should be reports of the finding.
     pub reports: Vec<(String, String)>,
-    /// Those of the authority that must have stamped the checkpoint.
+    /// The certificates of the time-stamping authority that must have stamped the checkpoint.
     pub certificates: Option<Certificates>,
     /// Whether the plugin with this SHA-256 may be compiled and run here.
     pub may_run: &'a (dyn Fn(&str) -> bool + Sync),
 }
 
 impl Auditor<'_> {
-    /// The SHA-256 of a report. A bundle of up to `limit` bytes that is attached to it does not count.
+    /// Returns the SHA-256 of a report. An attached bundle of up to `limit` bytes is excluded from the
+    /// digest.
     pub fn digest_of(file: &[u8], limit: u64) -> String {
         let bare = Attached::find(file).and_then(|mut attached| {
             io::copy(&mut attached.bundle.by_ref().take(limit), &mut io::sink()).ok()?;

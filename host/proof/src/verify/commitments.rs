@@ -1,4 +1,4 @@
-//! Compares the readings of a period with the digests that the ledger got while they came.
+//! Compares the readings of a period with the digests that the ledger recorded as the readings arrived.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -62,7 +62,7 @@ pub(super) async fn check(
     if unfounded > 0 {
         found.gaps.push(format!("No replay gave {unfounded} of the period's {readings}, and the ledger did not commit to them when they came."));
     }
-    // A batch may be recorded while the period closes, so this is no proof of a change.
+    // A missing batch does not prove tampering, because a batch may be recorded while the period closes.
     if let Some((_, member, _)) = promised.values().find(|(.., is_kept)| !is_kept) {
         found.gaps.push(format!("The finding was drawn without readings that {member} commits to, or with other values in their place."));
     }

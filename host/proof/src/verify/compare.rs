@@ -20,7 +20,7 @@ pub(super) fn first_difference(
     loop {
         let inner = match sides {
             (Some(Value::Object(one)), Some(Value::Object(other))) => {
-                // The verdict says most, so it comes first.
+                // Compare the verdict first, because it is the most informative field.
                 let names = ["verdict"].into_iter().chain(one.keys().chain(other.keys()).map(String::as_str));
                 names
                     .map(|name| (name.to_owned(), (one.get(name), other.get(name))))

@@ -1,4 +1,4 @@
-//! Says what was asked, and how the values came about.
+//! Describes the question of a bundle, and how its values were obtained.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
@@ -16,7 +16,8 @@ use inquisitor_report::{StepOutcome, Times};
 
 use super::verification::Verification;
 
-/// Adds the plugins and parameters of a plan, as far as they are new. `when` goes before each new setting.
+/// Adds the plugins and parameters of a plan that are not listed yet. Each new setting is prefixed with
+/// `when`.
 pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
     let plugins =
         BTreeSet::from_iter(found.plugins.drain(..).chain(plan.instruments.values().map(plugin_in_words)));
@@ -42,7 +43,8 @@ pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
     }
 }
 
-/// A line for each edit that changed something. It comes from the plans, and not from the signer's remarks.
+/// Returns a line for each edit that changed something. The lines are derived from the plans, and not from
+/// the signer's remarks.
 pub(super) fn edits(replaced: &[Replaced], newest: &Plan) -> Vec<String> {
     let lines = replaced.iter().zip(1..).filter_map(|(Replaced { plan, until }, number)| {
         let next = replaced.get(number).map_or(newest, |next| &next.plan);
@@ -52,7 +54,7 @@ pub(super) fn edits(replaced: &[Replaced], newest: &Plan) -> Vec<String> {
     lines.collect()
 }
 
-/// The question, the readings and the changes. This may take as long as drawing the finding.
+/// Describes the question, the readings and the changes. This may take as long as computing the finding.
 pub(super) fn values(
     Redrawn { finding, plan, edits, observed, .. }: &Redrawn,
     steps: &[StepOutcome],

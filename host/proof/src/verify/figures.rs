@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// The fields of a finding that explain its figures to people. Any release may word them otherwise.
+/// The fields of a finding that explain its figures to people. Any release may word them differently.
 const WORDING: [&str; 14] = [
     "advice",
     "conclusion",

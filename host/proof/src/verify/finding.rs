@@ -1,4 +1,4 @@
-//! Draws the finding again, and compares it with the recorded one.
+//! Recomputes the finding, and compares it with the recorded one.
 
 use inquisitor_engine::redraw::{self, RedrawError, RoundsBasis};
 use inquisitor_findings::finding::{Decision, Finding, RULES, SAME_FIGURES_SINCE, Verdict};
@@ -17,7 +17,8 @@ use super::steps::Steps;
 use super::{describe, period, rounds};
 use crate::layout::{self, FINDING};
 
-/// The recorded finding. It stays JSON, because other rules may give it other fields.
+/// The recorded finding. It is kept as JSON, because another version of the rules may give it different
+/// fields.
 pub(super) struct Recorded {
     figures: Value,
     pub(super) head: Head,
@@ -25,7 +26,7 @@ pub(super) struct Recorded {
     basis: Option<bytes::Bytes>,
 }
 
-/// The fields that a finding has under all rules.
+/// The fields that a finding has in every version of the rules.
 #[derive(Deserialize)]
 pub(super) struct Head {
     pub(super) verdict: Verdict,
@@ -51,7 +52,7 @@ impl Recorded {
         self.head.rules.is_some_and(|rules| (SAME_FIGURES_SINCE..=RULES).contains(&rules))
     }
 
-    /// Says under which rules the finding was drawn.
+    /// Returns a sentence that compares the finding's version of the rules with this program's.
     pub(super) fn other_rules(&self) -> String {
         let theirs = self.head.rules.map_or_else(
             || "rules without a version".to_owned(),

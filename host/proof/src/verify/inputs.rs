@@ -1,4 +1,4 @@
-//! Names each source, and says whether its rows were derived again.
+//! Lists each source, and reports whether its rows were derived again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,12 +8,12 @@ use inquisitor_manifest::spec::Substrate;
 
 use super::verification::Verification;
 
-/// What became of the files of all attempts.
+/// Which files of all attempts the replays have parsed, and which they have not.
 #[derive(Default)]
 pub(super) struct Files {
     /// The path and the SHA-256 of each file from which a replay has read.
     pub(super) parsed: BTreeSet<(String, String)>,
-    /// The paths of the files behind any other readings.
+    /// The paths of the files whose readings were not reproduced by parsing them.
     pub(super) unparsed: BTreeSet<String>,
 }
 
@@ -61,7 +61,8 @@ pub(super) fn tell(found: &mut Verification, plan: &Plan, Files { mut parsed, un
             counted(parsed.len(), "file")
         ));
     }
-    // The plan has the digest of such a file, which would seem to vouch for the rows.
+    // Report unparsed files that came with the submission. The plan has their digests, which could otherwise
+    // seem to vouch for the rows.
     found.gaps.extend(plan.sent_files().into_keys().filter(|path| unparsed.contains(path)).map(|path| {
         format!("That the rows are those of {path}. A bundle lacks a file that may hold a secret, and a step without a recording reads none.")
     }));

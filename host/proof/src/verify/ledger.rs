@@ -12,18 +12,18 @@ use super::verification::Difference;
 use crate::entries::{Committed, Concluded, Recorded, Said, Submitted, parse_time, time};
 use crate::layout::{self, Attempt, CHECKPOINT};
 
-/// What an entry says, and the member that it is in.
+/// The content of a ledger entry, and the path of the member that contains it.
 pub(super) struct Stated<T> {
     pub(super) said: T,
     pub(super) member: String,
 }
 
-/// What the ledger says about a finding.
+/// The ledger entries about one finding.
 pub(super) struct Entries {
     /// The inquiry whose plan the finding has.
     pub(super) inquiry: InquiryId,
     pub(super) submitted: Stated<Submitted>,
-    /// When that was, in nanoseconds since the Unix epoch.
+    /// The time of the submission.
     pub(super) began: Timestamp,
     /// The submissions of its predecessors with their times, newest first.
     pub(super) earlier: Vec<(Timestamp, InquiryId, Stated<Submitted>)>,
@@ -33,7 +33,7 @@ pub(super) struct Entries {
     /// The name, the digest of the readings and the span, if the finding is that of a period.
     pub(super) period: Option<(String, String, Range<Timestamp>)>,
     pub(super) attempts: BTreeMap<Attempt, Stated<Recorded>>,
-    /// By the inquiry and the number of the batch, each with the time of its entry.
+    /// The commitments to readings, by inquiry and batch number. Each has the time of its entry.
     pub(super) committed: BTreeMap<(String, u64), Stated<(Timestamp, Committed)>>,
 }
 
@@ -111,7 +111,7 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
     })
 }
 
-/// The entry at an index, and the records of rounds that it stands for.
+/// Verifies the entry at an index. Returns it together with the per-round entries that it summarizes.
 fn proved(audit: &mut Audit, signed: &SignedCheckpoint, index: u64) -> Result<Vec<Stated<(Entry, Said)>>> {
     let (path, proof_path) = (layout::entry(index), layout::proof(index));
     let bytes = audit.member(&path)?;

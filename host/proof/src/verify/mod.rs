@@ -1,7 +1,8 @@
 //! Verifies a bundle. Everything in it is untrusted.
 //!
-//! The checks go on after a difference as far as they can. Somebody who changes a reading and all digests above it breaks only the
-//! signature, which says little. The replay then names the reading.
+//! After a difference, the checks continue as far as they can. If somebody changes a reading and all digests
+//! above it, only the signature breaks, which does not show what was changed. The replay then identifies the
+//! reading.
 
 mod audit;
 mod auditor;
@@ -32,7 +33,7 @@ pub use self::verification::{Difference, Outcome, Subject, Verification};
 use crate::archive::{Bundle, Carrier};
 use crate::layout::PLAN;
 
-/// Checks the signatures and proofs of a bundle, replays its steps, and draws its finding again.
+/// Checks the signatures and proofs of a bundle, replays its steps, and recomputes its finding.
 pub fn verify<'a>(
     bundle: Bundle,
     auditor: &'a Auditor<'a>,

@@ -1,4 +1,4 @@
-//! Draws the finding of a period from its stored readings.
+//! Recomputes the finding of a period from its stored readings.
 
 use std::ops::Range;
 
@@ -19,7 +19,7 @@ use super::steps::Steps;
 use super::{commitments, describe};
 use crate::layout::{self, FINDING};
 
-/// The inner error says why there is no finding.
+/// Recomputes the finding. The inner error gives the reason why that is not possible.
 pub(super) async fn draw(
     audit: &mut Audit,
     entries: &Entries,

@@ -20,16 +20,17 @@ use super::verification::Difference;
 use crate::entries::Submitted;
 use crate::layout::{self, MANIFEST, PLAN};
 
-/// What was asked, and of which instruments.
+/// The plan of a bundle, with its plugins.
 pub(super) struct Question {
     pub(super) plan: Plan,
     /// By digest.
     pub(super) plugins: BTreeMap<Digest, Plugin>,
-    /// Where the plan first differs from the one that this program makes of the manifest.
+    /// The first difference between the plan and the one that this program compiles from the manifest.
     pub(super) mismatch: Option<String>,
 }
 
-/// `None` if this machine cannot load one of the plugins.
+/// Loads the plan and its plugins, and compares the plan with the manifest. Returns `None` if this machine
+/// cannot load one of the plugins.
 pub(super) async fn check(
     audit: &mut Audit,
     auditor: &Auditor<'_>,
@@ -53,7 +54,7 @@ pub(super) async fn check(
         if !plugins.contains_key(digest) {
             let path = layout::plugin(digest);
             let component = audit.pinned(&path, digest, PLAN)?;
-            // A changed component is not worth the minutes that compiling it may take.
+            // Do not compile a component that was changed, because compiling may take minutes.
             if audit.found.differences.iter().any(|difference| difference.member == path) {
                 return Err(Difference::new(path, "it was changed"));
             }

@@ -29,14 +29,16 @@ const CONVERSION: Duration = Duration::from_secs(600);
 pub(super) enum Shown {
     /// The step calls no instrument.
     NoCall,
-    /// The host ended the attempt or never began its call. It has no readings, and a replay could not show why.
+    /// The host ended the attempt or never began its call. The attempt has no readings, and a replay could
+    /// not show why.
     EndedByHost,
-    /// With the path and the SHA-256 of each file that gave its rows.
+    /// The replay agrees with the record. Holds the path and the SHA-256 of each file that the rows came
+    /// from.
     Agrees(Vec<(String, String)>),
     /// The reason why it cannot be replayed, as a clause.
     NotReplayed(String),
     Differs(String),
-    /// The files give other rows than the instrument read. Other rules may explain that.
+    /// The files give different rows than the instrument read. Another version of the rules may explain that.
     OtherRows(String),
 }
 
@@ -48,7 +50,8 @@ pub(super) struct Attempted<'a> {
     pub(super) readings: Option<&'a Observation>,
 }
 
-/// `open` has the session that the attempt before has left open, and then the one that this attempt leaves.
+/// Replays an attempt. On entry, `open` has the session that the previous attempt left open. On return, it
+/// has the session that this attempt leaves open.
 pub(super) async fn replay(
     audit: &mut Audit,
     inquiry: &InquiryId,
@@ -146,7 +149,8 @@ pub(super) async fn replay(
     })
 }
 
-/// The path and the SHA-256 of each file of a source; `None` unless the bundle has all that parsing them needs.
+/// Returns the path and the SHA-256 of each file of a source. Returns `None` unless the bundle has everything
+/// that is needed to parse them.
 fn inputs(audit: &Audit, source: &Substrate, kept: &[KeptFile]) -> Option<Vec<(String, String)>> {
     let found = source.files().into_iter().map(|file| {
         let of_host = || kept.iter().find(|kept| kept.path == file.path).map(|kept| kept.sha256.clone());
@@ -173,7 +177,7 @@ async fn rows(
 
 fn difference(attempted: &Attempted<'_>, replayed: &Replayed) -> Option<String> {
     match (attempted.readings, &replayed.result) {
-        // The words of a failure may come from the host, so they are not compared.
+        // The messages of failures are not compared, because they may come from the host.
         (None, Err(_)) => None,
         (None, Ok(_)) => Some("the record says that it failed, and the replay succeeds".to_owned()),
         (Some(_), Err(failure)) => Some(match &replayed.divergence {

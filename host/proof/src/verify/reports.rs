@@ -1,4 +1,4 @@
-//! Ties the reports in the bundle, and those in the auditor's hand, to the ledger.
+//! Checks the reports in the bundle, and those that the auditor supplied, against the ledger.
 
 use inquisitor_journal::BASIS;
 

@@ -1,4 +1,4 @@
-//! Checks the record of every attempt against the ledger, and has it replayed.
+//! Checks the record of every attempt against the ledger, and replays the attempt.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,23 +19,23 @@ use super::replay::{Attempted, Shown, replay};
 use super::verification::Difference;
 use crate::layout::{self, Attempt};
 
-/// The records that a finding is drawn from.
+/// The records that a finding is computed from.
 #[derive(Default)]
 pub(super) struct Steps {
     pub(super) finals: FinalRecords,
-    /// Those among them whose replay agrees.
+    /// The step and round of each record whose replay agrees.
     pub(super) replayed: BTreeSet<(usize, u32)>,
     /// How the last round of each step read its files, by the position of the step.
     pub(super) outcomes: BTreeMap<usize, StepOutcome>,
 }
 
-/// How many attempts came to what.
+/// The number of attempts for each outcome.
 #[derive(Default)]
 struct Tally {
     agreed: u64,
     ended_by_host: u64,
     without_entry: u64,
-    /// By the reason: the first such attempt, and how many there are.
+    /// For each reason, the first attempt that was not replayed and the number of such attempts.
     not_replayed: BTreeMap<String, (String, u64)>,
 }
 
@@ -47,7 +47,8 @@ pub(super) async fn check(
     has_same_rules: bool,
 ) -> Result<Steps> {
     let attempts: BTreeSet<Attempt> = audit.members().filter_map(|(path, _)| Attempt::at(path)).collect();
-    // The ledger keeps a first round for ever, and the export has its entry only together with its record.
+    // Every entry of a first round must have its record. The ledger keeps such an entry for ever, and an
+    // export includes it only together with the record.
     if let Some(missing) = entries.attempts.keys().find(|one| one.round == 0 && !attempts.contains(one)) {
         audit.differs(&missing.path(), "it is missing");
     }
@@ -101,7 +102,7 @@ pub(super) async fn check(
                 tally
                     .skip("this program reads its files by other rules".to_owned(), format!("{name}: {why}"));
             }
-            // A period accounts for each of its readings instead.
+            // For a period, each reading is checked against the commitments instead.
             Shown::NotReplayed(_) if entries.period.is_some() => {}
             Shown::NotReplayed(why) => tally.skip(why, name),
             Shown::Differs(why) | Shown::OtherRows(why) => audit.differs(&path, format!("{name}: {why}")),

@@ -18,7 +18,7 @@ pub enum Outcome {
     Differs,
 }
 
-/// What a bundle says it is about.
+/// The inquiry and finding that a bundle claims to be about.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Subject {
     /// Id of the inquiry.
@@ -29,15 +29,16 @@ pub struct Subject {
     pub period: Option<String>,
     /// The verdict of the finding.
     pub verdict: Verdict,
-    /// The verdict that this program draws, if it could.
+    /// The verdict that this program computes, if it could compute one.
     pub verdict_now: Option<Verdict>,
-    /// The first reason for the verdict, in this program's words if it drew the finding.
+    /// The first reason for the verdict. It is in this program's words if this program recomputed the
+    /// finding.
     pub reason: Option<String>,
     /// When the ledger recorded the finding (RFC 3339).
     pub recorded: String,
 }
 
-/// A member that is not as it should be.
+/// A member of the bundle that failed a check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Difference {
     /// Its path in the bundle.
@@ -52,18 +53,18 @@ impl Difference {
     }
 }
 
-/// What was proved and what was not. All texts may hold words of the bundle.
+/// What was proved and what was not. Any of the texts may contain untrusted text from the bundle.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct Verification {
     /// The result in a word.
     pub outcome: Outcome,
-    /// `None` if the bundle is too damaged to tell.
+    /// The subject of the bundle, or `None` if the bundle is too damaged to tell.
     pub subject: Option<Subject>,
     /// The verifier key that the bundle names as its signer.
     pub signer: Option<String>,
-    /// Whether that is the key that the auditor gave.
+    /// Whether `signer` is the key that the auditor gave.
     pub is_signer_given: bool,
-    /// The limits, and all that relaxes them.
+    /// The limits, and everything that relaxes them.
     pub question: Vec<String>,
     /// Each source, and each file with its digest.
     pub inputs: Vec<String>,
@@ -73,7 +74,7 @@ pub struct Verification {
     pub settings: Vec<String>,
     /// The extremes that each instrument gave.
     pub readings: Vec<String>,
-    /// All that changed a value, made one or left one out; `None` if the finding was not drawn again.
+    /// Everything that changed, created or omitted a value. `None` if the finding was not recomputed.
     pub changes: Option<Vec<String>>,
     /// Each report with its digest.
     pub reports: Vec<String>,
@@ -83,7 +84,7 @@ pub struct Verification {
     pub gaps: Vec<String>,
     /// What was proved. Empty if something differs.
     pub proved: Vec<String>,
-    /// What this bundle cannot prove, although it is whole.
+    /// The claims that this bundle cannot prove, even though it is intact.
     pub not_proved: Vec<String>,
 }
 
@@ -109,7 +110,7 @@ impl Verification {
         }
     }
 
-    /// What the bundle is about, each kind of fact under its name.
+    /// Returns the facts about the bundle, grouped under a label for each kind of fact.
     pub fn facts(&self) -> Vec<(&'static str, Vec<String>)> {
         let of = |line: fn(&Subject) -> Option<String>| Vec::from_iter(self.subject.as_ref().and_then(line));
         let claims = if self.outcome == Outcome::Agrees { "" } else { "claims " };

@@ -11,7 +11,7 @@ use super::plugins::parameters_in_words;
 use super::runs::{Extremes, runs};
 use crate::{StepOutcome, Times, files};
 
-/// The parameters of a source that keep rows or cells from an instrument.
+/// The parameters of a source that hide rows or cells from an instrument.
 const SELECTING: [&str; 5] = ["null_values", "skip_rows", "unit_rows", "comment", "query"];
 
 pub(super) fn selected(plan: &Plan) -> Vec<(String, String)> {

@@ -1,4 +1,5 @@
-//! Everything that changed a value, made one, or left one out. The first page of a report and `inquisitor verify` both show this list.
+//! Lists everything that changed, created or omitted a value. The first page of a report and
+//! `inquisitor verify` both show this list.
 
 mod left_out;
 mod plugins;
@@ -42,7 +43,8 @@ pub fn changes(
     )
 }
 
-/// The statements about a plan, and those that were true of its instruments only before an edit.
+/// Returns the statements about a plan, plus the statements about its instruments that were true only before
+/// an edit.
 fn in_all_revisions(
     plan: &Plan,
     edits: &Edits,

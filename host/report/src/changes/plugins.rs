@@ -1,4 +1,5 @@
-//! Tells the plugins of releases from all others, whose parameters are all that is known of what they do.
+//! Distinguishes the plugins that shipped in a release from all others. For the others, only the parameters
+//! reveal anything about what they do.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,8 @@ use super::runs::runs;
 use super::values::declares;
 
 const RELEASED: &str = include_str!("../../../../plugins/released.txt");
-/// The parameters by which built-in plugins change values, each with the value that changes nothing. Early ones do not declare them.
+/// The parameters with which built-in plugins change values, each with its neutral value. Early versions of
+/// those plugins do not declare such changes.
 const CHANGING: [(&str, f64); 5] =
     [("gain", 1.0), ("scale", 1.0), ("offset", 0.0), ("noise", 0.0), ("precision", 0.0)];
 
@@ -21,7 +23,7 @@ pub fn release_of(digest: &str) -> Option<&'static str> {
     RELEASED.lines().skip(1).find(|line| line.split(' ').next() == Some(digest))?.rsplit(' ').next()
 }
 
-/// Its name, its origin and its digest.
+/// Describes a plugin by its name, its origin and its digest.
 pub fn plugin_in_words(
     PlannedInstrument { plugin, version, digest, signer, .. }: &PlannedInstrument,
 ) -> String {
@@ -31,7 +33,7 @@ pub fn plugin_in_words(
     format!("{plugin} {version}, {origin}, SHA-256 {digest}{signed}")
 }
 
-/// Such as `gain 2, where {room "a"}`; `None` if there are none.
+/// Describes parameters, such as `gain 2, where {room "a"}`. Returns `None` if there are none.
 pub fn parameters_in_words<'a>(given: impl IntoIterator<Item = (&'a String, &'a Value)>) -> Option<String> {
     let each = given.into_iter().map(|(name, value)| match value {
         Value::String(text) if name == "script" => {

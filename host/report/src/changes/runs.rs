@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use inquisitor_findings::format;
 use inquisitor_findings::reading::{Observed, Value, is_overload};
 
-/// More digits would only show the rounding of the arithmetic.
+/// The number of significant digits shown. More would only show rounding errors.
 const DIGITS: u8 = 8;
 
 /// A series, or a single reading.
@@ -14,7 +14,7 @@ pub(super) struct Run<'a> {
     /// The instrument, the quantity and the unit.
     pub(super) of: [&'a str; 3],
     pub(super) attributes: &'a BTreeMap<String, Value>,
-    /// Empty for a reading that is no number.
+    /// The numeric values. Empty for a reading that is not a number.
     pub(super) values: Cow<'a, [f64]>,
 }
 

@@ -15,7 +15,8 @@ use super::runs::{Extremes, runs};
 use crate::Times;
 use crate::wording::Scale;
 
-/// A further quantity of a judged instrument, such as its battery, is not listed.
+/// Lists the readings that a requirement was not applied to. An additional quantity of a judged instrument,
+/// such as its battery level, is not listed.
 pub(super) fn readings(
     plan: &Plan,
     stints: &Stints,
@@ -77,13 +78,15 @@ pub(super) fn readings(
     lines
 }
 
-/// When each requirement holds, by its id in the manifest. Edits divide a requirement into several periods.
+/// The periods in which each requirement applies, by the requirement's id in the manifest. Edits divide a
+/// requirement into several periods.
 type Periods<'p> = BTreeMap<&'p str, Vec<RangeInclusive<Timestamp>>>;
 
-/// Where a reading lies. The readings of one place share a line.
+/// The position of a reading relative to the periods of the requirements. Readings with the same position
+/// share one line of the list.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Place<'p> {
-    /// In no period, after this many have ended.
+    /// Outside the periods of all requirements. `ended` counts the periods that ended before the reading.
     OutsideAll { ended: usize },
     /// Outside the periods of one requirement. The requirements that hold there may have wider limits.
     Outside { requirement: &'p str, ended: usize },
@@ -91,7 +94,7 @@ enum Place<'p> {
     Unlimited,
 }
 
-/// Empty if every requirement holds at this time.
+/// Returns the positions of a reading at `time`. The list is empty if every requirement applies at that time.
 fn places<'p>(periods: &Periods<'p>, time: Timestamp) -> Vec<Place<'p>> {
     let missed = periods.iter().filter(|(_, own)| !own.iter().any(|period| period.contains(&time)));
     let missed = missed.map(|(id, own)| (*id, own.iter().filter(|period| *period.end() < time).count()));
@@ -104,7 +107,8 @@ fn places<'p>(periods: &Periods<'p>, time: Timestamp) -> Vec<Place<'p>> {
     }
 }
 
-/// When limits hold for a quantity of an instrument. One without limits of its own may go into a formula that has some.
+/// Returns the periods in which limits apply to a quantity of an instrument. A quantity without limits of its
+/// own may be an input to a formula that has limits.
 fn judged_times<'p>(plan: &'p Plan, stints: &Stints, id: &str, limited: Option<&str>) -> Periods<'p> {
     let holds = |asked: &&Requirement| {
         limited.map_or_else(

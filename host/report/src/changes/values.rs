@@ -13,7 +13,8 @@ use super::runs::{Extremes, Run, extremes, runs};
 
 /// The attributes that declare a change. `docs/reference/contract.md` describes them.
 const DECLARING: [&str; 4] = ["simulated", "inquisitor:gain", "inquisitor:offset", "inquisitor:changed"];
-/// A plugin may declare another offset for each reading. The extremes still cover them all.
+/// The maximum number of distinct changes listed for a quantity, because a plugin may declare a different
+/// offset for each reading. The extremes still cover all of them.
 const MAX_WAYS: usize = 4;
 
 pub(super) fn generated(plan: &Plan) -> Vec<(String, String)> {
@@ -37,7 +38,7 @@ struct Declared {
     ways: Vec<String>,
     raw: Extremes,
     changed: Extremes,
-    /// A change other than a gain and an offset cannot be undone.
+    /// Whether there is a change other than a gain or an offset. Such a change cannot be undone.
     is_rough: bool,
 }
 
@@ -105,7 +106,8 @@ pub(super) fn calibrated(plan: &Plan, numbers: &Numbers<'_>) -> Vec<(String, Str
     raw.into_iter().filter_map(line).collect()
 }
 
-/// `None` if it states only uncertainties.
+/// Describes the correction that a calibration applies. Returns `None` if the calibration states only
+/// uncertainties.
 fn correction(Calibration { points, offset, unit, .. }: &Calibration, shown: &str) -> Option<String> {
     let at_points = points.iter().map(|point| point.correction).chain(points.is_empty().then_some(0.0));
     let (mut all, mut corrects) = (Extremes::default(), false);

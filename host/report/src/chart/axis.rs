@@ -18,7 +18,7 @@ pub(super) struct Axis {
 
 /// Longer labels are written with an exponent.
 const MAX_LABEL: usize = 9;
-/// Labels on an axis of time.
+/// The maximum number of labels on a time axis.
 const MAX_MOMENTS: i64 = 12;
 
 /// A labelled position.
@@ -86,7 +86,7 @@ impl Axis {
     }
 }
 
-/// An axis from one moment to another, in nanoseconds since the Unix epoch.
+/// An axis from one moment to another.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct TimeAxis {
     pub(super) first: Timestamp,
@@ -95,7 +95,8 @@ pub(super) struct TimeAxis {
     seconds: Axis,
 }
 
-/// Distances of labelled moments: the unit, about how many seconds it lasts, and how many of it.
+/// The possible distances between time labels. Each entry has a unit, its approximate length in seconds, and
+/// the allowed multiples of it.
 const STEPS: [(Unit, i64, &[i64]); 6] = [
     (Unit::Second, 1, &[1, 2, 5, 10, 15, 30]),
     (Unit::Minute, 60, &[1, 2, 5, 10, 15, 30]),
@@ -114,7 +115,8 @@ impl TimeAxis {
         self.seconds.at(seconds(self.first, time))
     }
 
-    /// Round moments of the local clock. The larger part of a date is written where it changes.
+    /// Returns ticks at round times of the local clock. The larger part of the date is shown only where it
+    /// changes.
     pub(super) fn ticks(&self, times: &Times) -> Vec<Tick> {
         let (start, length) = (times.zoned(self.first), seconds(self.first, self.last));
         if length == 0.0 {
@@ -157,7 +159,7 @@ impl TimeAxis {
     }
 }
 
-/// The last multiple of `count` units at or before `start`, and `position` such steps later.
+/// Rounds `start` down to a multiple of `count` units, and then adds `position` such steps.
 fn round_moment(start: DateTime, unit: Unit, count: i64, position: i64) -> Option<DateTime> {
     let midnight = start.date().to_datetime(Time::midnight());
     let steps = |passed: i64| (passed / count + position) * count;

@@ -20,16 +20,18 @@ use crate::wording::Scale;
 #[derive(Debug)]
 pub(super) struct Selection<'a, 'n> {
     pub(super) quantity: String,
-    /// That of the limits, or else of the estimate, or else of the first reading.
+    /// The unit of the chart. It is that of the limits, or else of the estimate, or else of the first
+    /// reading.
     pub(super) unit: String,
     pub(super) requirements: Vec<&'a RequirementFinding>,
     pub(super) estimate: Option<&'a Estimate>,
-    /// `None` for all.
+    /// The instruments to show, or `None` for all.
     instruments: Option<Vec<&'a str>>,
     pub(super) period: RangeInclusive<Timestamp>,
     /// Whether the readings outside of `period` are drawn too.
     pub(super) shows_outside: bool,
-    /// Whether the readings are drawn by their number, although no requirement says that they have no times.
+    /// Whether the readings are plotted by their index, even though no requirement marks them as having no
+    /// times.
     is_numbered: bool,
     finding: &'a Finding,
     numbers: &'a Numbers<'n>,
@@ -115,12 +117,13 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         }
     }
 
-    /// Whether the readings have times. If not, they are drawn by their number.
+    /// Returns whether the readings have times. If not, they are plotted by their index.
     pub(super) fn has_times(&self) -> bool {
         !self.is_numbered && self.requirements.iter().all(|asked| has_times(asked))
     }
 
-    /// Numbers the readings if each instrument gave all of its readings at one moment. Rows without times get that of their step.
+    /// Plots the readings by index if each instrument gave all of its readings at one moment. This happens
+    /// because rows without times get the time of their step.
     pub(super) fn numbered_if_simultaneous(self) -> Self {
         let (mut moments, mut readings) = (HashMap::new(), 0);
         let is_simultaneous = self.readings().all(|one| {
@@ -130,7 +133,8 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         Self { is_numbered: is_simultaneous && readings > moments.len(), ..self }
     }
 
-    /// The estimate, unless each of several places is asked about. A common course then says nothing.
+    /// Returns the estimate, unless the requirements apply to several separate subjects. A common curve is
+    /// meaningless in that case.
     pub(super) fn common_estimate(&self) -> Option<&'a Estimate> {
         let mut subjects = self.requirements.iter().flat_map(|asked| &asked.subjects).map(|one| &one.subject);
         let first = subjects.next();
@@ -143,7 +147,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         !is_instrument || self.instruments.as_ref().is_none_or(|all| all.contains(&subject))
     }
 
-    /// The time from which a running inquiry still has its readings, if it has dropped older ones.
+    /// Returns the time since which a running inquiry still has its readings, if it has dropped older ones.
     pub(super) fn kept_since(&self) -> Option<Timestamp> {
         let own = self.finding.estimates.iter().find(|estimate| estimate.quantity == self.quantity);
         // A derived quantity has no estimate.
@@ -163,7 +167,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
     pub(super) fn readings(&self) -> impl Iterator<Item = Number<'n>> {
         let own = self.numbers.quantities().find(|(name, _)| *name == self.quantity);
         let convert = self.converter(own.map_or(&self.unit, |(_, unit)| unit));
-        // The readings of an instrument come together, so its name is looked up once.
+        // The readings of an instrument are consecutive, so its name is looked up only once.
         let mut last = None;
         let is_wanted = move |number: &Number<'n>| {
             if last.is_none_or(|(name, _)| name != number.instrument) {
@@ -177,7 +181,8 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         selected.map(move |number| Number { value: convert(number.value), ..number })
     }
 
-    /// Reads the records in one pass. A derived quantity has no readings, so its course comes from the finding.
+    /// Reads the records in one pass. A derived quantity has no readings, so its curve comes from the
+    /// finding.
     pub(super) fn records(&self) -> Records<'a> {
         let (mut series, mut incomparable) = (Vec::<Series<'a>>::new(), 0);
         let (has_times, mut current) = (self.has_times(), 0);
@@ -241,7 +246,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             asked.and_then(|asked| asked.records.iter().find(|record| record.instrument == series.name));
         let subject =
             asked.and_then(|asked| asked.subjects.iter().find(|subject| subject.subject == series.name));
-        // The course of a derived quantity is reduced already, so only the finding knows its gaps.
+        // The curve of a derived quantity is already downsampled, so only the finding knows its gaps.
         let is_derived = subject.is_some_and(|subject| !subject.course.is_empty());
         let max_gap = if is_derived { Some(TimeSpan::MAX) } else { own.and_then(|record| record.max_gap) };
         let gaps = subject.map_or(&[][..], |subject| &subject.gaps);
@@ -250,8 +255,9 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         series.usable.parts(max_gap).flat_map(move |part| part.chunk_by(is_seen))
     }
 
-    /// Gives each record a colour, in the manifest's order. If there are too few colours, only the records that need attention
-    /// get one, and these come first: those with an extreme of all, those that do not conform, and those that differ.
+    /// Gives each record a colour, in the manifest's order. If there are too few colours, only the records
+    /// that need attention get one, and they are sorted first. Those are the records that have the overall
+    /// minimum or maximum, that do not conform, or that disagree with the others.
     fn order(&self, series: &mut [Series<'a>]) {
         let mut decided: HashMap<&str, Decision> = HashMap::new();
         for subject in self.requirements.iter().flat_map(|asked| &asked.subjects) {

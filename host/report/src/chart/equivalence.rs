@@ -12,9 +12,9 @@ use crate::text;
 use crate::wording::difference_unit;
 use crate::wording::figures::EQUIVALENCE;
 
-/// Instruments in one chart; the reports list them all.
+/// The maximum number of instruments in one chart. The reports list all of them.
 const MAX_INSTRUMENTS: usize = 40;
-/// Width of a name that is written at a slant.
+/// The maximum width of a name that is written at a slant.
 const MAX_NAME: f64 = 70.0;
 const BAR: Pen = Pen::new(Ink::Text, 1.1);
 

@@ -1,4 +1,4 @@
-//! What charts share: the title, the axes and the legend.
+//! The parts that all charts share: the title, the axes and the legend.
 
 use inquisitor_findings::finding::Decision;
 use inquisitor_findings::format;
@@ -11,7 +11,7 @@ use crate::drawing::{Anchor, Drawing, Ink, Pen, Point, Style};
 const WIDTH: f64 = 720.0;
 const PLOT_HEIGHT: f64 = 250.0;
 const LEGEND_LINE: f64 = 17.0;
-/// Width of a name in the legend. The tables of a report have it in full.
+/// The maximum width of a name in the legend. The tables of a report show the full name.
 const MAX_NAME: f64 = 220.0;
 
 const TITLE: Style = Style::new(13.0, Ink::Text).bold();
@@ -65,7 +65,7 @@ impl Frame {
         Self { drawing, left, right, top, bottom, y, legend: Vec::new() }
     }
 
-    /// Draws the horizontal axis. Its name stands below it at the right, where no tick has a second line.
+    /// Draws the horizontal axis. Its name is placed below it at the right, where no tick gets a second line.
     pub(super) fn x_axis(&mut self, ticks: &[Tick], name: &str) {
         let Self { left, right, bottom, .. } = *self;
         let marks = ticks.iter().map(|tick| vec![(tick.at, bottom), (tick.at, bottom + 4.0)]);
@@ -94,7 +94,7 @@ impl Frame {
         }
     }
 
-    /// Adds the instruments to the legend, and what is not drawn of them.
+    /// Adds the instruments to the legend, with notes on the instruments and readings that are not drawn.
     pub(super) fn explain_records(&mut self, records: &Records<'_>, unit: &str, key: impl Fn(Ink) -> Key) {
         let (quiet, colored): (Vec<_>, Vec<_>) = records.series.iter().partition(|one| one.ink == Ink::Quiet);
         for one in colored {
@@ -153,7 +153,7 @@ fn symbol(drawing: &mut Drawing, key: Key, (x, y): Point) {
     }
 }
 
-/// `temperature in °C`.
+/// Returns a label such as `temperature in °C`.
 pub(super) fn with_unit(quantity: &str, unit: &str) -> String {
     let unit = format::unit(unit);
     if unit.is_empty() { quantity.to_owned() } else { format!("{quantity} in {unit}") }

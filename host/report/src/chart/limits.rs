@@ -1,4 +1,4 @@
-//! What a requirement adds to a chart over time: limits, guard bands, excursions, unseen time and the extremes.
+//! Draws a requirement onto a chart over time: its limits, guard bands, excursions, gaps and extremes.
 
 use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding, SubjectFinding};
 use inquisitor_values::Timestamp;
@@ -9,9 +9,9 @@ use super::frame::{Frame, Key, LABEL};
 use crate::drawing::{Anchor, Ink, Pen, Point, rectangle};
 use crate::wording::Scale;
 
-/// Width of the shortest excursion or gap, so that it stays visible.
+/// The minimum drawn width of an excursion or gap, so that it stays visible.
 const MIN_WIDTH: f64 = 1.5;
-/// Opacity of the time of an excursion, and of the area between a line and the limit.
+/// The opacity of the shading over an excursion's time, and of the area between a line and the limit.
 const SHADE: f64 = 0.12;
 const DEEP_SHADE: f64 = 0.3;
 const GUARD_SHADE: f64 = 0.13;
@@ -24,7 +24,7 @@ pub(super) struct Limits<'a> {
     pub(super) asked: &'a RequirementFinding,
     scale: Scale,
     convert: Box<dyn Fn(f64) -> f64>,
-    /// Without those of instruments that the chart was not asked for.
+    /// The subjects of the requirement, except instruments that the chart does not show.
     subjects: Vec<&'a SubjectFinding>,
 }
 
@@ -36,7 +36,7 @@ pub(super) struct Level {
 }
 
 impl<'a> Limits<'a> {
-    /// The requirements of the selection for which anything was seen.
+    /// Returns the selection's requirements that have at least one judged value.
     pub(super) fn all(selection: &Selection<'a, '_>) -> Vec<Self> {
         let is_seen = |asked: &&&RequirementFinding| asked.subjects.iter().any(|one| one.least.is_some());
         selection.requirements.iter().filter(is_seen).map(|asked| Self::of(asked, selection)).collect()
@@ -79,7 +79,7 @@ impl<'a> Limits<'a> {
         [least, self.subjects.iter().filter_map(|one| one.greatest).max_by(by_value)]
     }
 
-    /// Shades the time of excursions, and hatches the time that was not seen.
+    /// Shades the intervals of excursions, and hatches the gaps in the record.
     pub(super) fn draw_stretches(&self, frame: &mut Frame, x: &TimeAxis) {
         let (top, bottom) = (frame.top, frame.bottom);
         for decision in [Decision::Conforms, Decision::Undecided, Decision::DoesNotConform] {
@@ -133,7 +133,8 @@ impl<'a> Limits<'a> {
         frame.explain(Key::Area(Ink::Muted, 1.5 * GUARD_SHADE), "guard band");
     }
 
-    /// Fills the area between a subject's line and a limit that it passes. This shows every excursion, listed or not.
+    /// Fills the area between a subject's line and a limit that the line crosses. This shows every excursion,
+    /// even one that the finding does not list.
     pub(super) fn draw_excess(&self, frame: &mut Frame, records: &Records<'_>, lines: &[Vec<Vec<Point>>]) {
         for (series, lines) in records.series.iter().zip(lines) {
             let Some(subject) = self.subjects.iter().find(|subject| subject.subject == series.name) else {
@@ -197,7 +198,7 @@ fn ink_of(decision: Decision) -> Ink {
     if decision == Decision::Conforms { Ink::Open } else { Ink::Bad }
 }
 
-/// The positions of stretches of time, cut to the axis. Stretches that overlap are joined.
+/// Converts time intervals into horizontal positions, clipped to the axis. Overlapping intervals are merged.
 fn merged(x: &TimeAxis, stretches: impl Iterator<Item = (Timestamp, Timestamp)>) -> Vec<(f64, f64)> {
     let mut all: Vec<(Timestamp, Timestamp)> =
         stretches.filter(|(from, until)| *from <= x.last && *until >= x.first).collect();

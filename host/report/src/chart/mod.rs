@@ -28,11 +28,11 @@ use crate::text::capitalized;
 use crate::times::Times;
 use crate::{ReportError, ReportInput, chart_file_name};
 
-/// Points of a record that are drawn.
+/// The maximum number of points that are drawn for a record.
 const MAX_POINTS: usize = 2000;
-/// Instruments that are drawn. The legend counts the rest.
+/// The maximum number of instruments that are drawn. The legend gives the number of the others.
 const MAX_SERIES: usize = 24;
-/// Bars of a histogram.
+/// The maximum number of bars in a histogram.
 const MAX_BINS: usize = 200;
 
 #[derive(Debug, Clone, PartialEq, Default)]

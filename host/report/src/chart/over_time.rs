@@ -1,4 +1,4 @@
-//! Values over time, with what was required of them.
+//! The chart of values over time, with their requirements.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use crate::times::Times;
 /// Diameter of a reading that is drawn as a dot, and of an excluded one.
 const DOT: f64 = 4.5;
 const EXCLUDED_DOT: f64 = 3.0;
-/// A shorter grey line also has a dot for each reading.
+/// A grey line with fewer points than this also gets a dot for each reading.
 const MAX_DOTS: usize = 20;
 
 /// How the readings of an instrument are drawn.
@@ -48,7 +48,8 @@ pub(super) fn draw(
     };
     let periods = limits.iter().filter(|_| has_times);
     let (first, last) = periods.fold(recorded, |ends, one| with_period(ends, one.asked, selection));
-    // The period keeps at least a third of the width.
+    // Limit how far the chart extends around the period, so that the period keeps at least a third of the
+    // width.
     let reach = first.abs_diff(last);
     let near = first - reach..=last + reach;
     let outside = || {
@@ -73,7 +74,7 @@ pub(super) fn draw(
     let values = range(values).or_else(|| range(all().map(|one| one.value))).unwrap_or_default();
     let margin = levels.iter().map(|level| LABEL.bold().width(&level.label) + 10.0).fold(0.0, f64::max);
     let mut frame = Frame::new(title, y_name, padded(values), margin.min(200.0));
-    // Rows lie beside the frame, not on it.
+    // Pad the axis for readings without times, so that the first and the last do not lie on the frame.
     let (first, last) =
         if has_times { (first, last) } else { (Timestamp::EPOCH, last + TimeSpan::NANOSECOND) };
     let x = TimeAxis::new(first, last, frame.left, frame.right);
@@ -93,7 +94,7 @@ pub(super) fn draw(
     }
     draw_excluded(&mut frame, &x, &records);
     draw_outside(&mut frame, &x, &records);
-    // The first record needs most attention, so it lies on top.
+    // The first record needs the most attention, so it is drawn last and lies on top.
     for (series, lines) in records.series.iter().zip(lines).rev() {
         let (dots, lines): (Vec<_>, Vec<_>) = lines.into_iter().partition(|line| line.len() == 1);
         let is_thin = series.ink == Ink::Quiet || series.usable.kept.len() > 1000;
@@ -133,7 +134,7 @@ fn with_period(
     (if selection.kept_since().is_some() { first } else { first.min(asked.from) }, last.max(asked.until))
 }
 
-/// Fades the time that no requirement speaks of.
+/// Fades the time that no requirement covers.
 fn draw_period(frame: &mut Frame, x: &TimeAxis, limits: &[Limits<'_>]) {
     let periods = limits.iter().map(|one| (one.asked.from, one.asked.until));
     let Some((from, until)) = periods.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))) else { return };
@@ -159,7 +160,8 @@ fn lines_of(
     let line = |part: &[Reading]| {
         let mut line: Vec<Point> = Vec::new();
         for moment in part.chunk_by(|a, b| a.time == b.time) {
-            // The readings of one moment are an upright stroke, which the line meets in its middle.
+            // Several readings at one moment are drawn as a vertical stroke, which the line meets at their
+            // mean.
             let mean = moment.iter().map(|one| one.value).sum::<f64>() / moment.len() as f64;
             let middle = at(&Reading { value: mean, ..moment[0] });
             line.extend(line.last().filter(|_| holds).map(|before| (middle.0, before.1)));
@@ -193,7 +195,7 @@ fn draw_outside(frame: &mut Frame, x: &TimeAxis, records: &Records<'_>) {
     }
 }
 
-/// Small grey dots. Those beyond the scale lie on its edge.
+/// Draws excluded readings as small grey dots. Readings beyond the scale are drawn on its edge.
 fn draw_excluded(frame: &mut Frame, x: &TimeAxis, records: &Records<'_>) {
     let readings = || records.series.iter().flat_map(|series| &series.excluded.kept);
     let mut cells = BTreeSet::new();
@@ -246,7 +248,7 @@ impl<'a> Course<'a> {
             return;
         }
         frame.drawing.areas(parts().map(band).collect(), Ink::Text, 0.1);
-        // The estimate of a single instrument is its own line.
+        // With a single instrument, the estimate is that instrument's line, so it is not drawn again.
         if self.estimate.contributions.len() > 1 {
             frame.drawing.lines(parts().map(|part| part.iter().map(at).collect()).collect(), PEN);
             frame.explain(Key::Line(PEN), format!("estimate ({})", self.estimate.method));

@@ -32,7 +32,7 @@ pub(super) fn draw(title: &str, of_x: &Selection<'_, '_>, of_y: &Selection<'_, '
     let mut frame = Frame::new(title, &with_unit(&of_y.quantity, &of_y.unit), padded(y_range), 0.0);
     let (low, high) = padded(x_range);
     let x = Axis::new(low, high, frame.left, frame.right);
-    // A dot that another one of its instrument would cover is left out.
+    // Skip a dot that another dot of the same instrument would cover.
     let (mut cells, mut dots) = (BTreeSet::new(), HashMap::<&str, Vec<Point>>::new());
     for (instrument, x_value, y_value) in pairs() {
         let at = (x.at(x_value), frame.y.at(y_value));

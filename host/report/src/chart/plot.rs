@@ -17,12 +17,13 @@ use crate::drawing::Ink;
 use crate::text::capitalized;
 use crate::times::Times;
 
-/// The points of all lines together. This bounds the size of the data.
+/// The maximum number of points in all lines together. This bounds the size of the data.
 const ALL_POINTS: usize = 4 * MAX_POINTS;
 /// The significant digits of a value.
 const DIGITS: u8 = 10;
 
-/// A time in milliseconds since the Unix epoch or the number of a row, and a value. A point without a value ends a line at a gap.
+/// An x and a value. The x is a time in milliseconds since the Unix epoch, or the number of a row. A point
+/// without a value ends a line at a gap.
 type Point = (f64, Option<f64>);
 
 /// One quantity over time.
@@ -40,17 +41,17 @@ pub struct Plot {
     pub is_recent: bool,
     /// The limits, each with its label.
     pub levels: Vec<(f64, String)>,
-    /// The values that are too close to a limit to decide, from and to.
+    /// The lower and upper end of each range of values that are too close to a limit to decide.
     pub guard_bands: Vec<(f64, f64)>,
-    /// The listed excursions, from and until, and whether each is permitted.
+    /// The listed excursions. Each has its start, its end, and whether it is permitted.
     pub excursions: Vec<(f64, f64, bool)>,
-    /// The listed stretches of time that were not seen.
+    /// The listed gaps in the record.
     pub gaps: Vec<(f64, f64)>,
-    /// The stretches of time in which alarms were paused.
+    /// The intervals in which alarms were paused.
     pub paused: Vec<(f64, f64)>,
-    /// The number of readings that the lines stand for.
+    /// The number of readings that the lines represent.
     pub readings: usize,
-    /// Whether the lines have only the least and the greatest reading of each short stretch.
+    /// Whether the lines are downsampled to the least and the greatest reading of each short interval.
     pub is_reduced: bool,
     /// The number of instruments that have no line, because there are too many.
     pub left_out: usize,
@@ -61,7 +62,7 @@ pub struct Plot {
 pub struct Line {
     /// Its name.
     pub name: String,
-    /// The number of its colour. A line without one needs no attention, or is the consensus.
+    /// The index of its colour. A line without a colour either needs no attention or is the consensus.
     pub color: Option<usize>,
     /// The readings that count.
     pub points: Vec<Point>,
@@ -82,7 +83,7 @@ impl Plot {
         all
     }
 
-    /// The plot of the readings within `period`, which is in nanoseconds since the Unix epoch.
+    /// The plot of the readings within `period`.
     pub fn of(
         quantity: &str,
         period: RangeInclusive<Timestamp>,
@@ -164,7 +165,7 @@ impl Plot {
     }
 }
 
-/// The course of the estimate, if several instruments measure the same thing.
+/// Returns the estimate over time as a line, if several instruments measure the same thing.
 fn consensus(selection: &Selection<'_, '_>) -> Option<Line> {
     let estimate =
         selection.common_estimate().filter(|one| one.contributions.len() > 1 && selection.has_times())?;

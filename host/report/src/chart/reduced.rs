@@ -4,21 +4,23 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::MAX_POINTS;
 
-/// A value at a time, in nanoseconds since the Unix epoch. For rows without times, `time` is the number of the row.
+/// A value at a time. For rows without times, `time` is the number of the row.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Reading {
     pub(super) time: Timestamp,
     pub(super) value: f64,
 }
 
-/// At most [`MAX_POINTS`] readings. Of a longer record, these are the least and the greatest of equal stretches of time.
+/// A record with at most [`MAX_POINTS`] readings. A longer record is divided into equal time intervals, and
+/// only the least and the greatest reading of each are kept.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Reduced {
     /// In time order after [`Self::finish`].
     pub(super) kept: Vec<Reading>,
     /// Number of all readings.
     pub(super) count: usize,
-    /// A stretch lasts 2 to the power of this. It only grows, so that each stretch consists of earlier ones.
+    /// The length of an interval is 2 to the power of this. It only grows, so that each interval is a union
+    /// of earlier intervals.
     shift: u32,
 }
 
@@ -62,7 +64,8 @@ impl Reduced {
         self.count > self.kept.len()
     }
 
-    /// The parts of the record between its gaps. Without `max_gap`, a gap is longer than three usual intervals.
+    /// Returns the parts of the record between its gaps. Without `max_gap`, a gap is any pause longer than
+    /// three times the median distance between readings.
     pub(super) fn parts(&self, max_gap: Option<TimeSpan>) -> impl Iterator<Item = &[Reading]> {
         let usual = || {
             let distances = self.kept.windows(2).map(|pair| pair[0].time.abs_diff(pair[1].time));
@@ -71,7 +74,7 @@ impl Reduced {
             distances.sort_unstable();
             distances.get(distances.len() / 2).map_or(TimeSpan::ZERO, |median| *median * 3)
         };
-        // The extremes of two neighbouring stretches may be two stretches apart.
+        // The extremes of two neighbouring intervals may be up to two interval lengths apart.
         let reach =
             if self.is_reduced() { TimeSpan::from_nanos(1 << self.shift) * 2 } else { TimeSpan::ZERO };
         let longest = max_gap.unwrap_or_else(usual) + reach;

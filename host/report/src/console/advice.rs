@@ -1,4 +1,4 @@
-//! What would settle an undecided requirement: a line of the manifest, or a flag of `check`.
+//! Advice on how to settle an undecided requirement, as a line of the manifest or a flag of `check`.
 
 use inquisitor_findings::finding::Finding;
 

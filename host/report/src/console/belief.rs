@@ -67,7 +67,7 @@ fn state(belief: &BeliefFinding) -> (Style, String) {
     }
 }
 
-/// `= 0.98` or `> 0.999999`, to follow a `p`.
+/// Formats a probability to follow the letter `p`, as in `= 0.98` or `> 0.999999`.
 fn after_p(p: f64) -> String {
     let text = format::probability(p);
     if text.starts_with(['<', '>']) { text } else { format!("= {text}") }

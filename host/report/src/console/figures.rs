@@ -8,7 +8,7 @@ use crate::text::{self, printable};
 use crate::times::Times;
 use crate::wording::{Reader, difference_unit, fields};
 
-/// Values of an observation that are shown; the reports have more.
+/// The number of an observation's values that are shown. The reports have more.
 const MAX_VALUES: usize = 3;
 
 pub(super) fn estimates(page: &mut Page, finding: &Finding, times: &Times, reader: Reader<'_>) {
@@ -56,9 +56,10 @@ fn remarks(estimate: &Estimate, times: &Times, reader: Reader<'_>) -> String {
         let difference = |value| format::plus_minus(value, farthest.difference_uncertainty, unit);
         let most = if differing.count() > 1 { ", most of all" } else { "" };
         remarks.push(match estimate.contributions.as_slice() {
-            // Nobody can say which of two is wrong.
+            // With only two instruments, it is impossible to tell which one is wrong.
             [one, other] => {
-                // Each one's distance from the estimate is a fixed part of their distance from each other.
+                // Each instrument's distance from the estimate is a fixed fraction of the distance between
+                // the two, so the uncertainty scales in the same way.
                 let apart = (one.difference - other.difference).abs();
                 let uncertainty =
                     farthest.difference_uncertainty.map(|own| own * apart / farthest.difference.abs());
@@ -136,7 +137,7 @@ pub(super) fn observations(page: &mut Page, finding: &Finding) {
 
 /// A value in quotes, cut if it is long.
 fn quoted(value: &str) -> String {
-    // A message that an instrument repeats should be read whole; a page of text should not.
+    // The limit is long enough for a message that an instrument passes on, but cuts off a page of text.
     const MAX_VALUE: usize = 60;
     let value = printable(value);
     if value.chars().count() <= MAX_VALUE {

@@ -18,16 +18,17 @@ use crate::times::Times;
 use crate::wording::{self, Reader};
 use crate::{Audience, Summary, verdict};
 
-/// Narrower than this nothing can be aligned.
+/// The minimum width in columns. Nothing can be aligned in less.
 const MIN_WIDTH: usize = 40;
-/// Wider than this no line is read at a glance.
+/// The maximum width in columns. Longer lines cannot be read at a glance.
 const MAX_WIDTH: usize = 120;
-/// Sentences of one kind under the verdict.
+/// The maximum number of sentences of one kind under the verdict.
 const MAX_ANSWERS: usize = 3;
 
-/// The finding as a person reads it at a glance, in lines of at most `width` columns (40 to 120; a single word that is
-/// longer stays whole). Colours are ANSI sequences, and only used if `color` is set; nothing is said by colour alone.
-/// No text of a manifest or a plugin can bring in a control character.
+/// Formats a short summary of the finding for a terminal. Lines have at most `width` columns, which is
+/// clamped to 40 to 120. A single longer word is not broken. If `color` is set, ANSI colours are used, but
+/// colour never carries information alone. Text from a manifest or a plugin cannot introduce control
+/// characters.
 pub fn console_summary(input: &Summary<'_>, audience: Audience, width: usize, color: bool) -> String {
     write(input, audience, Page::new(width.clamp(MIN_WIDTH, MAX_WIDTH), color), &Times::of(input.steps, None))
 }
@@ -43,7 +44,8 @@ fn write(input: &Summary<'_>, audience: Audience, mut page: Page, times: &Times)
     let reader = Reader::new(audience, times);
     head(&mut page, input, reader);
     advice::all(&mut page, finding, reader);
-    // A user of `check` has yet to see how the files were understood.
+    // For a user of `check`, show first how the files were interpreted, because that user has not seen it
+    // yet.
     if audience != Audience::Manifest {
         files_read(&mut page, &accounts, audience);
     }

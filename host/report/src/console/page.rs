@@ -8,9 +8,9 @@ use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use crate::text::printable;
 
-/// Columns of a name; longer ones are cut.
+/// The maximum width of a name in columns. Longer names are truncated.
 const MAX_NAME: usize = 32;
-/// Lines of one section; the rest is counted. The reports have them all.
+/// The maximum number of lines in one section. The rest are only counted. The reports have them all.
 pub(super) const MAX_LINES: usize = 12;
 /// Columns by which the lines of a section are indented.
 pub(super) const INDENT: usize = 2;
@@ -41,7 +41,8 @@ impl Page {
         Self { text: String::new(), width, color }
     }
 
-    /// A line of pieces after an indent; what does not fit goes on, indented by `hang`.
+    /// Writes a line of pieces after an indent. Text that does not fit wraps onto lines that are indented by
+    /// `hang`.
     pub(super) fn line(&mut self, indent: usize, hang: usize, pieces: &[Piece]) {
         self.text.push_str(&" ".repeat(indent));
         let mut column = indent;
@@ -98,9 +99,9 @@ impl Page {
         self.line(0, INDENT, &[(BOLD, name.to_owned()), (DIM, format!("  {note}"))]);
     }
 
-    /// Rows whose pieces are aligned in columns, at most [`MAX_LINES`] of them. A row may have fewer pieces than
-    /// others. Text that does not fit goes on beneath the last column. `one` and `many` name what the remaining rows
-    /// are counted in.
+    /// Writes at most [`MAX_LINES`] rows with their pieces aligned in columns. A row may have fewer pieces
+    /// than others. Text that does not fit wraps beneath the last column. `one` and `many` are the singular
+    /// and plural noun for counting the omitted rows.
     pub(super) fn columns(&mut self, rows: &[Vec<Piece>], one: &str, many: &str) {
         let shown = &rows[..rows.len().min(MAX_LINES)];
         let most = shown.iter().map(Vec::len).max().unwrap_or(0);
@@ -112,7 +113,7 @@ impl Page {
         for row in shown {
             let last = row.len().saturating_sub(1);
             let before: usize = widths[..last].iter().map(|width| width + 2).sum();
-            // A column at the far right is too narrow to go on beneath it, so a long cell gets a line of its own.
+            // A column at the far right is too narrow to wrap text in, so a long cell gets a line of its own.
             let hang = INDENT + if before > self.width / 2 { INDENT } else { before };
             let padded = row.iter().enumerate().map(|(column, (style, text))| {
                 let blanks =

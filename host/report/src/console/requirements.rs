@@ -11,7 +11,7 @@ use crate::times::Times;
 use crate::verdict::worst_first;
 use crate::wording::{self, Reader, Scale, answer};
 
-/// Reasons that are shown for one requirement. The reports have them all.
+/// The maximum number of reasons shown for one requirement. The reports have them all.
 const MAX_REASONS: usize = 5;
 
 pub(super) fn all(page: &mut Page, finding: &Finding, audience: Audience, times: &Times) {

@@ -11,10 +11,10 @@ use crate::times::Times;
 use crate::wording::{Reader, fields};
 use crate::{Audience, StepOutcome};
 
-/// Unreadable rows that are listed. The others are counted.
+/// The maximum number of unreadable rows that are listed. The others are only counted.
 const MAX_UNREADABLE: usize = 5;
 
-/// A single unreadable row needs no section, because a remark has its text.
+/// Lists the unreadable rows. A single such row gets no section, because a remark already has its text.
 pub(super) fn unreadable(page: &mut Page, finding: &Finding, audience: Audience, times: &Times) {
     let (rows, number) = losses::unreadable(finding, audience, times);
     if number < 2 {
@@ -51,7 +51,7 @@ pub(super) fn exclusions(page: &mut Page, finding: &Finding, reader: Reader<'_>)
     page.columns(&rows.collect::<Vec<_>>(), "rule", "rules");
 }
 
-/// Steps whose last round went well, and which failed or missed earlier ones.
+/// Lists the steps whose last round succeeded, but which failed or missed earlier rounds.
 pub(super) fn missing_rounds(page: &mut Page, steps: &[StepOutcome]) {
     let row =
         |step: &StepOutcome| Some(vec![plain(name(&step.step)), plain(printable(step.message.as_ref()?))]);

@@ -8,7 +8,7 @@ use super::{Block, Document, SIGNED, Table, tone};
 use crate::text::escape_html;
 use crate::wording;
 
-/// Readable on paper, in a browser's dark mode, and on a telephone.
+/// The style sheet. It keeps the page readable on paper, in a browser's dark mode, and on a phone.
 const STYLE: &str = include_str!("style.css");
 
 impl Document {

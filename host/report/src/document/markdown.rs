@@ -46,7 +46,7 @@ fn write(block: &Block, text: &mut String) -> fmt::Result {
             .zip(steps)
             .try_for_each(|(number, step): (u32, _)| writeln!(text, "{number}. {}", escape(step))),
         Block::Table(one) => table(one, text),
-        // Indented, because the text could close a fence.
+        // Use an indented code block, because the text could close a fenced one.
         Block::Code(code) => code.lines().try_for_each(|line| {
             let line = printable(line);
             if line.is_empty() { writeln!(text) } else { writeln!(text, "    {line}") }
@@ -85,18 +85,18 @@ fn escape(text: &str) -> String {
             '\\' | '`' | '*' | '[' | ']' | '<' | '>' | '|' | '&' | '~' | '$' | '^' | '{' | '}' => true,
             // Within a word an underscore means nothing special; escaping it would only make the text hard to read.
             '_' => !(is_inner(before) && rest.starts_with(is_inner)),
-            // The start of a heading, and its end.
+            // `#` can open or close a heading.
             '#' => before == ' ',
-            // The start of a list, a rule, or of an underline of the line before.
+            // At the start of a line, these can begin a list, a horizontal rule, or a heading underline.
             '+' | '-' | '=' => escaped.is_empty(),
             '!' => rest.starts_with('['),
-            // A numbered list: digits alone before it, and a blank after it.
+            // These begin a numbered list if only digits precede them and a blank follows.
             '.' | ')' => {
                 (rest.is_empty() || rest.starts_with(' '))
                     && (1..10).contains(&escaped.len())
                     && escaped.bytes().all(|byte| byte.is_ascii_digit())
             }
-            // Some programs make links of addresses and mail.
+            // Some renderers turn URLs and e-mail addresses into links.
             ':' => rest.starts_with("//"),
             '@' => true,
             _ => false,

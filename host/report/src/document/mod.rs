@@ -11,7 +11,7 @@ use inquisitor_findings::finding::{Decision, Verdict};
 pub(crate) use self::pdf::{Attachment, Properties};
 use crate::drawing::Drawing;
 
-/// What a person who signs fills in.
+/// The fields that a signing person fills in.
 const SIGNED: [&str; 3] = ["Name", "Date", "Signature"];
 
 /// A report.
@@ -20,12 +20,12 @@ pub(crate) struct Document {
     /// Such as `Compliance report`.
     pub(crate) kind: &'static str,
     pub(crate) title: String,
-    /// Stands on every printed page, so that a loose page can be traced.
+    /// A reference that appears on every printed page, so that a loose page can be traced.
     pub(crate) reference: String,
     pub(crate) blocks: Vec<Block>,
 }
 
-/// A piece of a report. Every text is plain: what looks like markup in it is shown as it stands.
+/// A piece of a report. Every text is plain, so anything that looks like markup is shown literally.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Block {
     /// A heading of level 2 or 3.
@@ -61,7 +61,7 @@ pub(crate) enum Block {
     Signatures(&'static [&'static str]),
 }
 
-/// A text that may be coloured like a decision. Nothing is said by colour alone.
+/// A text that may have the colour of a decision. Colour never carries information alone.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Cell {
     pub(crate) text: String,

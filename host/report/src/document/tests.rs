@@ -1,4 +1,4 @@
-//! No text becomes markup.
+//! Tests that no text is interpreted as markup.
 
 use proptest::prelude::*;
 use pulldown_cmark::{Event, Options, Parser, Tag};

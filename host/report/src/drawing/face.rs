@@ -12,13 +12,13 @@ pub(crate) struct Font {
     pub(crate) face: Face<'static>,
 }
 
-/// Lengths are for a font of size 1.
+/// A positioned glyph. Its lengths are for a font of size 1.
 pub(crate) struct Glyph {
     pub(crate) id: GlyphId,
     /// The character that a search or a copy finds.
     pub(crate) letter: char,
     pub(crate) advance: f64,
-    /// To the right and upwards, as for an accent.
+    /// The displacement to the right and upwards, as needed for an accent.
     pub(crate) offset: (f64, f64),
 }
 
@@ -45,7 +45,7 @@ impl Font {
         Glyph { id, letter, advance: self.advance(id), offset: (0.0, 0.0) }
     }
 
-    /// The glyphs of a text in a script whose letters may join or change places.
+    /// Shapes a text in a script whose letters may join or be reordered.
     pub(super) fn shaped(&self, text: &str, is_right_to_left: bool) -> Vec<Glyph> {
         let mut buffer = UnicodeBuffer::new();
         buffer.push_str(text);
@@ -61,7 +61,7 @@ impl Font {
     }
 }
 
-/// The character that the built-in font has in place of a mark of the terminal.
+/// Replaces the terminal's check mark and cross with similar characters that the built-in font has.
 pub(super) fn similar(letter: char) -> char {
     match letter {
         '✓' => '√',

@@ -1,5 +1,6 @@
-//! Text as glyphs. PDF reports embed the built-in font, and its widths also lay out SVG charts: Helvetica and Arial have almost the
-//! same. An [`installed`] font stands in for the characters that it lacks.
+//! Converts text to glyphs. PDF reports embed the built-in font. Its widths are also used to lay out SVG
+//! charts, because Helvetica and Arial have almost the same widths. An [`installed`] font supplies the
+//! characters that the built-in font lacks.
 
 use std::sync::LazyLock;
 
@@ -39,7 +40,7 @@ impl Weight {
         self.font().face.glyph_index(similar(letter)).is_some()
     }
 
-    /// Whether no font has a character of the text.
+    /// Returns whether the text has a character that no font provides.
     pub(crate) fn lacks_some(self, text: &str) -> bool {
         text.chars().any(|letter| !self.has(letter) && installed::with(letter).is_none())
     }

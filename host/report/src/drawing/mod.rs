@@ -8,7 +8,7 @@ mod svg;
 use self::font::Weight;
 use crate::text::printable;
 
-/// To the right of, and below, the top left corner.
+/// A position, as distances to the right of and below the top left corner.
 pub(crate) type Point = (f64, f64);
 
 /// Shapes in the order in which they are painted.
@@ -48,23 +48,24 @@ pub(crate) enum Anchor {
     End,
 }
 
-/// A colour, by what it means.
+/// A colour, named for its meaning.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Ink {
     Text,
     Muted,
-    /// Records that need no attention.
+    /// The colour of records that need no attention.
     Quiet,
     Grid,
     Paper,
     Good,
     Open,
     Bad,
-    /// The record at this position.
+    /// The colour of the record with this index.
     Series(usize),
 }
 
-/// Colours that differ with any colour vision (after Okabe and Ito), on light and on dark paper. Red is left to the limits.
+/// Colours that remain distinct with any colour vision deficiency (after Okabe and Ito), for light and dark
+/// backgrounds. Red is reserved for the limits.
 const SERIES: [(u32, u32); 6] = [
     (0x0072b2, 0x58a6ff),
     (0xe69f00, 0xf0b429),
@@ -137,7 +138,8 @@ impl Style {
         self.size * self.weight.width(text)
     }
 
-    /// The text, or as much of its beginning and end as fits into `width`. Names often differ only at their ends.
+    /// Shortens a text to fit into `width` by replacing its middle with an ellipsis. The end is kept because
+    /// names often differ only there.
     pub(crate) fn fitted(self, text: &str, width: f64) -> String {
         if self.width(text) <= width {
             return text.to_owned();

@@ -51,7 +51,7 @@ impl Report<'_, '_> {
     }
 }
 
-/// Unit of the quantity that the belief speaks of.
+/// Returns the unit of the quantity that the belief observes.
 fn belief_unit<'a>(input: &ReportInput<'a>) -> &'a str {
     let quantity = input.plan.belief.as_ref().map(|belief| belief.quantity.as_str());
     let estimate =

@@ -1,4 +1,4 @@
-//! What the uncertainties consist of: those of the readings that requirements rest on, of estimates, and of derived quantities.
+//! The uncertainty budgets of the readings behind requirements, of estimates, and of derived quantities.
 
 use inquisitor_findings::finding::{BudgetLine, Finding, Source};
 use inquisitor_findings::format;
@@ -7,7 +7,8 @@ use super::Report;
 use crate::text;
 use crate::wording::{Scale, difference_unit};
 
-/// From this number on, degrees of freedom are shown as infinite: they change no digit of a coverage factor.
+/// Degrees of freedom of at least this number are shown as infinite, because they change no digit of a
+/// coverage factor.
 const MANY: f64 = 1000.0;
 
 /// The rows of a budget, and the instruments that have it.
@@ -57,7 +58,7 @@ impl Report<'_, '_> {
     }
 }
 
-/// Instruments with equal budgets share one.
+/// Returns the budgets of the instruments. Instruments with equal budgets share one entry.
 fn of_instruments(finding: &Finding) -> Vec<Budget<'_>> {
     let mut budgets: Vec<Budget<'_>> = Vec::new();
     for asked in &finding.requirements {
@@ -99,7 +100,8 @@ fn rows(lines: &[BudgetLine], unit: &str, convert: impl Fn(f64) -> f64) -> Vec<V
             text::percent(line.share),
         ]
     };
-    // The share is the line's part of the combined variance, also where other lines are subtracted.
+    // Derive the combined uncertainty from the largest line. Its share is its fraction of the combined
+    // variance, even if other lines are subtracted.
     let combined = lines.first().filter(|largest| lines.len() > 1 && largest.share > 0.0).map(|largest| {
         let combined = written(largest.standard_uncertainty / largest.share.sqrt());
         vec!["combined".to_owned(), String::new(), combined, String::new(), text::percent(1.0)]

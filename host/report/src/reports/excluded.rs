@@ -10,11 +10,12 @@ use crate::document::Block;
 use crate::key_figures::has_times;
 use crate::wording::{Scale, difference_unit, fields, figures};
 
-/// Excluded readings beyond the limits of a requirement that a compliance report lists.
+/// The maximum number of excluded readings beyond a requirement's limits that a compliance report lists.
 const MAX_BEYOND: usize = 20;
 
 impl Report<'_, '_> {
-    /// How many readings were excluded, by which rule, and whether they speak against the answer.
+    /// Adds the section on how many readings were excluded, by which rule, and whether they contradict the
+    /// answer.
     pub(super) fn excluded(&mut self) {
         let (finding, axioms) = (self.finding, &self.input.plan.falsification.axioms);
         let excluded: usize = finding.exclusion_counts.iter().map(|one| one.readings).sum();
@@ -85,7 +86,7 @@ impl Report<'_, '_> {
         format::with_unit(&format::significant(margin, 3), difference_unit(unit.unwrap_or(&exclusion.unit)))
     }
 
-    /// The excluded readings that would speak against a requirement if they were true.
+    /// Lists the excluded readings that would violate a requirement if they were true.
     pub(super) fn exclusions_beyond_limits(&mut self) {
         for asked in &self.finding.requirements {
             if asked.expression.is_some() || asked.subjects.iter().all(|subject| subject.contradicting == 0) {

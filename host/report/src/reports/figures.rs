@@ -1,4 +1,4 @@
-//! The results that no requirement speaks of: estimates, derived quantities, charts, tests.
+//! The results that no requirement covers: estimates, derived quantities, charts and tests.
 
 use inquisitor_findings::finding::{DerivedFinding, Estimate, Finding};
 use inquisitor_findings::format;
@@ -9,7 +9,8 @@ use crate::wording::figures::EQUIVALENCE;
 use crate::wording::{difference_unit, fields};
 use crate::{ReportError, chart, text};
 
-/// Estimates of quantities that the instruments measured at one place. A mean over different places says nothing.
+/// Returns the estimates of quantities that the instruments measured at one location. A mean over different
+/// locations is meaningless.
 fn together(finding: &Finding) -> impl Iterator<Item = &Estimate> {
     finding.estimates.iter().filter(|one| !text::is_of_places(finding, &one.quantity))
 }

@@ -8,7 +8,8 @@ use crate::changes::changes;
 use crate::document::{Block, Cell};
 use crate::{text, verdict, wording};
 
-/// Short verdicts, results or other sentences in the answer. The sections below it have the rest.
+/// The maximum number of short verdicts, results or other sentences in the answer. The sections below it have
+/// the rest.
 const MAX_ANSWERS: usize = 5;
 
 impl Report<'_, '_> {
@@ -35,7 +36,7 @@ impl Report<'_, '_> {
             sentences.push("Nothing was required of the results. They are what was measured.".to_owned());
         }
         self.blocks.push(Block::Answer { verdict: finding.verdict, headlines, sentences });
-        // A remark may devalue the answer, so it stands beside it.
+        // Show the remarks next to the answer, because a remark may weaken it.
         let remarks: Vec<String> = wording::remarks(finding, reader)
             .iter()
             .take(MAX_ANSWERS)
@@ -70,8 +71,8 @@ impl Report<'_, '_> {
         derived.chain(estimates).map(|(quantity, value)| text::capitalized(&format!("{quantity} is {value}")))
     }
 
-    /// The sentences of the finding that no other section shows. `has_exclusions` says that the report has a table of
-    /// the excluded readings.
+    /// Adds the sentences of the finding that no other section shows. `has_exclusions` is whether the report
+    /// has a table of the excluded readings.
     pub(super) fn other_reasons(&mut self, has_exclusions: bool) {
         let finding = self.finding;
         let reader = self.reader();

@@ -94,7 +94,7 @@ pub(super) fn unit<'a>(observed: &'a [Observed], id: &str, calibration: &'a Cali
     calibration.unit.as_deref().or_else(shown).unwrap_or("1")
 }
 
-/// A date of a certificate has no zone.
+/// Formats a date of a certificate. Such a date has no time zone, so it is not converted.
 pub(super) fn day(date: Timestamp) -> String {
     times::day(&Times::utc().zoned(date))
 }

@@ -23,7 +23,7 @@ use crate::times::Times;
 use crate::wording::Reader;
 use crate::{ReportError, ReportInput, console};
 
-/// Columns of the summary if it is part of a report.
+/// The width in columns of the summary when it is part of a report.
 const CONSOLE_WIDTH: usize = 100;
 
 /// A report that is being written. Each module adds sections to it.
@@ -81,7 +81,7 @@ impl<'a, 'n> Report<'a, 'n> {
         Ok(Document { kind, title: title.to_owned(), reference, blocks: self.blocks })
     }
 
-    /// For people who decide: the answer, the figures, and how to check them.
+    /// Writes the report for decision makers: the answer, the figures, and how to check them.
     fn executive_summary(&mut self) {
         self.head();
         self.subject();

@@ -11,7 +11,7 @@ use crate::key_figures::{self, KeyFigures, has_times};
 use crate::verdict::worst_first;
 use crate::wording::{Scale, answer, rule};
 
-/// Requirements that get a chart. Those with the worst answers come first.
+/// The maximum number of requirements that get a chart. Those with the worst answers come first.
 const MAX_CHARTS: usize = 10;
 
 impl Report<'_, '_> {
@@ -23,7 +23,8 @@ impl Report<'_, '_> {
             }
             self.terms(asked);
             if with_charts && position < MAX_CHARTS {
-                // The readings around a period of a continuous inquiry belong to other reports.
+                // Draw the readings around the period only for a finished record. In a continuous inquiry,
+                // they belong to other reports.
                 let is_finished = !self.input.plan.is_continuous();
                 let (title, drawing) =
                     chart::draw_requirement(asked, finding, self.numbers, self.times, is_finished);

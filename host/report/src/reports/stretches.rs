@@ -11,7 +11,8 @@ use crate::verdict::worst_first;
 use crate::wording::Scale;
 use crate::{text, wording};
 
-/// Excursions, gaps or reasons of a requirement that are listed. The others are counted.
+/// The maximum number of a requirement's excursions, gaps or reasons that are listed. The others are only
+/// counted.
 const MAX_ROWS: usize = 500;
 
 /// A row of the table of excursions or gaps.
@@ -90,7 +91,8 @@ impl Report<'_, '_> {
         self.stretches(asked, ("Gaps", "shorter"), all.collect(), total);
     }
 
-    /// Adds stretches of time under a heading, in time order. `lesser` describes those that are only counted.
+    /// Adds a table of intervals under a heading, in time order. `lesser` is the adjective for the intervals
+    /// that are only counted.
     fn stretches(
         &mut self,
         asked: &RequirementFinding,
@@ -103,7 +105,8 @@ impl Report<'_, '_> {
         }
         all.sort_by(|a, b| b.weight.total_cmp(&a.weight));
         all.truncate(MAX_ROWS);
-        // A crossing that is calculated a nanosecond early would lose a whole second in print.
+        // Round to microseconds. A crossing that is calculated a nanosecond early would otherwise be printed
+        // a whole second early.
         for one in all.iter_mut().filter(|one| one.from.abs_diff(one.until) >= TimeSpan::from_secs(1)) {
             let microsecond = TimeSpan::from_nanos(1000);
             let rounded = |time: Timestamp| (time + microsecond / 2).round_down(microsecond);

@@ -43,7 +43,8 @@ impl Report<'_, '_> {
         steps.flat_map(|step| &step.files).map(|file| &file.logger)
     }
 
-    /// The manifest's calibration comes before what the files say.
+    /// Returns the table row of a logger. The manifest's calibration takes precedence over what the files
+    /// state.
     fn logger_row(&self, id: &str, planned: &PlannedInstrument) -> Vec<String> {
         let of_files = |field: fn(&Logger) -> &Option<String>| {
             let mut texts: Vec<&str> =
@@ -66,7 +67,7 @@ impl Report<'_, '_> {
         ]
     }
 
-    /// A plain accuracy in the unit of the limits.
+    /// Returns the instrument's accuracy in the unit of the limits, if it is given as a plain number.
     fn accuracy(&self, id: &str, planned: &PlannedInstrument) -> Option<String> {
         /// More digits would only show the rounding of a conversion.
         const DIGITS: u8 = 6;

@@ -8,9 +8,9 @@ use super::reader::Reader;
 use super::scale::Scale;
 use super::subject;
 
-/// Subjects that a sentence names; the others are counted.
+/// The maximum number of subjects that a sentence names. The rest are only counted.
 const MAX_NAMED: usize = 5;
-/// Subjects for which a sentence gives the reason.
+/// The maximum number of subjects for which a sentence gives a reason.
 const MAX_TOLD: usize = 3;
 
 /// The answer in a few words, such as `Does not conform: 6 h 17 min above 8 °C, peak 13.0 °C`.
@@ -43,7 +43,8 @@ pub fn short(finding: &RequirementFinding, reader: Reader<'_>) -> String {
             paused => (paused.is_none(), whole),
         }
     };
-    // Of equal ones, `max_by` takes the last.
+    // Iterate in reverse so that the first subject wins a tie, because `max_by` returns the last of equal
+    // elements.
     let ranked = deciding.iter().rev().map(|one| (rank(one), one));
     let Some((_, worst)) = ranked.max_by(|(a, _), (b, _)| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1))) else {
         return format!("{word}: no instrument measured {}", finding.quantity);
@@ -73,9 +74,11 @@ fn depth(finding: &RequirementFinding, value: f64) -> f64 {
     above.into_iter().chain(below).fold(f64::NEG_INFINITY, f64::max)
 }
 
-/// If a subject that fails has an excursion within a pause: its worst other excursion, if it has any.
+/// Returns `None` unless the subject fails and has an excursion within a pause. Otherwise the inner option is
+/// the subject's worst excursion outside pauses, if there is one.
 fn outside_pauses(finding: &RequirementFinding, subject: &SubjectFinding) -> Option<Option<Excursion>> {
-    // The ends of an excursion lie between two readings, so they may reach that far beyond its pause.
+    // The ends of an excursion lie between two readings, so they may extend beyond the pause by up to one
+    // reading interval.
     let interval = subject.assessed / subject.readings.unwrap_or(1).saturating_sub(1).max(1);
     let is_paused = |one: &&Excursion| {
         let (from, until) = ((one.from + interval).min(one.until), (one.until - interval).max(one.from));
@@ -119,7 +122,7 @@ fn reasons(subjects: &[&SubjectFinding], scale: &Scale, reader: Reader<'_>) -> V
     subjects.iter().filter_map(first_reason).take(MAX_TOLD).collect()
 }
 
-/// `2 to 8 °C`, `at least 2 °C`.
+/// Formats the limits, such as `2 to 8 °C` or `at least 2 °C`.
 pub fn limits(finding: &RequirementFinding) -> String {
     let scale = Scale::of(finding);
     let value = |value: f64| scale.limit_number(value);
@@ -133,7 +136,8 @@ pub fn limits(finding: &RequirementFinding) -> String {
     with_unit(&range, scale.unit()) + &kinetic.map(|kinetic| format!(" with {kinetic}")).unwrap_or_default()
 }
 
-/// `guard band 0.28 K; risk of a false statement at most 5 % for each instrument`.
+/// Describes the decision rule, such as `guard band 0.28 K; risk of a false statement at most 5 % for each
+/// instrument`.
 pub fn rule_in_words(finding: &RequirementFinding) -> String {
     let Some(risk) = finding.risk else {
         let extremes = || finding.subjects.iter().filter_map(|subject| subject.greatest);

@@ -55,7 +55,8 @@ pub fn word(draft: Draft) -> Finding {
     })
 }
 
-/// The words with which reports, pages and the terminal lead. To a pharmacist, "falsified" means counterfeit.
+/// Returns the headline for this verdict in reports, pages and the terminal. It avoids the word "falsified",
+/// which to a pharmacist means counterfeit.
 pub fn verdict(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Verified => "Within limits",

@@ -177,7 +177,7 @@ fn consensus(Combination { is_median, max_faulty }: Combination) -> String {
     )
 }
 
-/// The uncertainties that weigh the instruments of a consensus.
+/// Describes the uncertainties by which the instruments of a consensus are weighted.
 fn uncertainties(finding: &RequirementFinding, scale: &Scale) -> Option<String> {
     let at = finding.max.or(finding.min).unwrap_or_default();
     let mut values: BTreeMap<String, Vec<&str>> = BTreeMap::new();
@@ -198,7 +198,7 @@ fn exactly(scale: &Scale, at: f64, difference: f64) -> String {
     with_unit(&significant(scale.convert_difference(at, difference), 4), difference_unit(scale.unit()))
 }
 
-/// The only value, or each value with the names that have it.
+/// Formats the value if there is only one. Otherwise lists each value with the names that it applies to.
 fn by_value(values: &BTreeMap<String, Vec<&str>>) -> Option<String> {
     let each = |(value, ids): (&String, &Vec<&str>)| match values.len() {
         1 => value.clone(),

@@ -4,11 +4,12 @@ use inquisitor_findings::finding::{Extreme, RequirementFinding};
 use inquisitor_findings::format::{significant, with_uncertainty, with_unit};
 use inquisitor_findings::units::Converter;
 
-/// Digits that show a limit as it was written. More would come from converting the unit.
+/// The number of significant digits that reproduces a limit as it was written. Further digits would be
+/// rounding noise from unit conversion.
 const LIMIT_DIGITS: u8 = 12;
-/// A value with at most so many digits is shown in full, as the instrument showed it.
+/// A value with at most this many significant digits is shown in full, as the instrument reported it.
 const READING_DIGITS: u8 = 10;
-/// Part of its distance from a limit by which a calculated value may be rounded.
+/// The largest rounding error of a calculated value, as a fraction of its distance from a limit.
 const ROUNDED: f64 = 0.1;
 
 /// Writes values of a requirement's quantity. All arguments are in [`RequirementFinding::unit`].
@@ -25,7 +26,8 @@ pub struct Scale {
 impl Scale {
     /// The scale of a requirement.
     pub fn of(finding: &RequirementFinding) -> Self {
-        // On a scale that runs backwards, "above" would mean "below".
+        // Use the written unit only if the conversion is increasing. On a scale that runs backwards, "above"
+        // would mean "below".
         let written = finding.written_unit.as_ref().and_then(|written| {
             let converter = Converter::between(&finding.unit, written).ok()?;
             (converter.value(2.0) > converter.value(1.0)).then_some((written, converter))
@@ -78,7 +80,7 @@ impl Scale {
         fixed(self.convert(value), self.places + 1)
     }
 
-    /// A calculated value, with the digits that tell it from `limit`.
+    /// Formats a calculated value with enough digits to distinguish it from `limit`.
     pub fn beside(&self, value: f64, limit: f64) -> String {
         let value = self.convert(value);
         with_unit(&significant(value, digits_beside(value, &[self.convert(limit)])), &self.unit)
@@ -96,7 +98,7 @@ impl Scale {
     /// A limit without its unit, as it was written.
     pub fn limit_number(&self, limit: f64) -> String {
         let limit = self.convert(limit);
-        // A zero on a temperature scale keeps a remainder from its conversions.
+        // Converting zero between temperature scales leaves a small rounding error.
         let is_zero = limit.abs() < 1e-10 && matches!(self.unit.as_str(), "Cel" | "[degF]");
         if is_zero { "0".to_owned() } else { significant(limit, LIMIT_DIGITS) }
     }
@@ -117,7 +119,8 @@ pub fn difference_unit(code: &str) -> &str {
     if code == "Cel" { "K" } else { code }
 }
 
-/// The decimal places of a reading. A calculated value gets those of its uncertainty, and those that tell it from the limits.
+/// Returns the number of decimal places for a reading. A calculated value gets as many as its uncertainty
+/// has, and at least enough to distinguish it from the limits.
 fn places(value: f64, uncertainty: Option<f64>, limits: &[f64]) -> usize {
     let decimals =
         |text: String| text.split_once('.').filter(|_| !text.contains('e')).map_or(0, |(_, rest)| rest.len());

@@ -97,7 +97,7 @@ fn one_quantity_against_another() {
     }
     let pairs = visualization(ChartKind::ScatterPlot, r#"{"x": "humidity", "y": "temperature"}"#);
     let pairs = chart(&pairs, &case.input(), &case.numbers()).unwrap().svg;
-    // Humidity was read once by each, at the moment of the first temperature.
+    // Each logger read the humidity once, at the time of the first temperature.
     assert!(
         pairs.contains(">logger-a<") && pairs.contains(">logger-b<") && !pairs.contains("logger-c"),
         "{pairs}"
@@ -153,7 +153,7 @@ fn units_of_a_chart_are_those_of_the_estimate() {
 fn a_chart_shows_what_the_finding_rests_on() {
     let mut case = good();
     let series = &mut case.observed[0].observation.series[0];
-    // More than a finding lists.
+    // Exclude more readings than a finding lists.
     series.values = vec![5.0; 2000];
     series.values[100..1900].fill(500.0);
     series.times = (0..2000).map(|row| START + row * MINUTE).collect();

@@ -1,6 +1,7 @@
-//! How the values of the component model stand on a tape. Stored recordings depend on this, so it must never change.
+//! The encoding of component-model values on a tape. Stored recordings depend on it, so it must never change.
 //!
-//! A tape has the length of its first part, the first part with all numbers, and the second part with all texts and bytes.
+//! A tape consists of the length of its first part, the first part with all numbers, and the second part with
+//! all texts and bytes.
 
 use wasmtime::component::Resource;
 
@@ -11,13 +12,14 @@ pub(crate) trait Taped: Sized {
     /// `None` if the tape is damaged.
     fn read(from: &mut Reader) -> Option<Self>;
 
-    /// Writes the items of a list. Types that fill long lists do it in one copy.
+    /// Writes the items of a list. Types that occur in long lists override this to write them in one copy.
     fn write_all(items: &[Self], to: &mut Writer) {
         items.iter().for_each(|item| item.write(to));
     }
 
     fn read_all(count: usize, from: &mut Reader) -> Option<Vec<Self>> {
-        // Each item takes a byte or more, so a damaged count ends with the tape.
+        // Each item takes at least one byte, so even with a damaged count the loop stops at the end of the
+        // tape.
         (0..count).map(|_| Self::read(from)).collect()
     }
 }
@@ -42,7 +44,7 @@ impl Writer {
 
 pub(crate) struct Reader {
     tape: Vec<u8>,
-    /// What is left of each part.
+    /// The unread range of each part.
     numbers: std::ops::Range<usize>,
     bytes: std::ops::Range<usize>,
 }
@@ -210,7 +212,8 @@ impl Taped for () {
     }
 }
 
-/// A resource takes no room. A component sees only its own handle, and in a replay nothing stands behind that.
+/// A resource takes no space on the tape. A component sees only its own handle, and in a replay no real
+/// resource is behind that handle.
 impl<T: 'static> Taped for Resource<T> {
     fn write(&self, _: &mut Writer) {}
 

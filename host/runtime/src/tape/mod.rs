@@ -22,15 +22,15 @@ enum State {
         writer: Writer,
         room: usize,
     },
-    /// The answers took more than their room, and were dropped.
+    /// The answers exceeded the tape's capacity, and were dropped.
     Overflowed,
     Playing {
         reader: Reader,
         calls: u64,
     },
-    /// The component left the tape. The text says where.
+    /// The component diverged from the tape. The text describes where.
     Diverged(String),
-    /// Moves on in another tape, but leaves each answer to the host.
+    /// Advances through another tape, but discards its answers and lets the host answer each call.
     Skipping(Tape),
 }
 
@@ -45,7 +45,8 @@ impl Tape {
         Self::of(State::Playing { reader: Reader::new(bytes), calls: 0 })
     }
 
-    /// The tape for calls that the host can answer itself. In a replay, it passes over their recorded answers.
+    /// Returns the tape for calls that the host can answer itself. In a replay, that tape skips their
+    /// recorded answers.
     pub(crate) fn preferring_live(&self) -> Self {
         let is_playing = self.0.as_ref().is_some_and(|state| matches!(*state.lock(), State::Playing { .. }));
         if is_playing { Self::of(State::Skipping(self.clone())) } else { self.clone() }
@@ -55,9 +56,10 @@ impl Tape {
         Self(Some(Arc::new(Mutex::new(state))))
     }
 
-    /// Takes out what was recorded; `None` if that did not fit.
+    /// Takes the recorded bytes. Returns `None` if the recording did not fit.
     ///
-    /// All texts and bytes stand together at the end. So a search finds a secret that arrived in several reads.
+    /// All texts and bytes are contiguous at the end of the tape, so a search finds a secret even if it
+    /// arrived in several reads.
     pub fn take(&self) -> Option<Vec<u8>> {
         match &mut *self.0.as_ref()?.lock() {
             State::Recording { writer, .. } => Some(std::mem::take(writer).finish()),
@@ -65,12 +67,12 @@ impl Tape {
         }
     }
 
-    /// Whether the answers took more than their room.
+    /// Returns whether the answers exceeded the tape's capacity.
     pub fn has_overflowed(&self) -> bool {
         self.0.as_ref().is_some_and(|state| matches!(*state.lock(), State::Overflowed))
     }
 
-    /// Where the component first asked for something else than the tape has.
+    /// Describes the first call at which the component diverged from the tape, if any.
     pub fn divergence(&self) -> Option<String> {
         match &*self.0.as_ref()?.lock() {
             State::Diverged(place) => Some(place.clone()),
@@ -78,7 +80,7 @@ impl Tape {
         }
     }
 
-    /// The next answer in a replay; `None` if this is no replay.
+    /// Returns the next answer in a replay, or `None` if this is not a replay.
     pub(crate) fn play<T: Taped>(&self, call: &str) -> Option<Result<T, Ended>> {
         let mut state = self.0.as_ref()?.lock();
         if let State::Skipping(tape) = &*state {
@@ -114,7 +116,7 @@ impl Tape {
         }
     }
 
-    /// The next answer in a replay. Otherwise the `live` one, which is recorded.
+    /// Returns the next recorded answer in a replay. Otherwise calls `live`, and records its answer.
     pub(crate) fn answer<T: Taped>(&self, call: &str, live: impl FnOnce() -> T) -> Result<T, Ended> {
         self.play(call).unwrap_or_else(|| {
             let answer = live();
@@ -124,7 +126,8 @@ impl Tape {
     }
 }
 
-/// A byte that tells most calls apart, so that a replay stops close to the call at which it left the tape.
+/// Returns a one-byte hash of a call's name. It distinguishes most calls, so that a replay stops close to the
+/// call at which it diverged.
 fn tag(call: &str) -> u8 {
     call.bytes().fold(0, |tag: u8, byte| tag.wrapping_mul(31).wrapping_add(byte))
 }

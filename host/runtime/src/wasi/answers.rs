@@ -1,4 +1,4 @@
-//! The types in which WASI answers, and how they stand on a tape. Cases and fields keep their order for ever.
+//! The result types of WASI, and their encoding on a tape. The order of cases and fields must never change.
 
 use wasmtime_wasi::TrappableError;
 use wasmtime_wasi::p2::StreamError;

@@ -56,12 +56,13 @@ impl monotonic_clock::Host for Guest {
 
 /// A point in time to wait for.
 enum Timer {
-    /// In the past. Yields once, so that a guest which polls in a loop leaves the thread to sockets and timers.
+    /// The time has already passed. The timer yields once, so that a guest that polls in a loop lets the
+    /// thread serve sockets and timers.
     Elapsed {
         yielded: bool,
     },
     At(tokio::time::Instant),
-    /// Further away than the clock can say.
+    /// The time is too far away for the clock to represent.
     Never,
 }
 

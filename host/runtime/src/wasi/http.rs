@@ -10,7 +10,8 @@ use inquisitor_net::http::{Body, HttpError, Timeouts, send};
 use inquisitor_net::{Gate, LookupError};
 use wasmtime_wasi_http::{Error, RequestOptions, WasiBody, WasiHttpHooks};
 
-/// Bytes of one answer's body to a guest. It is streamed: what the guest has not read yet is not in the host's memory.
+/// The maximum size of a response body for a guest. The body is streamed, so the part that the guest has not
+/// read yet is not in the host's memory.
 const MAX_BODY: usize = 64 << 20;
 
 /// Bytes of a request's body that are taken from the guest at once.
@@ -27,7 +28,7 @@ impl HttpGate {
     }
 }
 
-/// The answer to a request, and the connection that goes on beside it.
+/// The response to a request, and the future that drives its connection.
 type Sent = Box<
     dyn Future<
             Output = Result<(Response<WasiBody>, Box<dyn Future<Output = Result<(), Error>> + Send>), Error>,
@@ -96,7 +97,8 @@ async fn tapped(
             head.body(receive.0.into()).map_err(|error| Error::InternalError(Some(error.to_string())))?
         }
         Tap::Recorder(recorder) => {
-            // Nobody could read a compressed body, or find a secret in it.
+            // Ask for an uncompressed body, because a compressed recording could be neither read by people
+            // nor searched for secrets.
             head.headers.remove(::http::header::ACCEPT_ENCODING);
             let whole = async {
                 let sending =
@@ -135,7 +137,7 @@ fn error_code(error: HttpError) -> Error {
         HttpError::ConnectTimeout => Error::ConnectionTimeout,
         HttpError::InvalidName(error) => Error::InvalidDnsNameError(error),
         HttpError::Tls(error) => Error::Tls(error),
-        // WASI's own codes for TLS have no room for the advice.
+        // Use an internal error, because WASI's own TLS error codes cannot carry the advice.
         HttpError::Untrusted(why) => Error::InternalError(Some(format!("no TLS: {why}"))),
         HttpError::ReadTimeout => Error::ConnectionReadTimeout,
         HttpError::ContentCoding(coding) => Error::HttpResponseContentCoding(Some(coding)),

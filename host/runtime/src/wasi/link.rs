@@ -1,8 +1,9 @@
-//! The list of all functions of WASI 0.2, each with its implementation. All of them go through the tape, except those whose
-//! answers follow from the seed or never change.
+//! The list of all functions of WASI 0.2, each with its implementation. All of them go through the tape,
+//! except those whose answers follow from the seed or never change.
 //!
-//! Clocks, randomness, standard streams, exit and environment are ours, because they are bounded or empty. The mechanics of
-//! streams, files, sockets and HTTP are wasmtime's, behind our gate. TLS and serial ports are ours.
+//! This crate implements clocks, randomness, standard streams, exit and environment, because they are limited
+//! or empty. wasmtime implements streams, files, sockets and HTTP, behind our gate. This crate also
+//! implements TLS and serial ports.
 
 use wasmtime::component::{HasSelf, Linker};
 use wasmtime_wasi::cli::WasiCliView as _;

@@ -1,5 +1,5 @@
-//! All of WASI 0.2, interface by interface. Every interface links, whatever is granted. What was not granted is empty
-//! or refuses at the call, and the refusal is remembered by name.
+//! All of WASI 0.2, interface by interface. Every interface links, regardless of the grants. An interface
+//! that was not granted is empty or refuses each call, and the host records what was refused.
 
 mod answers;
 mod cli;
@@ -60,7 +60,7 @@ pub(crate) fn interfaces() -> impl Iterator<Item = String> {
     INTERFACES.iter().map(|interface| format!("{interface}@0.2.0"))
 }
 
-/// Whether an import is one of them.
+/// Returns whether an import is one of the WASI 0.2 interfaces that link.
 pub(crate) fn provides(import: &str) -> bool {
     INTERFACES.iter().any(|interface| serves(import, interface, (0, 2)))
 }

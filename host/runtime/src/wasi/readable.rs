@@ -1,9 +1,10 @@
-//! TCP connections that are ready only when there is something to read, and encrypted if the grant says so.
+//! TCP connections that are ready only when there is something to read, and encrypted if the grant requires
+//! it.
 //!
-//! wasmtime's TCP stream stays ready until a read finds nothing. So a guest that has read everything is told that there
-//! is more. `select` in Python then returns, the read finds nothing, and libraries such as pymodbus and pyvisa take the
-//! connection for broken or wait past their timeouts. So the stream here reads ahead, and is ready only if that gave
-//! something.
+//! wasmtime's TCP stream stays ready until a read finds nothing, so it reports more data to a guest that has
+//! read everything. `select` in Python then returns and the read finds nothing. Libraries such as pymodbus
+//! and pyvisa then treat the connection as broken, or wait past their timeouts. The stream in this module
+//! therefore reads ahead, and is ready only if that read returned something.
 
 use std::time::Duration;
 
@@ -29,7 +30,7 @@ use crate::guest::Guest;
 /// Bytes that are read ahead at most.
 const AHEAD: usize = 16 << 10;
 
-/// How long a server may take to agree on TLS.
+/// How long a server may take to complete the TLS handshake.
 const TLS_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) async fn finish_connect(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketResult<Streams> {

@@ -1,8 +1,10 @@
-//! Serial ports, which a guest reaches like TCP servers: it looks up the port's name, and connects to any port number there.
+//! Serial ports, which a guest reaches like TCP servers: it looks up the port's name, and connects to any
+//! port number there.
 //!
-//! The lookup gives an address that no network uses. The socket that a guest connects to this address stays unconnected in the
-//! system, so it is always ready and takes every option. The methods that would show this are replaced here.
-//! The devices of a played recording are reached in the same way.
+//! The lookup returns an address that no network uses. When a guest connects a socket to this address, the
+//! operating system's socket stays unconnected, so it is always ready and accepts every option. This module
+//! replaces the methods that would reveal that. The devices of a replayed conversation are reached in the
+//! same way.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -25,7 +27,7 @@ use super::state::{Peer, SerialSocket};
 use super::tap;
 use crate::guest::Guest;
 
-/// What a guest is told about its own end of the connection.
+/// The local address that a guest sees for a serial connection.
 const LOCAL: (Ipv4Addr, u16) = (Ipv4Addr::new(240, 0, 0, 0), 49152);
 
 /// The streams that a guest gets for a connection.
@@ -99,7 +101,7 @@ pub(super) fn shutdown(
     socket: Resource<TcpSocket>,
     how: ShutdownType,
 ) -> SocketResult<()> {
-    // A serial line cannot tell the device that nothing more comes.
+    // Ignore the shutdown, because a serial line cannot signal the end of the data to the device.
     if guest.wasi.serial_sockets.contains_key(&socket.rep()) {
         return Ok(());
     }
@@ -113,7 +115,8 @@ struct SerialStream {
 }
 
 impl SerialStream {
-    /// The host adds the cause to the guest's failure, since most guests see only an error number.
+    /// Records the cause of a failure and returns a stream error. The host adds the cause to the guest's
+    /// failure, because most guests see only an error number.
     fn failed(&self, error: &PortError) -> StreamError {
         self.gate.fail_connection(&error.to_string());
         StreamError::LastOperationFailed(wasmtime::format_err!("the line is down"))

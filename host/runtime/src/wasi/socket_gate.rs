@@ -28,13 +28,14 @@ fn check(gate: &Gate, address: SocketAddr, used_for: SocketAddrUse) -> bool {
                 false
             }
         },
-        // The system binds to any address and port before it connects. Nobody can reach the guest through that.
+        // Allow the implicit bind to an unspecified address and port that precedes a connect. Nobody can
+        // reach the guest through it.
         SocketAddrUse::TcpBind | SocketAddrUse::UdpBind
             if address.ip().is_unspecified() && address.port() == 0 =>
         {
             true
         }
-        // Dropped without a note: the guest asked for nothing.
+        // Refuse without recording a denial, because the guest did not request anything.
         SocketAddrUse::UdpReceive => false,
         SocketAddrUse::TcpConnect | SocketAddrUse::TcpAccept => {
             refuse(gate, Denial::Tcp(address.to_string()))

@@ -1,5 +1,5 @@
-//! `wasi:sockets`: TCP to what was granted, names of what was granted, and no UDP. A guest can always make a socket.
-//! The refusal comes when it connects, and so can name the address.
+//! `wasi:sockets`: TCP to granted addresses, lookups of granted names, and no UDP. A guest can always create
+//! a socket. It is refused only when it connects, so that the denial can name the address.
 
 use inquisitor_net::conversation::Tap;
 use inquisitor_values::Denial;
@@ -14,7 +14,7 @@ use crate::guest::Guest;
 use crate::handles::{FEW_SOCKETS, MAX_SOCKETS};
 
 impl Guest {
-    /// Whether another socket may be made. Counted over what is there, so that closing one makes room.
+    /// Checks that another socket may be created. The open sockets are counted, so closing one makes room.
     fn room_for_socket(&mut self) -> SocketResult<()> {
         let sockets =
             self.table.iter_mut().filter(|entry| entry.is::<TcpSocket>() || entry.is::<UdpSocket>()).count();
@@ -76,7 +76,8 @@ impl ip_name_lookup::Host for Guest {
                 address.to_string(),
             );
         }
-        // An address is refused when the guest connects, so that the refusal can name the port.
+        // Let an IP address pass here. If it is not granted, it is refused when the guest connects, so that
+        // the denial can name the port.
         if !self.wasi.gate.allows_lookup(&name) && name.parse::<std::net::IpAddr>().is_err() {
             self.wasi.gate.deny(Denial::Lookup(name.to_string()));
             return Err(ErrorCode::AccessDenied.into());

@@ -15,13 +15,14 @@ use wasmtime_wasi_http::WasiHttpCtx;
 use super::http::HttpGate;
 use super::socket_gate;
 
-/// Bytes of the headers of one request that a guest makes. They are held by the host.
+/// The maximum size of the headers of one request from a guest. The limit is needed because the host holds
+/// them in memory.
 const MAX_HEADER_BYTES: usize = 16 << 10;
 
 /// A socket that the guest has connected to a serial port, or to a device of a recording.
 pub(super) struct SerialSocket {
     pub(super) address: SocketAddr,
-    /// Until the guest has finished connecting.
+    /// The peer to connect to, or `None` once the guest has finished connecting.
     pub(super) connecting: Option<Peer>,
 }
 
@@ -57,12 +58,13 @@ impl Wasi {
         self.gate.begin();
     }
 
-    /// What was refused last in this step. An instrument may fail only in the call after that.
+    /// Returns the latest denial in this step. It is kept across calls, because an instrument may not fail
+    /// until a later call.
     pub(crate) fn last_denied(&self) -> Option<Denial> {
         self.gate.last_denied()
     }
 
-    /// Why the host could not speak TLS or use a serial port in the running call.
+    /// Returns why TLS or a serial port failed in the running call, if either did.
     pub(crate) fn connection_failure(&self) -> Option<String> {
         self.gate.connection_failure()
     }
@@ -75,7 +77,7 @@ impl Wasi {
         self.gate.forget_denials();
     }
 
-    /// The path of a writable folder whose disk is full, not counting the part that is kept free.
+    /// Returns the path of a writable folder whose disk has less free space than its reserve, if any.
     pub(crate) fn full_disk(&self, kept: Option<u64>) -> Option<&str> {
         let mut folders = self.gate.grants().files.iter().filter(|folder| !folder.read_only);
         folders.find(|granted| !granted.folder.has_room(kept)).map(|granted| granted.path.as_str())

@@ -1,5 +1,5 @@
-//! TLS that the host speaks for a guest. The guest has a plain connection, and the host encrypts what goes over the
-//! network. So an instrument needs neither certificates nor a TLS library, whatever language it is written in.
+//! TLS that the host handles for a guest. The guest has a plain connection, and the host encrypts the traffic
+//! on the network. An instrument therefore needs neither certificates nor a TLS library, in any language.
 
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::sync::Arc;
@@ -85,7 +85,7 @@ struct Reader {
     wire: DynInputStream,
     /// What is decrypted and not read yet.
     plain: BytesMut,
-    /// The server said that nothing more comes.
+    /// Whether the server has signalled the end of its data.
     is_over: bool,
 }
 
@@ -122,7 +122,8 @@ impl InputStream for Reader {
                 return Err(StreamError::Closed);
             }
             let bytes = self.wire.read(WIRE).map_err(|error| match error {
-                // Somebody in between can cut the connection. That must not pass for its regular end.
+                // An attacker on the path can cut the connection, which must not be mistaken for a regular
+                // close.
                 StreamError::Closed => failed("the connection was cut off"),
                 other => other,
             })?;
@@ -161,7 +162,7 @@ impl OutputStream for Writer {
 }
 
 impl Drop for Writer {
-    /// Tells the server that nothing more comes, if that can be sent at once.
+    /// Sends a TLS close notification, if that is possible without waiting.
     fn drop(&mut self) {
         self.shared.lock().send_close_notify();
         if let (Ok(outgoing), Ok(1..)) = (self.shared.outgoing(), self.wire.check_write()) {

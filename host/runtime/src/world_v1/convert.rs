@@ -12,9 +12,11 @@ use crate::contract;
 use crate::description::{Capability, Description, Lifecycle, Quantity};
 use crate::inspect::Inspection;
 
-/// Bytes of all texts of a description. The host keeps those of all plugins in memory.
+/// The maximum total size of all texts in a description. The host keeps the descriptions of all plugins in
+/// memory.
 const MAX_DESCRIPTION: usize = 256 << 10;
-/// Most readings outside of series, whatever the limit on all readings. Each takes some hundred bytes of the host.
+/// The maximum number of readings outside of series, regardless of the limit on all readings. Each takes a
+/// few hundred bytes of the host's memory.
 const MAX_SINGLE_READINGS: u64 = 1_000_000;
 /// Bytes of a guest's error message that are kept.
 const MAX_MESSAGE: usize = 4 << 10;
@@ -112,10 +114,10 @@ pub(super) fn observation(observation: types::Observation, limit: u64) -> Result
     Ok(Observation { readings, series: columns })
 }
 
-/// The description, checked.
+/// Converts and checks a description.
 ///
 /// # Errors
-/// What is wrong with it, and what would be right.
+/// Returns the problem, with a hint on how to fix it.
 pub(super) fn description(told: metadata::Description, found: &Inspection) -> Result<Description, String> {
     let of_quantities =
         told.quantities.iter().map(|one| one.name.len() + one.unit.len() + one.description.len());

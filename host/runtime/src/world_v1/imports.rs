@@ -9,7 +9,7 @@ use super::bindings::inquisitor::instrument::{context, state, types};
 use crate::guest::Guest;
 use crate::logs::{self, MAX_ATTRIBUTES};
 
-/// Reports of progress that come faster than this are dropped, save the last one.
+/// Progress reports that come faster than this are dropped, except the report of completion.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 /// Bytes of a progress message that are kept.
 const MAX_PROGRESS_MESSAGE: usize = 256;

@@ -1,5 +1,5 @@
-//! Takes millions of readings out of a guest. The guest and the host both hold a result until the session ends, so the host keeps
-//! times and values packed for that long.
+//! Copies millions of readings out of a guest. The guest and the host both hold a result until the session
+//! ends, so the host keeps the times and values packed until then.
 
 use std::marker::PhantomData;
 

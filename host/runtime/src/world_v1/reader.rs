@@ -2,8 +2,8 @@
 
 use inquisitor_substrate::batch::Rows;
 
-/// A reader that a guest holds. `rows` is `None` while a blocking read has them. If the call is dropped meanwhile it
-/// stays `None`, but then the session is over too.
+/// A reader that a guest holds. `rows` is `None` while a blocking read is using them. If the call is dropped
+/// during that read, `rows` stays `None`, but the session has then ended too.
 #[allow(unreachable_pub)] // The generated bindings re-export it.
 pub struct Reader {
     pub(super) rows: Option<Box<dyn Rows>>,

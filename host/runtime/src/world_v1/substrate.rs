@@ -18,7 +18,8 @@ use crate::linking::{Interface, async_functions};
 use crate::rows_digest::digest_batch;
 use crate::tape::{fields, variants};
 
-/// Most columns, and most conditions, of one selection. The guest chooses how many it asks for; a source has few.
+/// The maximum number of columns, and of conditions, in one selection. The limit is needed because the guest
+/// chooses these numbers. A real source has few columns.
 const MAX_SELECTED: usize = 4_096;
 
 /// Progress is reported from this row on. Fewer rows are read in an instant.
@@ -54,7 +55,7 @@ async fn off_thread<T: Send + 'static>(
 ) -> wasmtime::Result<T> {
     if may_block {
         let done = spawn_blocking(work).await;
-        // Whatever it was, the source failed and not the guest.
+        // Any error here is a failure of the source and not of the guest.
         done.map_err(|error| {
             Ended(Failure::Host { message: format!("the data source failed: {error}") }).into()
         })

@@ -134,11 +134,12 @@ async fn many_memories_are_counted_together() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_stack_ends_with_its_name() {
-    // Runs when the instance starts, so `describe` fails already.
+    // The start function runs when the instance is created, so even `describe` fails.
     let endless = with_core_module(&guest("plain"), "(module (func $f (call $f) (call $f)) (start $f))");
     let error = runtime().load(&endless).await.unwrap_err();
     assert_eq!(error, LoadError::Describe(Failure::StackLimit { limit: 1 << 20 }));
-    // A guest in Rust keeps large frames in its own memory; whichever stack is used up first, the host's survives.
+    // A Rust guest keeps large frames in its own memory. Whichever of its stacks overflows first, the host's
+    // stack survives.
     let failed = failure(request(), json!({"behaviour": "stack-overflow", "count": 1})).await;
     assert!(matches!(failed, Failure::StackLimit { .. } | Failure::Trap { .. }), "{failed:?}");
 }

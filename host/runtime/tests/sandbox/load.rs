@@ -1,4 +1,4 @@
-//! What becomes of bytes that somebody uploads as a plugin.
+//! Tests of loading the bytes that are uploaded as a plugin.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -16,7 +16,8 @@ async fn refused_wat(text: &str) -> LoadError {
     refused(&wat::parse_str(text).unwrap()).await
 }
 
-/// A component that has both exports by name and nothing in them, with something else beside it.
+/// Returns a component that exports both interfaces as empty instances. `beside` is additional WebAssembly
+/// text for the component.
 fn empty_instrument(beside: &str) -> String {
     format!(
         r#"(component
@@ -53,7 +54,7 @@ async fn a_damaged_component_is_malformed() {
             LoadError::Malformed { .. } | LoadError::MissingExport { .. }
         ));
     }
-    // Valid on the outside, broken in a function: found by the compiler.
+    // The component's structure is valid, but one function body is not. The compiler detects that.
     let broken = empty_instrument("(core module (func (result i32) (drop (i32.const 1)) (i32.const 1)))");
     let mut bytes = wat::parse_str(&broken).unwrap();
     let constant = bytes.windows(3).position(|window| window == [0x41, 0x01, 0x1a]).unwrap();
@@ -80,7 +81,7 @@ async fn a_component_of_another_kind_is_refused_by_name() {
     assert_eq!(error, LoadError::Wasi03 { import: "wasi:clocks/monotonic-clock@0.3.0".to_owned() });
     assert!(error.to_string().contains("wasm32-wasip2"));
 
-    // Ours by name, but not by type.
+    // The import has the name of one of our interfaces, but the wrong type.
     let wrong = r#"(import "inquisitor:instrument/context@1.0.0" (instance (export "cancelled" (func (result string)))))"#;
     let error = refused_wat(&empty_instrument(wrong)).await;
     assert!(matches!(&error, LoadError::WrongType { what } if what.contains("cancelled")), "{error:?}");
@@ -109,7 +110,8 @@ async fn features_that_are_not_needed_are_off() {
     }
 }
 
-/// A component that costs the compiler much: functions with many locals, each used in many blocks.
+/// Returns a component that is expensive to compile. Its functions have many locals, each used in many
+/// blocks.
 fn bomb(functions: usize, blocks: usize) -> Vec<u8> {
     let mut body = String::new();
     for block in 0..blocks {
@@ -145,7 +147,7 @@ async fn a_bomb_for_the_compiler_ends_at_its_limits() {
     let limit = 160 << 20;
     let runtime = limited(folder.path(), |limits| limits.memory_bytes = limit);
     assert_eq!(runtime.load(&bytes).await.err(), Some(LoadError::CompileMemory { limit }));
-    // Nothing is left behind, and the same runtime still compiles what is right.
+    // The failed compilation leaves no file behind, and the same runtime still compiles a valid component.
     assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1, "the key alone");
     assert_eq!(runtime.status().disk_files, 0);
 }
@@ -172,7 +174,7 @@ async fn code_is_compiled_once_and_loaded_from_disk_after() {
     first.load(&bytes).await.unwrap();
     assert_eq!(first.status().disk_files, 1);
 
-    // A second runtime whose compiler cannot work has only the disk.
+    // A second runtime with a broken compiler can only load code from the disk cache.
     let mut broken = config(folder.path());
     broken.compiler.program = Some("/nowhere/compiler".into());
     let second = Runtime::new(broken.clone()).unwrap();
@@ -210,14 +212,14 @@ async fn many_who_load_the_same_compile_it_once() {
     assert_eq!((runtime.status().disk_files, runtime.status().loaded), (1, 1));
 }
 
-/// The time that it takes must not tell whether somebody else has the component.
+/// The duration of a check must not reveal whether another tenant has the component.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_component_that_is_known_is_compiled_again_where_nobody_is_to_learn_of_it() {
     use std::os::unix::fs::MetadataExt as _;
     let folder = tempfile::tempdir().unwrap();
     let runtime = Runtime::new(config(folder.path())).unwrap();
     let bytes = guest("plain");
-    // A file that is written again is another file.
+    // A rewritten file has a new inode number.
     let files = || {
         let entries = std::fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap());
         let mut files: Vec<u64> = entries.map(|entry| entry.metadata().unwrap().ino()).collect();

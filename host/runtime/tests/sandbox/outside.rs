@@ -1,5 +1,5 @@
-//! What a component reaches outside of itself: clocks, randomness, files, network. Everything links; only what is
-//! granted works; a refusal names what was refused.
+//! Tests of a component's access to clocks, randomness, files and the network. Every interface links, but
+//! only granted access works. A denial names what was refused.
 
 use inquisitor_folder::Folder;
 use inquisitor_folder::confine::FolderGrant;
@@ -159,7 +159,8 @@ async fn files_are_written_only_where_that_is_granted() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_that_fills_the_disk_leaves_some_to_others() {
-    // Little room and much time, because other programs may free space on this disk meanwhile.
+    // Allow little disk space and much time, because other programs may free space on this disk during the
+    // test.
     const ROOM: u64 = 8 << 20;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("full");

@@ -17,7 +17,7 @@ async fn recorded(request: SessionRequest, step: &Value) -> (Report, Vec<u8>) {
     (misbehave(request, step.clone()).await, tape.take().unwrap())
 }
 
-/// Nothing is granted to it.
+/// Returns a request that replays `tape` and has no grants.
 fn replay(tape: Vec<u8>) -> SessionRequest {
     SessionRequest { tape: Tape::playing(tape), seed: Some([1; 32]), ..request() }
 }

@@ -196,7 +196,7 @@ async fn sessions_wait_for_a_slot() {
     assert_eq!(runtime.status().open_sessions, 0);
 }
 
-/// Whether a future is not ready yet.
+/// Polls a future once, and returns whether it is still pending.
 async fn futures_poll<F: Future + Unpin>(future: &mut F) -> bool {
     std::future::poll_fn(|context| {
         std::task::Poll::Ready(std::pin::Pin::new(&mut *future).poll(context).is_pending())

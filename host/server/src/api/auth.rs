@@ -18,9 +18,11 @@ use crate::credentials::{Cookies, basic_challenge, cookie, is_push, route, sent_
 use crate::listen::{OpenConnection, RequestId};
 use crate::problem::{HttpError, Result};
 
-/// Middleware before every route that takes a key: lets a request in if its key is good and its tenant is within its rate.
+/// Middleware for every route that requires a key. It admits a request if its key is valid and its tenant is
+/// within its rate limit.
 ///
-/// The cookie of a browser only reads the API. So neither another site nor a stolen cookie can create a key.
+/// A browser's session cookie is accepted only for requests that read. So neither another site nor a stolen
+/// cookie can create a key.
 pub(crate) async fn enter(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let cookies = if request.method().is_safe() { Cookies::Accepted } else { Cookies::Ignored };
     let has_cookie = cookie(request.headers(), SESSION_COOKIE).is_some();
@@ -32,7 +34,8 @@ pub(crate) async fn enter(State(app): State<Arc<App>>, request: Request, next: N
         response.headers_mut().append(header::WWW_AUTHENTICATE, challenge);
     }
     if has_cookie {
-        // Shared caches treat `Authorization` as private by themselves, but not a cookie.
+        // Shared caches automatically treat a response as private if the request had `Authorization`, but not
+        // if it had only a cookie.
         response.headers_mut().entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("private"));
     }
     response

@@ -24,7 +24,8 @@ use crate::problem::{HttpError, Result};
 /// Seconds after which a client may ask again if another backup is being made.
 const RETRY_SECONDS: u64 = 30;
 
-/// A backup first writes to the log and the state. If that fails, the member stops.
+/// The free disk space that a backup requires. A backup first writes to the log and the state, and the member
+/// stops if that write fails.
 const MIN_FREE_BYTES: u64 = 8 << 20;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
@@ -89,7 +90,7 @@ struct Sending {
     app: Arc<App>,
     principal: Principal,
     backup: Backup,
-    /// Bytes that are not sent.
+    /// The number of bytes that remain to be sent.
     left: u64,
     _turn: OwnedSemaphorePermit,
 }
@@ -102,7 +103,7 @@ impl Sending {
         let piece = self.backup.next().await.map_err(|error| HttpError::internal(&error))?;
         let sent = piece.as_ref().map_or(0, |piece| piece.len() as u64);
         self.left = self.left.saturating_sub(sent);
-        // Nobody asks for another piece after the last byte.
+        // Record the completion here, because the stream is not polled again after the last byte.
         if sent > 0
             && self.left == 0
             && let Err(error) = self.app.backups.finish()

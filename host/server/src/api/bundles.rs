@@ -1,4 +1,4 @@
-//! Bundles: a finding with all that it rests on, for `inquisitor verify`.
+//! Bundles, which hold a finding and all of its evidence, for `inquisitor verify`.
 
 use std::sync::Arc;
 
@@ -102,7 +102,7 @@ async fn send(
     let file = bundle::export(app, principal, id, period, as_pdf).await?;
     let length = file.metadata().map_err(|error| HttpError::internal(&error))?.len();
     let name = period.map_or_else(|| format!("{id}.{ending}"), |period| format!("{period}_{id}.{ending}"));
-    // The body keeps the turn until it is dropped.
+    // The body holds `turn`, the permit for a large response, until the body is dropped.
     let chunks = ReaderStream::with_capacity(tokio::fs::File::from(file), CHUNK).inspect(move |_| {
         let _ = &turn;
     });

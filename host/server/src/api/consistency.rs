@@ -1,5 +1,6 @@
-//! How fresh reads are. By default they are linearizable, on any member. With `?consistency=local` a member answers from its
-//! own state, even without a quorum, and says in headers how old that may be.
+//! The consistency of reads. By default, reads are linearizable on every member. With `?consistency=local`, a
+//! member answers from its own state, even without a quorum, and reports in headers how stale that state may
+//! be.
 
 use std::sync::Arc;
 
@@ -18,7 +19,8 @@ use crate::problem::{HttpError, Result};
 const PARAMETER: &str = "consistency";
 /// Header of local reads: index of the last log entry that this member has applied.
 static APPLIED: HeaderName = HeaderName::from_static("inquisitor-applied-index");
-/// Header of local reads: milliseconds since this member heard its leader, or a majority if it leads itself.
+/// Header of local reads: milliseconds since this member last heard from its leader. A leader reports the
+/// time since it last heard from a majority.
 static AGE: HeaderName = HeaderName::from_static("inquisitor-state-age-ms");
 
 /// Before a handler runs, wait until this member is up to date, unless the client asked for a local read. The parameter is
@@ -29,8 +31,8 @@ pub(super) async fn enforce(
     next: Next,
 ) -> Result<Response> {
     if !request.method().is_safe() {
-        // A change to an existing thing must find it, even if another member has just created it. Creating a thing needs no
-        // such wait.
+        // A request that changes an existing resource must find it, even if another member has just created
+        // it. A request that creates a resource does not need to wait.
         let names_a_thing =
             request.extensions().get::<MatchedPath>().is_some_and(|route| route.as_str().contains('{'));
         if names_a_thing {
@@ -70,7 +72,8 @@ async fn catch_up(app: &App) -> Result<()> {
     Ok(app.conductor.linearize().await?)
 }
 
-/// Whether a local read is asked for, and the URI without the parameter. `None` if the parameter is missing.
+/// Removes the `consistency` parameter from the URI. Returns whether a local read was requested, and the
+/// remaining URI. Returns `None` if the parameter is missing.
 fn take(uri: &Uri) -> Result<Option<(bool, Uri)>> {
     let Some(query) = uri.query() else { return Ok(None) };
     let mut asked = None;
@@ -99,7 +102,7 @@ fn take(uri: &Uri) -> Result<Option<(bool, Uri)>> {
     Ok(Some((local, uri)))
 }
 
-/// Add the parameter to the description of a read.
+/// Adds the `consistency` parameter to the OpenAPI description of a read operation.
 pub(super) fn describe(operation: &mut Operation) {
     let schema = ObjectBuilder::new()
         .schema_type(Type::String)

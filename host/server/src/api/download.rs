@@ -1,7 +1,7 @@
 //! Sends a report or a table as a file.
 //!
-//! Its text comes from untrusted manifests and plugins. So browsers get it as a download and sandboxed: no scripts, no requests, no
-//! guessing of its type.
+//! The content comes from untrusted manifests and plugins. Browsers therefore receive it as a sandboxed
+//! download, which cannot run scripts or make requests, and whose content type is not sniffed.
 
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
@@ -36,7 +36,8 @@ pub(super) fn csv(name: &str, lines: Lines) -> Response {
     response
 }
 
-/// Tells browsers to save the report under its name. All but plain characters become `_`.
+/// Returns the header value that tells browsers to save the report as `name`. Characters other than ASCII
+/// letters, digits, `-`, `_` and `.` become `_`.
 fn disposition(name: &str) -> HeaderValue {
     let plain: String = name
         .chars()

@@ -10,7 +10,8 @@ use serde::de::DeserializeOwned;
 
 use crate::problem::{HttpError, Result};
 
-/// Parameters of the query. Types deny unknown fields, so that a misspelt parameter is a 400 that names it.
+/// Extracts the query parameters. The target types deny unknown fields, so a misspelt parameter gets a 400
+/// response that names it.
 pub struct Query<T>(pub T);
 
 impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
@@ -27,7 +28,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
     }
 }
 
-/// For endpoints without query parameters: any parameter is a 400 that names it.
+/// An extractor for endpoints without query parameters. Any parameter gets a 400 response that names it.
 pub(crate) struct NoQuery;
 
 impl<S: Send + Sync> FromRequestParts<S> for NoQuery {
@@ -63,7 +64,7 @@ impl<S: Send + Sync, T: DeserializeOwned + Send> FromRequestParts<S> for Path<T>
     }
 }
 
-/// The innermost error. axum's own message does not say the reason.
+/// Returns the message of the innermost error, because axum's own message omits the reason.
 fn text(error: &dyn std::error::Error) -> String {
     let mut deepest = error;
     while let Some(source) = deepest.source() {
@@ -85,7 +86,8 @@ pub async fn body(body: axum::body::Body, limit: u64) -> Result<Bytes> {
     }
 }
 
-/// Why a body could not be read. Layers of [`crate::listen`] wrap their own problem in the error.
+/// Converts an error from reading a body into a problem. The layers of [`crate::listen`] wrap their own
+/// problem in the error, and that problem is returned.
 pub(crate) fn unread(error: &(dyn std::error::Error + 'static), limit: u64) -> HttpError {
     let mut cause = Some(error);
     while let Some(error) = cause {
@@ -127,7 +129,7 @@ pub(crate) fn expect_type(headers: &HeaderMap, types: &[&str]) -> Result<()> {
         let detail = "a body with Content-Encoding is not read here; send it as it is";
         return Err(HttpError::UnsupportedMediaType(detail.to_owned()));
     }
-    // Nothing here would unpack `gzip, chunked`.
+    // The server cannot decode other transfer encodings, such as `gzip, chunked`.
     if is_other(header::TRANSFER_ENCODING, b"chunked") {
         let detail =
             "a body with another Transfer-Encoding than `chunked` is not read here; send it as it is";
@@ -153,8 +155,8 @@ pub(crate) fn has_already(headers: &HeaderMap, tag: &str) -> bool {
         .any(|one| one == "*" || one == tag)
 }
 
-/// Whether the header `Accept` prefers `wanted` to `usual`. Weights count. A type that the header does not cover is not
-/// wanted.
+/// Returns whether the `Accept` header prefers `wanted` to `usual`, taking `q` weights into account. A type
+/// that the header does not cover counts as not accepted.
 pub(crate) fn prefers(headers: &HeaderMap, wanted: &str, usual: &str) -> bool {
     let accepts: Vec<&str> =
         headers.get_all(header::ACCEPT).iter().filter_map(|value| value.to_str().ok()).collect();

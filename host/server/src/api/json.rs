@@ -9,7 +9,8 @@ use serde::de::DeserializeOwned;
 use super::extract::{body, expect_type};
 use crate::problem::{HttpError, Result};
 
-/// A body in JSON. Types deny unknown fields, so that a misspelt one is a 400 that names it and its place.
+/// Extracts a JSON body. The target types deny unknown fields, so a misspelt field gets a 400 response with
+/// its name and location.
 pub(crate) struct Json<T>(pub(crate) T);
 
 impl<T: DeserializeOwned> FromRequest<Arc<App>> for Json<T> {

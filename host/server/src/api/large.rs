@@ -5,13 +5,13 @@ use bytes::Bytes;
 use futures::{StreamExt as _, stream};
 use inquisitor_resources::shares::Share;
 
-/// A body that keeps its turn until all bytes are sent.
+/// Returns a body that holds the response slot `turn` until all bytes are sent.
 pub(crate) fn body(turn: Share, bytes: Bytes) -> Body {
     // One frame is enough: the connection splits every answer into parts.
     let whole = stream::unfold((Some(bytes), turn), |(bytes, turn)| async move {
         Some((Ok::<_, std::convert::Infallible>(bytes?), (None, turn)))
     });
-    // The layer that compresses polls a body again after its end.
+    // Fuse the stream, because the compression layer polls a body again after it has ended.
     Body::from_stream(whole.fuse().boxed())
 }
 

@@ -1,4 +1,4 @@
-//! The ledger: entries, checkpoints and proofs, so that anybody can check what this host says.
+//! Routes for the ledger's entries, checkpoints and proofs, with which anybody can verify this host's claims.
 
 use std::sync::Arc;
 
@@ -116,7 +116,8 @@ async fn inclusion(Caller(app, principal): Caller, Query(query): Query<Inclusion
     let proof = ledger::inclusion(&app, &principal, query.index, query.size).await?;
     let stands_for = proof.entry.as_ref().and_then(Rounds::of);
     let Some(Rounds { inquiry, first, count }) = stands_for else { return Ok(Json(proof).into_response()) };
-    // The rounds may have megabytes, which a slow reader holds in memory.
+    // Take a slot for a large response: the rounds may be megabytes in size, and stay in memory while a slow
+    // client reads them.
     let turn = app.budgets.large_response(principal.sees()).await?;
     let rounds = app.conductor.gathered_entries(&InquiryId::new(inquiry), first, count).await?;
     if rounds.len() as u64 != count {
@@ -131,7 +132,7 @@ async fn inclusion(Caller(app, principal): Caller, Query(query): Query<Inclusion
     Ok(([(header::CONTENT_TYPE, "application/json")], large::body(turn, document.into())).into_response())
 }
 
-/// The inquiry's own entries that one `rounds-recorded` entry of the ledger stands for.
+/// The range of an inquiry's own entries that one `rounds-recorded` ledger entry summarizes.
 struct Rounds {
     inquiry: String,
     first: u64,
@@ -139,7 +140,7 @@ struct Rounds {
 }
 
 impl Rounds {
-    /// `None` if it is an entry of another kind.
+    /// Reads the range from a ledger entry. Returns `None` for an entry of another kind.
     fn of(entry: &serde_json::Value) -> Option<Self> {
         let body = &entry["body"];
         let inquiry = entry["inquiry"].as_str()?.to_owned();

@@ -69,7 +69,8 @@ use extract::has_already;
 mod tests;
 mod uploads;
 
-/// Routes that take a key: all under `/v1` except `openapi.json`, and the one for clients of InfluxDB.
+/// Returns the routes that require a key: all routes under `/v1` except `openapi.json`, plus the route for
+/// InfluxDB clients.
 fn guarded() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()
         .merge(plugins::routes())
@@ -103,8 +104,10 @@ fn open() -> OpenApiRouter<Arc<App>> {
 
 /// The routes of the API and those of `pages`, with the middleware around them.
 pub(crate) fn service(app: Arc<App>, pages: Router<Arc<App>>) -> Router {
-    // From the outside in. `enter` comes before `bounded`, so that strangers take no places from clients with a key.
-    // Separate layers would each copy everything inside them for every request.
+    // The layers are listed from outermost to innermost. `enter` comes before `bounded`, so that
+    // unauthenticated clients cannot take request slots from clients with a key. They share one
+    // `ServiceBuilder`, because separately added layers would each clone everything inside them for every
+    // request.
     let guards = ServiceBuilder::new()
         .layer(from_fn(rows::influx_errors))
         .layer(from_fn_with_state(app.clone(), auth::enter))
@@ -131,7 +134,8 @@ pub(crate) fn service(app: Arc<App>, pages: Router<Arc<App>>) -> Router {
 /// The description of the API as it is served.
 pub(crate) struct Document {
     pub(crate) bytes: Bytes,
-    /// The bytes as gzip. Anybody may ask for them, so they are not compressed for each request.
+    /// The bytes, compressed once with gzip. Anybody may request the document, so it is not compressed again
+    /// for each request.
     pub(crate) gzip: Option<Bytes>,
     /// SHA-256 of the bytes.
     pub(crate) tag: String,
@@ -261,7 +265,7 @@ fn operation_id(method: &str, path: &str) -> String {
 )]
 struct Description;
 
-/// The ways to send a key.
+/// Adds the supported ways of sending a key to the OpenAPI description.
 struct Security;
 
 impl Modify for Security {

@@ -1,4 +1,4 @@
-//! The host itself: whether it lives and is ready, its status, and its metrics.
+//! Routes about the host itself: liveness, readiness, status and metrics.
 
 use std::sync::Arc;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use utoipa::IntoResponses;
 use utoipa::openapi::{ContentBuilder, Ref, RefOr, Response, ResponseBuilder, Schema};
 
-/// The errors that every endpoint under `/v1` may answer.
+/// The errors that every endpoint under `/v1` may return.
 pub(crate) struct Usual;
 
 impl IntoResponses for Usual {
@@ -25,7 +25,7 @@ impl IntoResponses for Usual {
     }
 }
 
-/// As [`Usual`], with 404 for endpoints that name an existing thing.
+/// The errors of [`Usual`] plus 404, for endpoints whose path names an existing resource.
 pub(crate) struct OfSomething;
 
 impl IntoResponses for OfSomething {
@@ -49,7 +49,7 @@ fn documented(statuses: &[(u16, &str)]) -> BTreeMap<String, RefOr<Response>> {
         .collect()
 }
 
-/// A reference to the schema, which `Description` in `api` registers.
+/// Returns a reference to the `Problem` schema, which `Description` in `api` registers.
 fn reference() -> RefOr<Schema> {
     RefOr::Ref(Ref::from_schema_name("Problem"))
 }

@@ -1,4 +1,4 @@
-//! The cluster: its status, and what an operator can do with it.
+//! Routes for the cluster's status and for the operator's actions on the cluster.
 
 use std::sync::Arc;
 

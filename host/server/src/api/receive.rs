@@ -21,10 +21,10 @@ pub async fn component(app: &App, headers: &HeaderMap, body: Body) -> Result<Rec
     receive(&app.plugins.uploads.incoming, app.config.max_plugin_bytes, headers, body).await
 }
 
-/// Write a body to a file of its own while hashing it.
+/// Writes a body to a new temporary file, and hashes it while writing.
 ///
 /// # Errors
-/// 413 if it is larger than the host takes, 400 if it is empty or ends early.
+/// 413 if the body exceeds `limit`. 400 if it is empty or ends early.
 async fn receive(incoming: &Path, limit: u64, headers: &HeaderMap, body: Body) -> Result<Received> {
     let said = headers.get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
     if said.is_some_and(|said| said > limit) {

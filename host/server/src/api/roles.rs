@@ -1,4 +1,4 @@
-//! Roles, and who the holder of a key is.
+//! Routes that list the roles and describe the caller's key.
 
 use std::sync::Arc;
 

@@ -13,7 +13,7 @@ fn description() -> Value {
     serde_json::from_slice(&document().bytes).unwrap()
 }
 
-/// Each operation: method, path, description.
+/// Returns the method, path and description of each operation.
 fn operations(description: &Value) -> Vec<(String, String, Value)> {
     let paths = description["paths"].as_object().unwrap();
     let of_path = |(path, item): (&String, &Value)| {
@@ -116,7 +116,7 @@ fn reference_page(name: &str) -> String {
     std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("cannot read {path}: {error}"))
 }
 
-/// The first cells of the tables' rows, without their code marks.
+/// Returns the first cell of each table row, without its backticks.
 fn first_cells(page: &str) -> impl Iterator<Item = &str> {
     page.lines().filter_map(|line| line.strip_prefix("| `")?.split_once('`').map(|(cell, _)| cell))
 }

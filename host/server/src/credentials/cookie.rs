@@ -2,7 +2,7 @@
 
 use http::{HeaderMap, header};
 
-/// Whether the cookie of a browser counts in place of a key.
+/// Whether a browser's session cookie is accepted instead of a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cookies {
     /// It counts.

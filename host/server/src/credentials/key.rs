@@ -13,7 +13,7 @@ use super::site::{is_from_other_site, is_of_this_machine};
 pub(crate) const PUSH_ROUTES: [&str; 3] =
     ["/v1/inquiries/{id}/rows", "/v1/manifests/{id}/rows", "/api/v2/write"];
 
-/// Longest key that is looked at. `API_KEY` may have any form.
+/// The maximum length of a key that is accepted. `API_KEY` may have any form.
 const MAX_KEY: usize = 512;
 
 static KEY_HEADER: HeaderName = HeaderName::from_static("x-inquisitor-key");
@@ -28,8 +28,9 @@ pub(crate) fn is_push(request: &Request) -> bool {
     request.method() == Method::POST && PUSH_ROUTES.contains(&route(request))
 }
 
-/// The challenge for clients that send Basic credentials only when they are asked. A browser must never get it, because it
-/// would prompt for a key and keep it. Browsers send `Origin` with every POST.
+/// Returns the challenge for clients that send Basic credentials only when challenged. A browser must never
+/// get the challenge, because it would prompt for a key and store it. Browsers are recognized by the `Origin`
+/// header, which they send with every POST.
 pub(crate) fn basic_challenge(request: &Request) -> Option<HeaderValue> {
     if is_push(request) && !request.headers().contains_key(header::ORIGIN) {
         Some(HeaderValue::from_static("Basic realm=\"inquisitor\""))
@@ -38,7 +39,7 @@ pub(crate) fn basic_challenge(request: &Request) -> Option<HeaderValue> {
     }
 }
 
-/// Whether a request has a key or its cookie, good or not.
+/// Returns whether a request carries a key or a session cookie, valid or not.
 pub(crate) fn has_key(headers: &HeaderMap) -> bool {
     headers.contains_key(header::AUTHORIZATION)
         || headers.contains_key(&KEY_HEADER)
@@ -62,8 +63,8 @@ pub(crate) fn sent_credentials(request: &Request, cookies: Cookies) -> SentCrede
     }
 }
 
-/// A key may be there twice, but two different keys are an error. An empty key is no key: Telegraf sends the header even if
-/// it has no token.
+/// Extracts the key from the headers. The same key may appear twice, but two different keys are an error. An
+/// empty key is ignored, because Telegraf sends the header even if it has no token.
 fn key_in(headers: &HeaderMap, takes_basic: bool) -> Result<Option<String>, AuthError> {
     let authorized = headers.get_all(header::AUTHORIZATION).iter().map(|value| {
         let value = value.to_str().ok()?.trim();

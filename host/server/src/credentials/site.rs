@@ -1,10 +1,11 @@
-//! Tells requests of the host's own pages from those that another site has caused.
+//! Distinguishes requests from the host's own pages from requests that another site caused.
 
 use axum::extract::Request;
 use http::header;
 use url::Url;
 
-/// Whether a browser says that another site has caused the request. Other clients send neither of the headers that say so.
+/// Returns whether the browser's headers show that another site caused the request. Other clients do not send
+/// these headers.
 ///
 /// Browsers send `Sec-Fetch-Site` only to HTTPS and loopback addresses, and `Origin` with every request that changes something.
 /// Behind a proxy that replaces `Host`, the origin is that of `external_url`.
@@ -20,8 +21,9 @@ pub fn is_from_other_site(request: &Request, external_url: Option<&Url>) -> bool
     !headers.get_all(header::ORIGIN).iter().all(|origin| origin.to_str().is_ok_and(is_own))
 }
 
-/// Whether the request names a loopback host and comes from no other site's page. A browser lets such a page call a host on
-/// loopback, and a foreign host name can lead there too (DNS rebinding). A link may lead here, because its site sees no answer.
+/// Returns whether the request names a loopback host and does not come from another site's page. Both checks
+/// are needed: a browser lets other sites' pages call a loopback host, and a foreign host name can resolve to
+/// loopback (DNS rebinding). Following a link is allowed, because the linking site cannot see the response.
 pub(super) fn is_of_this_machine(request: &Request) -> bool {
     let is_link = request.method().is_safe()
         && request.headers().get("sec-fetch-dest").is_some_and(|dest| dest == "document");

@@ -22,7 +22,8 @@ use super::tls::Tls;
 use super::turns::ReadInTurns;
 use crate::error::ServerError;
 
-/// How long a write may wait for the client. Otherwise one that takes nothing would hold its connection for ever.
+/// How long a write may wait for the client. Without this limit, a client that never reads would hold its
+/// connection for ever.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the loop waits after it could not accept a connection, for example because the process has no file descriptors
 /// left.
@@ -38,7 +39,7 @@ pub(crate) struct Listening {
     header_timeout: Duration,
 }
 
-/// Listen.
+/// Binds the HTTP socket, and loads the TLS files if there are any.
 ///
 /// # Errors
 /// When the address cannot be listened on, or the files for TLS cannot be used.
@@ -107,13 +108,13 @@ pub(crate) async fn run(
     tasks.wait().await;
 }
 
-/// A connection, and where it comes from.
+/// Accepts the next connection, and returns it with the client's IP address.
 async fn accept(listener: &TcpListener) -> (TcpStream, IpAddr) {
     let mut told = false;
     loop {
         match listener.accept().await {
             Ok((stream, from)) => return (stream, from.ip()),
-            // The client left before its turn came: nothing is wrong here.
+            // The client disconnected before it was accepted. The listener itself is fine.
             Err(error) if is_of_connection(&error) => {}
             Err(error) => {
                 if !told {
@@ -149,7 +150,7 @@ async fn serve(accepted: Accepted, tls: Option<&Tls>, slot: &Slot, stop: watch::
             .await;
         }
     };
-    // Answers are small and clients wait for them.
+    // Disable Nagle's algorithm, because responses are small and clients wait for them.
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%error, "TCP_NODELAY cannot be set");
     }
@@ -164,7 +165,7 @@ async fn serve(accepted: Accepted, tls: Option<&Tls>, slot: &Slot, stop: watch::
     }
 }
 
-/// The stream with a timeout for writes. It tells `activity` when the client sends something.
+/// Wraps the stream with a write timeout, and notifies `activity` whenever the client sends bytes.
 fn watched(
     stream: impl AsyncRead + AsyncWrite,
     activity: Arc<Activity>,

@@ -1,4 +1,4 @@
-//! Tracks what a connection does, to tell an idle one from one that waits for its answer.
+//! Tracks the activity of a connection, to distinguish an idle connection from one that waits for a response.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,20 +12,21 @@ use tokio::time::Instant;
 /// How long a connection may be idle between two requests. Common proxies reuse idle connections for up to a minute. This is
 /// longer, so that they never use one that is being closed.
 const IDLE: Duration = Duration::from_secs(75);
-/// How long a part of an answer may wait for its client. By the flow control of HTTP/2, a client can hold up an answer while
-/// its connection works.
+/// How long a chunk of a response may wait for the client to read it. With HTTP/2 flow control, a client can
+/// stall a response while its connection stays active.
 const UNTAKEN: Duration = Duration::from_secs(60);
 
-/// What a connection does, told by its socket and by its requests.
+/// The activity of a connection, as reported by its socket and its requests.
 #[derive(Default)]
 pub(super) struct Activity {
     begun: AtomicU64,
     under_way: AtomicUsize,
-    /// Whether bytes came while no request was under way. Then the head of a request has begun.
+    /// Whether bytes arrived while no request was in progress, which means that the head of a new request has
+    /// begun.
     head_begun: AtomicBool,
     /// Whether it is HTTP/2, where some bytes belong to no request.
     is_http2: AtomicBool,
-    /// By number of the request: since when a part of its answer has waited for the client.
+    /// The time since which a response chunk has waited for the client, by request number.
     untaken: Mutex<HashMap<u64, Instant>>,
 }
 
@@ -55,7 +56,8 @@ impl Activity {
     }
 }
 
-/// A request that is under way until this is dropped, which is when the last byte of its answer is taken.
+/// A guard that marks a request as in progress. It is dropped when the last byte of the response has been
+/// taken.
 pub(super) struct UnderWay {
     activity: Arc<Activity>,
     number: u64,
@@ -63,13 +65,15 @@ pub(super) struct UnderWay {
 }
 
 impl UnderWay {
-    /// A part of the answer was handed to the connection. It waits for the client until the next part is asked for.
+    /// Notes that a chunk of the response was passed to the connection. The chunk counts as unread until the
+    /// connection asks for the next one.
     pub(super) fn handed_on(&mut self) {
         self.is_untaken = true;
         self.activity.untaken().insert(self.number, Instant::now());
     }
 
-    /// The next part of the answer is asked for, so the one before it was taken.
+    /// Notes that the connection asks for the next chunk of the response, which means that the previous chunk
+    /// was taken.
     pub(super) fn asked(&mut self) {
         if std::mem::take(&mut self.is_untaken) {
             self.activity.untaken().remove(&self.number);
@@ -97,14 +101,15 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    /// [`Watch::is_over`] must be called once every `every`. This is also how long the head of a request may take, twice at
-    /// most.
+    /// Creates a watch. The caller must call [`Watch::is_over`] at intervals of `every`. The head of a
+    /// request gets between one and two such intervals to arrive.
     pub(super) fn new(activity: Arc<Activity>, every: Duration) -> Self {
         Self { activity, every, begun: 0, head_begun: false, idle: Duration::ZERO }
     }
 
-    /// Whether the connection should be closed. It is `crowded` if others wait for a connection. Then it may not be idle for
-    /// longer than the head of a request may take.
+    /// Returns whether the connection should be closed. `crowded` means that other clients are waiting for a
+    /// connection. In that case, the connection may only be idle for as long as the head of a request may
+    /// take.
     pub(super) fn is_over(&mut self, crowded: bool) -> bool {
         let activity = &self.activity;
         if activity.is_stuck() {
@@ -119,7 +124,8 @@ impl Watch {
         }
         self.idle += self.every;
         let head_is_late = std::mem::replace(&mut self.head_begun, head_begun) && head_begun;
-        // The first request must come at once. A later one may begin late, but its head must not take long.
+        // The first request must arrive within one interval. A later request may begin after a pause, but its
+        // head must then arrive quickly.
         begun == 0 || head_is_late || crowded || self.idle >= IDLE
     }
 }
@@ -135,7 +141,7 @@ mod tests {
         (activity.clone(), Watch::new(activity, EVERY))
     }
 
-    /// How many looks it takes until the connection is over.
+    /// Returns the number of checks until the connection should be closed.
     fn looks(watch: &mut Watch) -> usize {
         (1..100).find(|_| watch.is_over(false)).unwrap_or(100)
     }

@@ -1,4 +1,5 @@
-//! Limits the memory of answers that clients have not taken yet. Otherwise a client could ask for much and read nothing.
+//! Limits the memory of responses that clients have not read yet. Without this limit, a client could request
+//! a lot and read nothing.
 
 use std::sync::Arc;
 
@@ -13,15 +14,15 @@ use inquisitor_app::gate::Principal;
 use super::slots::OpenConnection;
 use crate::credentials::has_key;
 
-/// KiB that an answer takes in addition to its bytes, with its stream.
+/// The overhead of a response and its stream, in KiB, in addition to the body.
 const EACH: usize = 16;
 /// KiB that compressing an answer takes.
 const COMPRESSING: usize = 256;
-/// Bytes from which an answer is compressed.
+/// The minimum size in bytes of a response that is compressed.
 pub(crate) const COMPRESSED_FROM: u64 = 4096;
-/// What is shared, for messages.
+/// The name of the shared resource in error messages.
 const WHAT: &str = "KiB of answers that were not taken yet";
-/// Paths for monitoring. The status alone is a useful answer.
+/// The paths of health probes. For these, the status code alone is a useful response.
 const PROBES: [&str; 2] = ["/health", "/ready"];
 
 /// Whether the client takes an answer as gzip (RFC 9110, section 12.5.3).
@@ -34,7 +35,8 @@ pub(crate) fn accepts_gzip(headers: &HeaderMap) -> bool {
     })
 }
 
-/// Compress only for clients that name gzip. The library would also do it for `*`, and [`weighed`] would not count that.
+/// Removes `Accept-Encoding` unless the client names gzip explicitly. The library would also compress for
+/// `*`, and [`weighed`] would not count the memory for that.
 pub(crate) fn gzip_or_plain(mut request: Request) -> Request {
     if !accepts_gzip(request.headers()) {
         request.headers_mut().remove(header::ACCEPT_ENCODING);
@@ -42,8 +44,8 @@ pub(crate) fn gzip_or_plain(mut request: Request) -> Request {
     request
 }
 
-/// Reserve memory for an answer until its last byte is taken. If there is none, the client gets only a status and headers,
-/// which need no memory.
+/// Reserves memory for a response until its last byte is taken. If no memory is available, the client gets
+/// only a status and headers, which need no reservation.
 pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let holder = request.extensions().get::<Arc<OpenConnection>>().cloned();
     let is_packed = accepts_gzip(request.headers());
@@ -78,8 +80,9 @@ pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next:
     }
 }
 
-/// The answer if there is no memory. If a `stranger` speaks HTTP/2, its connection is closed: a hundred more requests on it
-/// could each cost as much.
+/// Returns the response for when no memory is available. `stranger` is the HTTP/2 connection of a request
+/// without a key. That connection is closed unless it has shown a key before, because a hundred more requests
+/// on it could each cost as much.
 fn thrown_away(whose: Option<&str>, why: &str, stranger: Option<&OpenConnection>) -> Response {
     if let Some(holder) = stranger.filter(|holder| !holder.has_shown_key()) {
         holder.taken_away.cancel();

@@ -1,4 +1,4 @@
-//! How long the body of a request may take, and how much memory.
+//! Limits the time and the memory that the body of a request may take.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -42,7 +42,7 @@ fn take(memory: &Shares, tenant: Option<&str>, kibibytes: usize) -> Result<Share
     share.map_err(|full| HttpError::App(AppError::unavailable(full.to_string(), 1)))
 }
 
-/// Memory for what a body becomes when it is unpacked.
+/// Reserves memory for the decompressed form of a body.
 ///
 /// # Errors
 /// If there is not enough.
@@ -50,22 +50,23 @@ pub(crate) fn reserve(memory: &Shares, tenant: Option<&str>, bytes: usize) -> Re
     take(memory, tenant, bytes * BODY_WEIGHT / 1024)
 }
 
-/// A body that fails when nothing of it came for `idle`, or when not all of it came within `whole`.
+/// A body that fails if no data arrive for `idle`, or if it is still incomplete at the deadline `whole`.
 pub(super) struct TimedBody {
     body: Body,
     idle: Duration,
-    /// When all of it must be there. `None` for an upload, which may take as long as data keep coming.
+    /// The deadline for the whole body. `None` for an upload, which may continue as long as data keep
+    /// arriving.
     whole: Option<Instant>,
     /// Runs while the body waits for the client.
     waiting: Option<Pin<Box<Sleep>>>,
-    /// `None` for an upload, which goes to a file.
+    /// The memory budget that the body counts against. `None` for an upload, which is written to a file.
     weighed: Option<BodyMemory>,
-    /// Bytes that have come, if the body is weighed.
+    /// The number of bytes that have arrived. Counted only if `weighed` is set.
     came: usize,
 }
 
 impl TimedBody {
-    /// Wrap a body, unless all of it is there.
+    /// Wraps a body, unless it has no more data to deliver.
     pub(super) fn wrap(
         body: Body,
         idle: Duration,

@@ -24,18 +24,19 @@ use super::activity::{Activity, UnderWay, Watch};
 use super::sender;
 use super::slots::{Bounds, OpenConnection};
 
-/// Bytes of the headers of a request.
+/// The maximum size of a request's headers, in bytes.
 const MAX_HEADER_BYTES: usize = 64 << 10;
-/// Requests of one HTTP/2 connection that are under way at once.
+/// The maximum number of concurrent requests on one HTTP/2 connection.
 const MAX_STREAMS: u32 = 128;
 /// HTTP/2 requests that a client may begin and reset before the host has looked at them.
 const MAX_RESETS: usize = 20;
-/// How often a silent HTTP/2 client is asked whether it is there, and how long it may take to say so.
+/// The interval at which a silent HTTP/2 client is pinged, and the time that it has to answer.
 const PING_EVERY: Duration = Duration::from_secs(30);
 const PING_TIMEOUT: Duration = Duration::from_secs(20);
-/// Bytes of an HTTP/2 answer that wait for the client.
+/// The maximum number of bytes of an HTTP/2 response that are buffered for the client.
 const MAX_SEND_BUFFER: usize = 256 << 10;
-/// Bytes of an answer that are handed to the socket at once. After that we cannot tell whether the client reads them.
+/// The size in bytes of the chunks in which a response is passed to the socket. Once bytes are passed on, we
+/// cannot tell whether the client reads them.
 const PART: usize = 64 << 10;
 
 /// Serve the connection until it ends, or until `stop` becomes true and what is under way is done.
@@ -128,8 +129,8 @@ async fn answer(
     Ok(response.map(|body| Body::new(PartwiseBody::new(body, under_way, memory))))
 }
 
-/// The body of an answer. It is sent in parts, to know how long each has waited for the client. The request is under way
-/// until the body ends, which takes long for streams of events.
+/// The body of a response. It is sent in chunks, in order to measure how long each chunk waits for the
+/// client. The request counts as in progress until the body ends, which takes long for event streams.
 struct PartwiseBody {
     body: Body,
     /// What is left of the last frame of the body.
@@ -141,7 +142,7 @@ struct PartwiseBody {
 
 impl PartwiseBody {
     fn new(body: Body, mut under_way: UnderWay, memory: Option<Arc<Share>>) -> Self {
-        // The head counts as the first part: a client may take it and nothing of the body.
+        // The head counts as the first chunk, because a client may read the head and none of the body.
         under_way.handed_on();
         Self { body, rest: Bytes::new(), under_way, _memory: memory }
     }

@@ -23,7 +23,8 @@ pub(crate) async fn count(State(metrics): State<Arc<Http>>, request: Request, ne
     response
 }
 
-/// Unknown methods share a label, because a client may send any word.
+/// Returns the label of a method. Unknown methods share one label, because a client may send any word as the
+/// method.
 fn method(method: &Method) -> &'static str {
     match *method {
         Method::GET => "GET",

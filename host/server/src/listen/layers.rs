@@ -20,7 +20,7 @@ use super::body::{BodyMemory, TimedBody};
 use crate::problem::{self, HttpError, Result};
 
 static REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
-/// Characters of a request id that a client may choose.
+/// The maximum length of a request id that a client chooses.
 const MAX_REQUEST_ID: usize = 128;
 /// The log has at most this many characters of a problem's detail.
 const MAX_WHY: usize = 300;
@@ -56,7 +56,8 @@ pub(crate) async fn outermost(mut request: Request, next: Next) -> Response {
     request.extensions_mut().insert(id.clone());
     let method = request.method().clone();
     let route = request.extensions().get::<MatchedPath>().cloned();
-    // Log the route and not the path: a path may be long, and have what is not meant for a log.
+    // Log the route instead of the path, because a path may be long or contain data that do not belong in a
+    // log.
     let route = route.as_ref().map_or("none", MatchedPath::as_str);
     let span = tracing::info_span!("request", request = &*id.0, %method, route);
     let response = match which_host(&request) {
@@ -74,8 +75,8 @@ pub(crate) async fn outermost(mut request: Request, next: Next) -> Response {
     response
 }
 
-/// An HTTP/1.1 request has exactly one header `Host` (RFC 9112, section 3.2). If it had two, a proxy and this host might use
-/// different ones.
+/// Checks that an HTTP/1.1 request has exactly one `Host` header (RFC 9112, section 3.2). With two such
+/// headers, a proxy and this host might use different ones.
 fn which_host(request: &Request) -> Result<()> {
     let said = request.headers().get_all(header::HOST).iter().count();
     let must_say = request.version() == Version::HTTP_11;
@@ -88,7 +89,7 @@ fn which_host(request: &Request) -> Result<()> {
     }
 }
 
-/// Successful reads are many, so they are logged only for debugging.
+/// Writes a line of the access log. Successful reads are frequent, so they are logged only at debug level.
 fn log(method: &Method, response: &Response, why: Option<&str>, began: Instant) {
     let status = response.status();
     let who = response.extensions().get::<Principal>();
@@ -99,7 +100,8 @@ fn log(method: &Method, response: &Response, why: Option<&str>, began: Instant) 
     if status >= 500 {
         tracing::warn!(status, key, tenant, took_ms, why, "answered");
     } else if key.is_none() {
-        // Only for debugging, because strangers could fill the disk with refusals. The metrics count them.
+        // Log at debug level only, because unauthenticated clients could otherwise fill the disk with
+        // refusals. The metrics count these requests.
         tracing::debug!(status, took_ms, why, "answered a request that was not let in");
     } else if status >= 400 || !method.is_safe() {
         tracing::info!(status, key, tenant, took_ms, why, "answered");
@@ -125,8 +127,8 @@ pub(crate) async fn panics(State(metrics): State<Arc<Metrics>>, request: Request
     }
 }
 
-/// Limits how many requests are answered at once, and how long a body may take. Probes are outside of this: they must be
-/// answered above all when the host is busy.
+/// Limits the number of concurrent requests, and the time that a body may take. Probes bypass this layer,
+/// because they matter most when the host is busy.
 pub async fn bounded(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let tenant = request.extensions().get::<Principal>().and_then(|principal| principal.tenant.as_deref());
     let _place = match app.budgets.requests.take(tenant, 1, "requests under way") {

@@ -1,8 +1,9 @@
-//! Reading on after a refusal.
+//! Drains the body of a refused request.
 //!
-//! A request may be refused before its body is read, for example because of its key or its content type. If the connection
-//! were closed at once, a client that is still sending would see a broken connection instead of the answer. So the rest of
-//! the body is read and thrown away first, within limits: more for clients with a good key than for strangers.
+//! A request may be refused before its body is read, for example because of its key or its content type. If
+//! the connection were closed at once, a client that is still sending would see a broken connection instead
+//! of the response. The rest of the body is therefore read and discarded first, up to a limit. The limit is
+//! higher for clients with a valid key than for other clients.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -20,14 +21,16 @@ use hyper::body::{Body as HttpBody, Frame, SizeHint};
 use inquisitor_app::gate::Principal;
 use parking_lot::Mutex;
 
-/// Bytes that are thrown away for the holder of a key, and how long that may take.
+/// The maximum number of bytes that are discarded for an authenticated client, and the time limit for doing
+/// so.
 const KNOWN: (usize, Duration) = (64 << 20, Duration::from_secs(5));
-/// The same for a stranger.
+/// The same limits for an unauthenticated client.
 const STRANGER: (usize, Duration) = (1 << 20, Duration::from_secs(1));
 
 /// Throw away what is left of the body of a refused request before the refusal is sent.
 pub(crate) async fn linger(request: Request, next: Next) -> Response {
-    // HTTP/2 can refuse a single stream, and a client that waits for `100 Continue` has sent nothing.
+    // Draining is unnecessary for HTTP/2, which can refuse a single stream, and for a client that waits for
+    // `100 Continue`, which has sent no body yet.
     let waits = request.headers().contains_key(header::EXPECT);
     if request.version() == Version::HTTP_2 || waits || request.body().is_end_stream() {
         return next.run(request).await;

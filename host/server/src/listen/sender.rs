@@ -1,5 +1,5 @@
-//! A member tells a worker whose request it has answered. The worker knows no keys, and needs this to share its connections and
-//! threads fairly between tenants.
+//! Lets a member tell a worker which principal sent a forwarded request. The worker cannot check keys itself,
+//! but needs the principal to share its connections and threads fairly between tenants.
 
 use axum::response::Response;
 use http::{HeaderName, HeaderValue};

@@ -1,9 +1,9 @@
-//! Limits the number of connections. One source may have three quarters of them. If many sources have taken all, the oldest
-//! connection without a good key is closed to make room for the next.
+//! Limits the number of connections. One source may have three quarters of them. If several sources together
+//! have taken all of them, the oldest connection without a valid key is closed to make room for a new one.
 //!
-//! Every other client gets one of a few reserved connections ([`KEPT`]), which answer probes and refuse everything else.
-//! When these are all taken, the oldest one is closed. A probe sends its request at once and gets its answer at once, so
-//! monitoring works whatever others do to this host.
+//! A client that still gets no slot receives one of a few reserved connections ([`KEPT`]), which answer
+//! probes and refuse everything else. When these are all taken, the oldest one is closed. A probe sends its
+//! request at once and is answered at once, so monitoring works whatever other clients do to this host.
 
 use std::collections::VecDeque;
 use std::net::IpAddr;
@@ -25,19 +25,20 @@ use tokio_util::sync::CancellationToken;
 use super::turns::{Queues, Turns};
 use crate::problem::HttpError;
 
-/// Reserved connections for probes, beyond the others.
+/// The number of connections that are reserved for probes, in addition to the usual ones.
 const KEPT: usize = 64;
-/// How long a reserved connection may be idle or take for a head; twice that at most.
+/// How long a reserved connection may be idle, or take to send the head of a request. The actual limit may be
+/// up to twice as long.
 const KEPT_TIMEOUT: Duration = Duration::from_secs(1);
 /// The paths that reserved connections answer.
 const PROBES: [&str; 4] = ["/health", "/ready", "/metrics", "/raft/status"];
 
 /// How long a client may take to show a good key. After that, its connection may be closed for others.
 const SHOWS_KEY: Duration = Duration::from_secs(1);
-/// How long to wait until such a connection has made room.
+/// How long a new connection waits for the slot of a connection that is being closed for it.
 const MAKES_ROOM: Duration = Duration::from_millis(100);
 
-/// What others need to know of a connection, to take its slot.
+/// The shared state of a connection, which is needed to decide whether another connection may take its slot.
 pub(crate) struct OpenConnection {
     /// The address or network that it comes from.
     pub(super) source: String,
@@ -45,7 +46,7 @@ pub(crate) struct OpenConnection {
     has_good_key: AtomicBool,
     /// Whether a worker is at its other end.
     pub(super) is_tunnel: AtomicBool,
-    /// Cancelled when another one needs the slot.
+    /// Cancelled when another connection needs the slot.
     pub(super) taken_away: CancellationToken,
     pub(super) turns: Arc<Turns>,
 }
@@ -68,7 +69,8 @@ impl OpenConnection {
         !self.has_shown_key() && self.since.elapsed() >= SHOWS_KEY
     }
 
-    /// Whether a request on it had a good key. A proxy sends those of many clients on one connection.
+    /// Returns whether any request on this connection had a valid key. A proxy sends the requests of many
+    /// clients over one connection.
     pub(super) fn has_shown_key(&self) -> bool {
         self.has_good_key.load(Ordering::Relaxed)
     }
@@ -82,14 +84,15 @@ impl OpenConnection {
 pub(super) struct Bounds {
     /// How long a client may take to send the headers of a request; up to twice that after the first one.
     pub(super) header_timeout: Duration,
-    /// All connections, and the source of this one. `None` for a reserved one, which always counts as crowded.
+    /// The slots of all connections, and the source of this connection. `None` for a reserved connection,
+    /// which always counts as crowded.
     pub(super) others: Option<(Shares, String)>,
     /// Attached to each request, so that the gate can note a good key.
     pub(super) holder: Arc<OpenConnection>,
 }
 
 impl Bounds {
-    /// Whether others need this connection if it is idle.
+    /// Returns whether slots are so scarce that this connection should be closed when it is idle.
     pub(super) fn is_crowded(&self) -> bool {
         self.others.as_ref().is_none_or(|(connections, source)| !connections.has_room(Some(source), 1))
     }
@@ -97,7 +100,7 @@ impl Bounds {
 
 pub(super) struct Slots {
     usual: Shares,
-    /// Connections in the usual slots, the oldest first. Some have ended.
+    /// The connections in the usual slots, oldest first. The list may include connections that have ended.
     holders: Mutex<VecDeque<Weak<OpenConnection>>>,
     header_timeout: Duration,
     router: Router,
@@ -107,7 +110,7 @@ pub(super) struct Slots {
     queues: Arc<Queues>,
 }
 
-/// The slot of a connection, until this is dropped.
+/// The slot of a connection. Dropping it frees the slot.
 pub(super) struct Slot {
     pub(super) router: Router,
     pub(super) bounds: Bounds,
@@ -131,7 +134,8 @@ impl Slots {
     /// One of the usual slots, if the source may have one and one is free or can be freed.
     async fn usual(&self, source: &str) -> Option<Share> {
         if self.usual.is_taken_by_others(Some(source), 1) {
-            // Strangers may reconnect faster than they are given up. So a known address takes over any slot of theirs.
+            // Unauthenticated clients may reconnect faster than their grace period expires. A known address
+            // may therefore take any of their slots at once.
             let is_known = self.queues.knows(source);
             self.take_away_oldest(|other| {
                 other.is_strange()
@@ -183,7 +187,8 @@ impl Slots {
     }
 }
 
-/// What counts as one source: an IPv4 address, or an IPv6 network (/64), because one client has all its addresses.
+/// Returns the source that an address counts as: the IPv4 address itself, or the /64 network for IPv6,
+/// because a single client controls all addresses of such a network.
 fn source(address: IpAddr) -> String {
     match address.to_canonical() {
         IpAddr::V4(address) => address.to_string(),

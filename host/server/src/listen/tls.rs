@@ -20,7 +20,7 @@ use crate::error::ServerError;
 
 /// How often the files are read. Their contents are compared, so it does not matter how a file is replaced.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
-/// Bytes of a certificate chain or a key.
+/// The maximum size in bytes of a certificate chain or a key.
 const MAX_FILE: u64 = 1 << 20;
 
 /// Accepts TLS connections with the certificate that was loaded last.
@@ -43,7 +43,8 @@ impl Tls {
     /// Read the files.
     ///
     /// # Errors
-    /// When one cannot be read, holds no PEM of its kind, or the key is not the certificate's.
+    /// If a file cannot be read or does not contain the expected PEM data, or if the key does not match the
+    /// certificate.
     pub(crate) async fn load(files: TlsFiles) -> Result<Self, ServerError> {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let pem = read(&files).await?;
@@ -68,8 +69,8 @@ impl Tls {
         self.acceptor.accept(stream).await
     }
 
-    /// Reload the files when they change, for as long as this runs. If the new ones are no good, that is logged once, and
-    /// the certificate before them stays in use.
+    /// Reloads the files whenever they change. If the new files are invalid, the error is logged once, and
+    /// the previous certificate stays in use.
     pub(crate) async fn follow(&self, metrics: &Metrics) {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let mut seen = self.loaded.clone();
@@ -133,7 +134,7 @@ async fn read_file(path: &Path) -> Result<Vec<u8>, ServerError> {
 
 fn certify(pem: &Pem, files: &TlsFiles, provider: &Arc<CryptoProvider>) -> Result<CertifiedKey, ServerError> {
     let of_certificate = |message: String| ServerError::Tls { path: files.certificate.clone(), message };
-    // Messages about a key never hold any of it.
+    // Error messages about the key never include key material.
     let of_key = |message: String| ServerError::Tls { path: files.key.clone(), message };
     let chain: Vec<CertificateDer<'static>> = CertificateDer::pem_slice_iter(&pem.certificate)
         .collect::<Result<_, _>>()

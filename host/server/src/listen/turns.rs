@@ -1,11 +1,14 @@
-//! Shares the async threads among those who send requests: a connection is read only when it is its sender's turn.
+//! Shares the async threads fairly among the senders of requests: a connection is read only when it is its
+//! sender's turn.
 //!
-//! Without turns, every connection that has work stands in the scheduler's queue. A client with a thousand busy connections
-//! has a thousand places there, and each step of another tenant's inquiry waits behind them all. With turns, only a few
-//! connections stand in that queue. Requests of the others wait in the kernel. Answers are written at once, to free their memory.
+//! Without turns, every busy connection would be in the scheduler's queue. A client with a thousand busy
+//! connections would have a thousand entries there, and each step of another tenant's inquiry would wait
+//! behind all of them. With turns, only a few connections are in that queue, and the requests on the other
+//! connections wait in the kernel. Responses are written at once, to free their memory.
 //!
-//! A connection takes the turns of the tenant that got its last answer. All strangers together count as one. A new
-//! connection takes the turns of its address. Strangers and unknown addresses have a queue of their own: they may be thousands.
+//! A connection uses the turns of the tenant that received its last response. All unauthenticated clients
+//! together count as one sender. A new connection uses the turns of its address. Unauthenticated clients and
+//! unknown addresses have a separate queue, because there may be thousands of them.
 
 use std::collections::HashSet;
 use std::future::poll_fn;
@@ -22,16 +25,18 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::net::tcp::OwnedReadHalf;
 
-/// Connections of tenants that may stand in the scheduler's queue, for each processor. Strangers have one.
+/// The number of tenants' connections that may be in the scheduler's queue, per processor. Unauthenticated
+/// clients get one per processor.
 const QUEUED: usize = 8;
-/// Most addresses that are known. When there are more, all are forgotten.
+/// The maximum number of known addresses. When it is exceeded, all addresses are forgotten.
 const MAX_KNOWN: usize = 10_000;
 
-/// The places in the scheduler's queue, for all connections of a listener.
+/// The slots in the scheduler's queue, which all connections of a listener share.
 pub(super) struct Queues {
     tenants: Shares,
     strangers: Shares,
-    /// Addresses from which a good key came. Their new connections do not wait behind strangers.
+    /// Addresses that have sent a valid key. Their new connections do not wait behind unauthenticated
+    /// clients.
     known: Mutex<HashSet<String>>,
 }
 
@@ -77,7 +82,7 @@ enum Sender {
     New,
     Stranger,
     Tenant(String),
-    /// A key above tenants, which waits for nobody.
+    /// A key above tenants, which never waits for a turn.
     Operator,
 }
 
@@ -86,8 +91,9 @@ impl Turns {
         Arc::new(Self { queues: queues.clone(), source: source.to_owned(), state: Mutex::default() })
     }
 
-    /// Drive the connection, and get it a turn whenever it asks for one. The connection does not wait by itself: it might stop
-    /// reading meanwhile, and then hold its place for ever.
+    /// Polls the connection, and acquires a turn for it whenever it asks for one. The connection does not
+    /// wait for the turn itself, because it might stop reading in the meantime and then hold its slot for
+    /// ever.
     pub(super) async fn drive<C: Future>(&self, connection: C) -> C::Output {
         let mut connection = pin!(connection);
         let mut turn = pin!(Fuse::terminated());
@@ -101,7 +107,7 @@ impl Turns {
             (state.place, state.may_read) = (None, false);
             if std::mem::take(&mut state.wants_turn) && turn.is_terminated() {
                 turn.set(self.turn(state.sender.clone()).fuse());
-                // Never ready at once, because it yields.
+                // This first poll never completes, because `turn` yields.
                 let _ = turn.as_mut().poll(context);
             }
             polled
@@ -124,7 +130,8 @@ impl Turns {
         place
     }
 
-    /// Use up a permission of the current turn, or ask for another turn. [`Self::drive`] polls again when that has come.
+    /// Uses up a permission of the current turn, or else requests another turn. [`Self::drive`] polls the
+    /// connection again when that turn begins.
     fn spend(&self, permission: fn(&mut State) -> &mut bool) -> Poll<()> {
         let mut state = lock(&self.state);
         if std::mem::take(permission(&mut state)) || state.sender == Sender::Operator {
@@ -134,8 +141,9 @@ impl Turns {
         Poll::Pending
     }
 
-    /// To be awaited first by a request that was just read. With HTTP/1.1 it waits for a turn of its own, however many the client
-    /// has sent ahead. With HTTP/2 each request is a task, and the turn lasts until all of them have begun.
+    /// Returns a future that a newly read request must await before anything else. With HTTP/1.1, each
+    /// request waits for its own turn, however many requests the client has pipelined. With HTTP/2, each
+    /// request is a task, and the turn lasts until all of these tasks have started.
     pub(super) fn begin_request(self: &Arc<Self>, is_http2: bool) -> impl Future<Output = ()> + use<> {
         let turns = self.clone();
         let place = if is_http2 { lock(&self.state).place.clone() } else { None };
@@ -147,7 +155,8 @@ impl Turns {
         }
     }
 
-    /// From now on the connection takes the turns of this principal, or those of strangers.
+    /// Assigns the connection to this principal for future turns. `None` assigns it to the unauthenticated
+    /// clients.
     pub(super) fn answered(&self, principal: Option<&Principal>) {
         let sender = principal
             .map_or(Sender::Stranger, |who| who.tenant.clone().map_or(Sender::Operator, Sender::Tenant));

@@ -38,7 +38,7 @@ use crate::yielding::Yielding;
 pub struct WorkerParts {
     /// The worker's name.
     pub name: MemberName,
-    /// What the worker proves to members.
+    /// The credentials with which the worker authenticates to members.
     pub credentials: Credentials,
     /// The names of members, and the addresses of their Raft ports. The worker learns the others from them.
     pub members: Vec<(MemberName, Address)>,
@@ -107,7 +107,7 @@ pub fn serve_worker(
         }
         if finished.is_err() {
             worker.leased.stop(Duration::ZERO).await;
-            // If the leader does not hear of it in time, it takes the steps for lost.
+            // If the leader is not notified in time, it treats the steps as lost.
             let _ = timeout(CLOSING, steps).await;
         }
         Ok(())
@@ -136,7 +136,7 @@ async fn duties(worker: Arc<Worker>, own_names: Vec<String>, tls: Option<Arc<Tls
     );
 }
 
-/// Takes over the members' labels for plugins, and logs when the worker becomes ready or stops being so.
+/// Adopts the leader's plugin labels for the metrics, and logs whenever the worker's readiness changes.
 async fn follow_reports(worker: &Worker) {
     let mut was_ready = false;
     loop {

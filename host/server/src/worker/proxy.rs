@@ -1,6 +1,7 @@
 //! Passes a request on to a member, with the caller's own key. Bodies are streamed in both directions.
 //!
-//! The leader is asked first. Only it has the live events of an inquiry, and it needs no other member to answer a read.
+//! The leader is tried first, because only the leader has an inquiry's live events, and it needs no other
+//! member to answer a read.
 
 use std::sync::Arc;
 
@@ -33,7 +34,8 @@ impl Proxy {
         Self { members, tunnels: Tunnels::default(), stopping: CancellationToken::new() }
     }
 
-    /// The answer of the first member that takes the request. A request that a member may have seen is sent again only if it is a read.
+    /// Returns the response of the first member that accepts the request. A request that a member may already
+    /// have seen is retried only if it is a read.
     pub(super) async fn forward(&self, request: Request) -> Result<Response> {
         let connection = request.extensions().get::<Arc<OpenConnection>>().cloned();
         let mut request = for_member(request);
@@ -77,7 +79,7 @@ impl Proxy {
     }
 }
 
-/// The request in HTTP/1.1, with the id that this worker's log has for it.
+/// Converts the request to HTTP/1.1, and adds the request id from this worker's log.
 fn for_member(request: Request) -> Request {
     let (mut head, body) = request.into_parts();
     remove_hop_by_hop(&mut head.headers);
@@ -93,7 +95,7 @@ fn for_member(request: Request) -> Request {
     Request::from_parts(head, body)
 }
 
-/// A second request like this one, if it changes nothing and has no body.
+/// Returns a copy of the request for a retry, provided that its method is safe and it has no body.
 fn copy_of_read(request: &Request) -> Option<Request> {
     if !request.method().is_safe() || !request.body().is_end_stream() {
         return None;

@@ -58,7 +58,7 @@ pub(super) fn service(worker: Arc<Worker>) -> Router {
         .with_state(worker)
 }
 
-/// The worker itself sends `100 Continue`, because it passes the body on at once.
+/// Removes the `Expect` header. The worker sends `100 Continue` itself, because it forwards the body at once.
 fn without_expect(mut request: Request) -> Request {
     request.headers_mut().remove(header::EXPECT);
     request

@@ -1,5 +1,6 @@
-//! A worker's connections to the API of members. Each is a tunnel through the Raft port that carries one HTTP/1.1 request at a time.
-//! So a slow client holds back nobody else, and the member applies its usual limits to each connection.
+//! A worker's connections to the members' API. Each connection is a tunnel through the Raft port, and carries
+//! one HTTP/1.1 request at a time. A slow client therefore blocks no other client, and the member applies its
+//! usual limits to each connection.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -15,9 +16,10 @@ use inquisitor_peer::Address;
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
-/// A tunnel that was idle for longer is not used, because the member may be about to close it.
+/// The longest time for which an idle tunnel is reused. After that, the member may be about to close it.
 const MAX_IDLE: Duration = Duration::from_secs(8);
-/// Tunnels that are being opened at once. A member closes handshakes if too many are under way.
+/// The maximum number of tunnels that are opened concurrently. A member aborts handshakes if too many are in
+/// progress.
 const MAX_OPENING: usize = 8;
 
 /// Idle tunnels by member, the newest last.

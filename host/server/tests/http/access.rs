@@ -1,4 +1,4 @@
-//! Keys, roles, tenants and what the ledger says of them.
+//! Keys, roles, tenants, and their entries in the ledger.
 
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -295,7 +295,7 @@ async fn a_tenants_rate_bounds_it_and_nobody_else() {
     host.tenant("slow", json!({"rates": {"requests_per_second": 2}})).await;
     let key = host.key("submitter", Some("slow")).await;
     let mut statuses = Vec::new();
-    // The slower the requests, the more of them it takes to use up the allowance.
+    // The slower the requests are, the more of them are needed to exceed the rate limit.
     while statuses.len() < 300 && !statuses.contains(&429) {
         let answer = TestResponse::of(host.with_key(&key, Method::GET, "/v1/me")).await;
         if answer.status == 429 {

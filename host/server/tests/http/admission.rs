@@ -131,7 +131,7 @@ async fn a_manifest_waits_for_an_uploaded_plugin_that_this_member_has_not_loaded
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_manifest_of_an_unknown_tenant_is_not_compiled() {
-    // The plugin may be the tenant's own, so its absence is no mistake.
+    // The plugin might belong to the tenant, so a missing plugin is not reported as an error.
     let manifest = format!("tenant: lab\n{}", once("a", "hello"));
     let directory = Directory::new();
     directory.write("a.yaml", &manifest);
@@ -149,7 +149,8 @@ async fn a_repeated_submission_of_a_file_needs_no_quota() {
     let directory = Directory::new();
     let host = directory.setup().start().await;
     host.tenant("lab", json!({"quota": {"inquiries": 1}})).await;
-    // Stands for an inquiry of the file that is too old for the reconciler's search, and is found only by its key.
+    // Simulate an inquiry of the file that is too old for the reconciler's search, and can only be found by
+    // its idempotency key.
     let key = digest(format!("a.yaml\0{}\0\0", digest(manifest.as_bytes())).as_bytes());
     let request =
         host.admin(Method::POST, "/v1/inquiries").header("idempotency-key", format!("declared:{key}"));

@@ -25,7 +25,7 @@ async fn an_administrator_above_tenants_gets_a_whole_backup_and_nobody_else() {
     let bytes = response.bytes().await.unwrap();
     assert_eq!(bytes.len() as u64, length);
     let manifest = verify(&bytes[..], None).unwrap().manifest;
-    // The decision is in the backup that it allowed.
+    // The backup contains the access decision that allowed it.
     assert_eq!((manifest.ledger.size, manifest.inquiries), (before + 1, 1));
     let last: Value = host.ledger().await.pop().unwrap();
     assert_eq!((&last["body"]["action"], &last["body"]["allowed"]), (&json!("host.backup"), &json!(true)));
@@ -42,7 +42,8 @@ async fn an_administrator_above_tenants_gets_a_whole_backup_and_nobody_else() {
 #[tokio::test]
 async fn one_backup_is_made_at_a_time() {
     let host = Setup::new().start().await;
-    // More than the buffers of a connection hold, so that the first backup stays under way while nobody reads it.
+    // The blob is larger than a connection's buffers, so the first backup stays in progress while nobody
+    // reads it.
     let component = vec![0xa5; 24 << 20];
     let blob = inquisitor_journal::AttemptStore::put_blob(&*host.conductor, component).await.unwrap();
     let plugin = inquisitor_policy::PluginRecord {

@@ -1,5 +1,5 @@
-//! What one tenant can find out about another: nothing. Every operation of the API must answer the same for the other's
-//! things as for things that do not exist.
+//! Checks that one tenant can learn nothing about another. Every API operation must give the same response
+//! for another tenant's resources as for resources that do not exist.
 
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -10,12 +10,12 @@ use super::support::{Host, Setup, TestResponse};
 
 /// Part of the name of everything that the other tenant has.
 const MARK: &str = "confidential";
-/// A well-formed id of nothing.
+/// A well-formed id that identifies nothing.
 const NOBODY: &str = "01a20f5b-0818-7263-b10f-6d464597c4a4";
-/// A digest of nothing.
+/// A well-formed digest that identifies nothing.
 const NO_DIGEST: &str = "0000000000000000000000000000000000000000000000000000000000000000";
 
-/// The ids of the other tenant's things, which take the place of parameters in paths.
+/// The ids of the other tenant's resources, which are substituted for the parameters in paths.
 struct Theirs {
     inquiry: String,
     upload: String,
@@ -50,7 +50,8 @@ impl Theirs {
         }
     }
 
-    /// The path with the other's things, and with things that do not exist. `None` if it names nothing of a tenant.
+    /// Fills in a path template twice: with the other tenant's resources, and with resources that do not
+    /// exist. Returns `None` if the path names no resource of a tenant.
     fn paths(&self, path: &str) -> Option<(String, String)> {
         let (theirs, nothing) = match path.strip_prefix("/v1/")?.split('/').next()? {
             "inquiries" => (self.inquiry.as_str(), NOBODY),
@@ -90,7 +91,8 @@ async fn nothing_of_another_tenant_is_there() {
     for role in ["admin", "operator", "submitter", "author", "auditor"] {
         keys.push((role, host.key(role, Some("ours")).await));
     }
-    // Lists first: asking for a thing by its name may be refused, and that name is then in the ledger.
+    // Check the lists first. A request for a resource by name may be refused, and the refusal would put that
+    // name in the ledger.
     for (role, key) in &keys {
         for list in ["inquiries", "keys", "plugins", "tenants", "ledger/entries", "manifests"] {
             for query in ["", "?tenant=theirs"] {
@@ -136,7 +138,7 @@ async fn nothing_of_another_tenant_is_there() {
     }
     assert!(asked >= 5 * 15, "{asked}");
 
-    // And nobody did anything to it.
+    // The other tenant's resources are unchanged.
     let inquiry = host.get(&format!("/v1/inquiries/{}", theirs.inquiry)).await;
     assert_eq!(
         (&inquiry.body["status"], &inquiry.body["cancel_requested"]),

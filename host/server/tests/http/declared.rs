@@ -21,7 +21,7 @@ impl Directory {
         self.0.path().to_owned()
     }
 
-    /// Write another file and rename it, as a careful tool does.
+    /// Writes a file atomically, as a careful tool does: first under another name, then renamed.
     pub(crate) fn write(&self, file: &str, text: &str) {
         let beside = self.0.path().join(format!(".{file}.new"));
         std::fs::write(&beside, text).unwrap();
@@ -70,7 +70,7 @@ async fn shown(host: &Host, file: &str) -> TestResponse {
     host.get(&format!("/v1/manifests/{file}")).await
 }
 
-/// Wait until the host shows a file as `is_so` wants it.
+/// Waits until the host's description of the file satisfies `is_so`.
 pub(crate) async fn until(host: &Host, file: &str, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
     let mut last = Value::Null;
     let waited = tokio::time::timeout(PATIENCE, async {
@@ -131,14 +131,14 @@ async fn what_runs_once_runs_once_also_after_a_restart() {
     let shown = until_state(&host, "a.yaml", "ended").await;
     assert_eq!(shown["inquiry"], first.as_str());
     assert_eq!(inquiries(&host).await.len(), 1);
-    // Another text is another inquiry.
+    // A changed text starts a new inquiry.
     directory.write("a.yaml", &once("a", "again"));
     until(&host, "a.yaml", "run again", |shown| {
         shown["state"] == "ended" && shown["inquiry"] != first.as_str()
     })
     .await;
     assert_eq!(inquiries(&host).await.len(), 2);
-    // And the first text has run already.
+    // Restoring the first text starts nothing, because that text has already run.
     directory.write("a.yaml", &once("a", "hello"));
     until(&host, "a.yaml", "known", |shown| shown["state"] == "ended" && shown["inquiry"] == first.as_str())
         .await;
@@ -153,7 +153,7 @@ async fn a_continuous_one_is_there_as_long_as_its_file() {
     let host = directory.setup().start().await;
     let first = until_state(&host, "c.yaml", "running").await["inquiry"].as_str().unwrap().to_owned();
 
-    // Somebody ends it, and it begins again.
+    // After it is cancelled, the inquiry starts again.
     let cancelled = host.post(&format!("/v1/inquiries/{first}/cancel"), &Value::Null).await;
     assert_eq!(cancelled.status, 202, "{cancelled:?}");
     let second = until(&host, "c.yaml", "begun again", |shown| {
@@ -164,7 +164,7 @@ async fn a_continuous_one_is_there_as_long_as_its_file() {
         .unwrap()
         .to_owned();
 
-    // It goes on over a restart.
+    // The inquiry survives a restart.
     let folder = host.stop().await;
     let host = directory.setup().start_in(folder).await;
     let shown = until_state(&host, "c.yaml", "running").await;

@@ -296,7 +296,7 @@ async fn one_tenant_leaves_streams_to_the_others() {
 #[tokio::test]
 async fn a_stopping_host_ends_its_streams() {
     let mut host = Setup::new().start().await;
-    // The inquiry runs on between its rounds, so the host has no long step to wait for.
+    // The inquiry is idle between its rounds, so the host has no long step to wait for.
     let id =
         submit(&host, &echoing("stopped", 1, 0).replace("id: probe,", "id: probe, probeInterval: 1h,")).await;
     let mut events = Events::open(&host, &id, None).await;

@@ -1,5 +1,5 @@
-//! A client that hangs up ends the handler of its request at any point. The worst point is just after the commit, so these tests
-//! commit the handler's command and do nothing else.
+//! When a client disconnects, the handler of its request can be dropped at any point. The worst point is just
+//! after the commit, so these tests commit the handler's command and do nothing else.
 
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
 use inquisitor_values::{InquiryId, Timestamp};
@@ -7,8 +7,8 @@ use inquisitor_values::{InquiryId, Timestamp};
 use crate::inquiries::{echoing, ended, endless, submit};
 use crate::support::{Host, Setup};
 
-/// A host whose dispatcher has finished the search for unfinished inquiries that it makes at the start. The id is that of an
-/// inquiry that has concluded.
+/// Returns a host whose dispatcher has finished its initial search for unfinished inquiries, and the id of a
+/// concluded inquiry.
 async fn settled() -> (Host, String) {
     let host = Setup::new().start().await;
     let first = submit(&host, &echoing("quick", 1, 0)).await;

@@ -161,7 +161,7 @@ async fn a_host_that_loads_its_plugins_lives_and_says_how_far_it_is() {
     let reasons = json!(["plugins are loading: 0 of 2"]);
     assert_eq!((ready.status, &ready.body["reasons"]), (503, &reasons));
     assert_eq!(host.get("/v1/status").await.body["ready"]["reasons"], reasons);
-    // Not "there is no such plugin": it is still being loaded.
+    // The response is 503 and not "there is no such plugin", because the plugin is still being loaded.
     for path in ["/v1/plugins", "/v1/plugins/echo"] {
         let plugins = host.get(path).await;
         assert_eq!((plugins.status, plugins.header("retry-after")), (503, "1"), "{plugins:?}");

@@ -30,14 +30,14 @@ pub(crate) fn submission(request: RequestBuilder, manifest: &str) -> RequestBuil
     request.header("content-type", "application/yaml").body(manifest.to_owned())
 }
 
-/// Submit and give the id.
+/// Submits a manifest and returns the inquiry's id.
 pub(crate) async fn submit(host: &Host, manifest: &str) -> String {
     let answer = TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries"), manifest)).await;
     assert_eq!(answer.status, 201, "{answer:?}");
     answer.body["id"].as_str().unwrap().to_owned()
 }
 
-/// Wait until an inquiry has ended, and give it.
+/// Waits until an inquiry has ended, and returns its details.
 pub(crate) async fn ended(host: &Host, id: &str) -> Value {
     // The stream of events ends with the inquiry.
     let events = host.admin(Method::GET, &format!("/v1/inquiries/{id}/events")).send().await.unwrap().text();

@@ -1,4 +1,4 @@
-//! The ledger over HTTP, checked as a stranger would.
+//! The ledger over HTTP, verified as an outside auditor would verify it.
 
 use inquisitor_ledger::{
     Checkpoint, Frontier, Hash, leaf_hash, verify_consistency, verify_export, verify_inclusion,

@@ -61,7 +61,8 @@ instruments:
     ] {
         assert!(text.lines().any(|there| there == line), "{line} is missing:\n{text}");
     }
-    // A plugin that was never called is there at 0, one that was called at 1.
+    // The series of a plugin that was never called exists with the value 0. The called plugin's series has
+    // the value 1.
     let of_plugin = |name: &str, end: &str| {
         text.lines().any(|line| {
             line.starts_with("inquisitor_instrument_executions_total{outcome=\"completed\"")
@@ -174,7 +175,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     assert!(text.contains("name=\"The \\\"cold\\\" room\""), "{text}");
     assert_eq!(documented(true), served(&text));
 
-    // Nothing of another tenant, not even that it is there.
+    // A tenant sees nothing of another tenant, not even that it exists.
     let none = measured(&stranger, "").await;
     assert_eq!(none.status, 200);
     assert!(
@@ -191,7 +192,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     assert!(above.status == 200 && !above.body.as_str().unwrap().contains("cold-room"));
     assert!(host.get("/v1/metrics?tenant=acme").await.body.as_str().unwrap().contains("cold-room"));
 
-    // Once it has ended, its finding stays, and nothing waits for its readings.
+    // After the inquiry has ended, its finding is still exported, but no further readings are expected.
     let id = submitted.body["id"].as_str().unwrap();
     TestResponse::of(host.with_key(&submitter, Method::POST, &format!("/v1/inquiries/{id}/cancel"))).await;
     super::inquiries::ended(&host, id).await;
@@ -232,11 +233,11 @@ fn served(text: &str) -> BTreeSet<String> {
     families
 }
 
-/// The family that has no series on a member that is alone.
+/// The family that has series only in a cluster, and none on a single member.
 const IN_A_CLUSTER: &str = "inquisitor_raft_peer_lag_entries";
 
-/// The same from the manual, where a row has name, type, labels and meaning. Measurements have the label
-/// `tenant`, and what is said of the host never has.
+/// Returns the name, type and labels of the families in the manual, where each row has a name, a type, labels
+/// and a meaning. Measurements have the label `tenant`, and host metrics never do.
 fn documented(is_measured: bool) -> BTreeSet<String> {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/metrics.md");
     let page = std::fs::read_to_string(path).unwrap();

@@ -16,7 +16,7 @@ pub(crate) fn component(name: &str) -> Vec<u8> {
     std::fs::read(plugin(name)).unwrap()
 }
 
-/// The same instrument in other bytes: with a section that nobody reads.
+/// Appends an unused custom section, which changes the component's bytes but not its behaviour.
 fn with_section(mut component: Vec<u8>, content: &[u8]) -> Vec<u8> {
     let length = u8::try_from(content.len() + 2).unwrap();
     assert!(length < 0x80);
@@ -25,7 +25,7 @@ fn with_section(mut component: Vec<u8>, content: &[u8]) -> Vec<u8> {
     component
 }
 
-/// The same instrument with another version, which must be as long.
+/// Changes the component's version. The new version must have the same length as the old one.
 fn with_version(mut component: Vec<u8>, version: &str) -> Vec<u8> {
     let own = env!("CARGO_PKG_VERSION").as_bytes();
     assert_eq!(version.len(), own.len());
@@ -239,7 +239,7 @@ async fn a_plugin_of_a_tenant_is_there_for_it_alone() {
     );
     assert_eq!(remove(&one, shared).await.status, 403);
     assert_eq!(remove(&one, &digest).await.status, 204);
-    // Two tenants' plugins by one name: the host's administrator has to say whose.
+    // If two tenants have plugins with the same name, the host's administrator must specify the tenant.
     assert_eq!(upload_with(&host, API_KEY, "?tenant=one", component("thermal-probe")).await.status, 201);
     let both = host.delete(&format!("/v1/plugins/{name}")).await;
     assert!(both.status == 409 && both.detail().contains("of tenant two"), "{both:?}");
@@ -259,7 +259,7 @@ async fn a_policys_name_is_not_what_a_tenant_uploads_under_it() {
     let own = with_version(component("echo"), "9.9.9");
     let installed = upload_with(&host, &key, "", own.clone()).await;
     assert_eq!(installed.status, 201, "{installed:?}");
-    // The name means its newest version, and that is the tenant's own.
+    // The name resolves to its newest version, which is the tenant's own upload.
     let refused = submit(echoing("own", 1, 0)).await;
     assert_eq!((refused.status, refused.kind()), (403, "forbidden"), "{refused:?}");
     assert!(refused.detail().contains("`echo@9.9.9` that the tenant uploaded"), "{refused:?}");
@@ -267,7 +267,7 @@ async fn a_policys_name_is_not_what_a_tenant_uploads_under_it() {
     let update = host.admin(Method::PUT, "/v1/tenants/acme").json(&json!({"policy": policy}));
     assert_eq!(TestResponse::of(update).await.status, 200);
     assert_eq!(submit(echoing("own", 1, 0)).await.status, 201);
-    // And strangers who read metrics do not learn of it.
+    // The public metrics do not reveal the tenant's plugin.
     let metrics = TestResponse::of(host.request(Method::GET, "/metrics")).await;
     let text = metrics.body.as_str().unwrap();
     assert!(text.contains("echo@") && !text.contains("echo@9.9.9"), "{text}");

@@ -1,4 +1,4 @@
-//! Requests that are not what an endpoint takes.
+//! Invalid requests.
 
 use inquisitor_app::config::ServerConfig;
 use reqwest::Method;
@@ -117,7 +117,7 @@ async fn thousands_of_requests_are_answered() {
     let turned_away = statuses.iter().filter(|status| **status == 429).count();
     assert_eq!(answered + turned_away, 3000);
     assert!(answered >= 100, "{answered}");
-    // All places are free again.
+    // All slots are free again.
     assert_eq!(one().await, 200);
 }
 

@@ -105,7 +105,7 @@ async fn rows_of_every_form_are_read_once() {
     let since = host.get(&format!("/v1/inquiries/{id}/readings?since=2026-12-18T07:00:01%2B01:00")).await;
     assert_eq!(since.body["items"].as_array().unwrap().len(), 2);
 
-    // Errors as InfluxDB has them.
+    // Errors use InfluxDB's format.
     let error = |answer: &TestResponse| (answer.status, answer.body["code"].as_str().unwrap().to_owned());
     let wrong = TestResponse::of(write("tank", API_KEY).body("tank")).await;
     assert_eq!(error(&wrong), (400, "invalid".to_owned()));
@@ -241,7 +241,8 @@ async fn rows_that_are_too_many_for_one_round_are_read_in_parts() {
     let host = Setup::new().start().await;
     let manifest = TANK.replace("200ms", "1h").replace("time: timestamp, ", "");
     let mut limit = None;
-    // The first inquiry shows the fuel that all rows take. The second has three quarters of it.
+    // The first inquiry measures the fuel that all rows need. The second inquiry gets three quarters of that
+    // fuel.
     for _ in 0..2 {
         let id = submit(&host, &format!("{manifest}limits: {{ fuel: {} }}", limit.unwrap_or(1 << 40))).await;
         first_round(&host, &id).await;

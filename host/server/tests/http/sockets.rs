@@ -7,7 +7,8 @@ use tokio::net::TcpStream;
 
 use super::support::{API_KEY, Host, Setup};
 
-/// How long a test waits for the host. A connection that merely rests would be closed later, after 75 seconds.
+/// How long a test waits for the host. This is shorter than the 75 seconds after which the host closes a
+/// connection that is merely idle.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A connection on which a test can send any bytes.
@@ -195,7 +196,7 @@ async fn where_others_wait_a_resting_connection_makes_room() {
         assert!(raw.answer().await.starts_with("HTTP/1.1 200"));
         resting.push(raw);
     }
-    // They might rest for 75 seconds, which is longer than this waits.
+    // Idle connections may normally stay open for 75 seconds, which is longer than this test waits.
     let mut raw = connect_and_send(&host, b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n");
     let answer = raw.answer().await;
     assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
@@ -210,7 +211,7 @@ async fn connections_beyond_the_bound_wait_their_turn() {
         })
         .start()
         .await;
-    // Silent clients take all places. They lose them, and then it is the next one's turn.
+    // Silent clients take all slots. They lose the slots again, and the next client is served.
     let mut silent = Vec::new();
     for _ in 0..12 {
         silent.push(connect(&host).await);

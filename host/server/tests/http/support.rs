@@ -1,4 +1,4 @@
-//! A host to test with, and what is asked of it.
+//! A host for tests, and helpers for sending requests to it.
 
 #![allow(dead_code)] // Each file of tests uses a part of it.
 
@@ -19,10 +19,11 @@ use tokio::task::JoinHandle;
 
 /// The host's `API_KEY`.
 pub(crate) const API_KEY: &str = "the-key-of-the-environment";
-/// How long a test waits for what must come, on a busy machine that may also have to compile the plugins.
+/// How long a test waits for an expected event. It allows for a busy machine that may also have to compile
+/// the plugins.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(180);
 
-/// The compiling child, when the test program is started as one.
+/// The entry point of the compiler child process, which is this test program started again.
 #[test]
 fn compile_child() {
     compile_child_if_requested();
@@ -46,13 +47,14 @@ pub(crate) struct Setup {
     pub(crate) named: Vec<PathBuf>,
     /// Folders of plugins that come with the host.
     pub(crate) folders: Vec<PathBuf>,
-    /// A shell script that runs instead of the compiler. Nothing is compiled before.
+    /// A shell script that runs instead of the compiler. If it is set, the host starts without any
+    /// precompiled code.
     pub(crate) compiler: Option<String>,
     /// The folder of compiled code.
     pub(crate) cache: PathBuf,
 }
 
-/// The arguments with which this program compiles, as a child of itself.
+/// The arguments that make this test program run as the compiler child process.
 pub(crate) const COMPILE: [&str; 4] =
     ["support::compile_child", "--exact", "--nocapture", "--test-threads=1"];
 
@@ -99,7 +101,7 @@ impl Setup {
         self.start_in(Arc::new(tempfile::tempdir().unwrap())).await
     }
 
-    /// The same in a folder where a host was before.
+    /// Starts the host in an existing folder, such as that of an earlier host, and waits until it is ready.
     pub(crate) async fn start_in(self, folder: Arc<tempfile::TempDir>) -> Host {
         let host = self.start_unready(folder).await;
         host.wait_until_ready().await;
@@ -168,12 +170,12 @@ pub(crate) fn client() -> reqwest::Client {
 }
 
 pub(crate) fn client_builder() -> reqwest::ClientBuilder {
-    // Fails if an earlier test in this process has done it.
+    // Ignore the error, which means that an earlier test in this process has already installed the provider.
     let _ = rustls::crypto::ring::default_provider().install_default();
     reqwest::Client::builder().no_proxy().timeout(PATIENCE)
 }
 
-/// A host that was started. Stops when dropped, and in good order by [`Host::stop`].
+/// A running host. Dropping it stops the host, and [`Host::stop`] stops it gracefully.
 pub(crate) struct Host {
     pub(crate) address: SocketAddr,
     pub(crate) url: String,
@@ -191,7 +193,7 @@ impl Host {
         self.folder.clone()
     }
 
-    /// Ask to stop and do not wait; [`Host::stopped`] does.
+    /// Asks the host to stop, without waiting. Use [`Host::stopped`] to wait.
     pub(crate) fn begin_to_stop(&mut self) {
         let _ = self.stop.take().unwrap().send(());
     }
@@ -209,7 +211,7 @@ impl Host {
         tokio::time::timeout(PATIENCE, ready).await.expect("the host becomes ready");
     }
 
-    /// Wait until `count` requests are under way, without the one that asks.
+    /// Waits until `count` requests are in progress, not counting the request that polls the metrics.
     pub(crate) async fn wait_for_requests(&self, count: usize) {
         let wanted = format!("inquisitor_http_requests_in_flight {}", count + 1);
         let under_way = async {
@@ -256,7 +258,7 @@ impl Host {
         assert_eq!(answer.status, 201, "{answer:?}");
     }
 
-    /// Create a key and give its secret.
+    /// Creates a key and returns its secret.
     pub(crate) async fn key(&self, role: &str, tenant: Option<&str>) -> String {
         let answer = self.post("/v1/keys", &json!({"name": role, "role": role, "tenant": tenant})).await;
         assert_eq!(answer.status, 201, "{answer:?}");
@@ -273,7 +275,7 @@ impl Host {
 pub(crate) struct TestResponse {
     pub(crate) status: u16,
     pub(crate) headers: reqwest::header::HeaderMap,
-    /// The body: JSON if it is, else a string; null if it is empty.
+    /// The body: parsed if it is JSON, null if it is empty, and otherwise a string.
     pub(crate) body: Value,
 }
 
@@ -292,7 +294,7 @@ impl TestResponse {
         answer
     }
 
-    /// What is true of every answer.
+    /// Asserts the properties that every response must have.
     fn check(&self) {
         let id = self.header("x-request-id");
         assert!(!id.is_empty(), "no request id: {self:?}");

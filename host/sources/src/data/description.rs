@@ -7,12 +7,13 @@ use inquisitor_substrate::description::{self, Description, ZoneOrigin};
 use inquisitor_substrate::roles;
 use inquisitor_values::Timestamp;
 
-/// Characters of a column name or a label that are recorded.
+/// The maximum number of characters that are recorded of a column name or a label.
 const MAX_TEXT: usize = 100;
-/// Columns of one file that are recorded.
+/// The maximum number of columns that are recorded for one file.
 const MAX_COLUMNS: usize = 64;
 
-/// How a file was read. `unit` is that of all readings, if they have the same one. The lists have at `most` so many entries.
+/// Builds the record of how a file was read. `unit` is the unit of the readings, if they all have the same
+/// one. `most` limits the number of entries in each list.
 pub fn file_read(path: &str, description: Description, unit: Option<&str>, most: usize) -> FileRead {
     // With several columns, only the instrument knows which one gave the readings.
     let unit = unit.filter(|_| description.columns_read.len() == 1);

@@ -21,14 +21,15 @@ pub use self::description::file_read;
 pub(crate) use self::original::Original;
 use crate::context::Host;
 
-/// The most columns and labels that are recorded for all files of a step together. Each step record is an entry of the log.
+/// The maximum number of columns and labels that are recorded for all files of a step together. The limit is
+/// needed because each step record is a log entry.
 const MAX_DETAILS: usize = 4096;
 
 /// Open data. Dropping them stops all readers.
 pub struct Data {
     /// The table that the instrument reads.
     pub rows: Arc<dyn Source>,
-    /// When the data were written, if they come from files. Nanoseconds since the Unix epoch.
+    /// When the data were written, if they come from files.
     pub written: Option<Timestamp>,
     /// The size of the files that the rows are read from, or 0 for generated data. The limits of a call grow with it.
     pub bytes: u64,
@@ -44,14 +45,15 @@ pub(crate) struct DataFile {
     /// The path as the manifest has it.
     pub(crate) path: String,
     pub(crate) rows: Arc<dyn Source>,
-    /// Its content, if it came with the submission.
+    /// The blob with the file's content, if the file came with the submission.
     pub(crate) blob: Option<Digest>,
     /// `None` unless it is a file of the host that can be read again.
     pub(crate) original: Option<Original>,
 }
 
 impl DataFile {
-    /// Only plain text can be searched. Compressed files, workbooks and UTF-16 all have zero bytes.
+    /// Returns whether the file is known to contain none of the secrets. Only plain text can be searched, so
+    /// a file with zero bytes never passes. Compressed files, workbooks and UTF-16 all contain zero bytes.
     async fn is_free_of(&self, host: &Host, inquiry: &Inquiry, secrets: Redactor) -> bool {
         let content = match (&self.blob, &self.original) {
             (Some(blob), _) => host.store.blob(blob).await.ok().map(without_tenant),
@@ -102,7 +104,7 @@ impl Data {
         }
     }
 
-    /// The data that the source could not read. Ask after the instrument has read its rows.
+    /// Returns the data that the source could not read. Call this after the instrument has read its rows.
     pub fn losses(&self) -> Vec<Loss> {
         let markers = self.rows.lost(self.written.unwrap_or_else(Timestamp::now).as_nanos()).into_iter();
         let unreadable = markers.map(|marker| {
@@ -113,7 +115,8 @@ impl Data {
         self.losses.iter().cloned().chain(unreadable).collect()
     }
 
-    /// Whether a replay can get the rows from the files: each came with the submission, or can be copied, and has no secret.
+    /// Returns whether a replay can get its rows from the files. For that, each file must have come with the
+    /// submission or be copyable, and no file may contain a secret.
     pub async fn can_keep_files(&self, host: &Host, inquiry: &Inquiry, secrets: &Redactor) -> bool {
         let to_copy = self.files.iter().filter(|file| file.blob.is_none());
         let bytes: Option<u64> = to_copy.map(|file| file.original.as_ref().map(Original::bytes)).sum();
@@ -157,7 +160,7 @@ impl Data {
                 continue;
             };
             let mut read = file_read(&file.path, description, unit, details);
-            // Only reports show the digest.
+            // Compute the digest only if the plan has reports, because only reports show it.
             if let Some(original) =
                 file.original.as_ref().filter(|_| !inquiry.plan.reporting.artifacts.is_empty())
             {

@@ -1,8 +1,9 @@
-//! Reads a file of the host once more: to search it for secrets before a step, and for its SHA-256 and its copy after the step.
-//! Nothing is kept between these passes, so that no file takes memory while the instrument runs.
+//! Reads a file of the host again: before a step to search it for secrets, and after the step to hash and
+//! copy it. Nothing is kept between these passes, so that no file occupies memory while the instrument runs.
 //!
-//! A reader may unpack a file or seek in it, so its own pass cannot serve. The file's version is noted before the step reads
-//! it, and compared after each pass. If the versions are equal, these are the bytes that the step read.
+//! The step's own pass cannot be used for this, because a reader may unpack the file or seek in it. Instead,
+//! the file's version is noted before the step reads it, and is compared after each pass. If the versions are
+//! equal, the pass saw the same bytes as the step.
 
 use std::fs::File;
 use std::io::{self, Read as _, Write};
@@ -14,17 +15,18 @@ use sha2::{Digest as _, Sha256};
 
 use crate::context::Host;
 
-/// A larger file gets no digest. It is a database of which a step reads little, and hashing it would take longer than the step.
+/// The size of the largest file that gets a digest. A larger file is a database of which a step reads little,
+/// and hashing it would take longer than the step.
 const MAX_BYTES: u64 = 4 << 30;
 
 /// A file of the host, before a step read it.
 pub(crate) struct Original {
-    /// With its secrets resolved.
+    /// The path, with its secrets resolved.
     path: String,
     version: Version,
 }
 
-/// Differs once a file is written to or replaced.
+/// The identity, size and change time of a file. They differ once the file is written to or replaced.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Version {
     identity: (u64, u64),
@@ -44,7 +46,8 @@ impl Version {
 }
 
 impl Original {
-    /// `None` if the file cannot be read again. A continuous inquiry reads other bytes in every round.
+    /// Notes the file's version. Returns `None` if the file cannot be read again. That includes continuous
+    /// inquiries, which read different bytes in every round.
     pub(crate) fn of(inquiry: &Inquiry, path: &str, file: &File) -> Option<Self> {
         if inquiry.plan.is_continuous() || !file.metadata().ok()?.is_file() {
             return None;
@@ -57,7 +60,8 @@ impl Original {
         self.version.bytes
     }
 
-    /// Writes the content to `output`, and returns that with the digest. `None` if the file has changed since it was opened.
+    /// Writes the content to `output`, and returns the digest together with `output`. Returns `None` if the
+    /// file has changed since it was opened.
     pub(super) async fn read<W: Write + Send + 'static>(
         &self,
         host: &Host,

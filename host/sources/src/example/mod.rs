@@ -16,7 +16,7 @@ use crate::context::Context;
 use crate::failure::{ReadError, unavailable};
 use crate::shared::spool::Spool;
 
-/// What messages call the rows. The extension chooses the format.
+/// The name of the rows in messages. Its extension selects the format.
 const NAME: &str = "lines.jsonl";
 
 #[derive(Default)]

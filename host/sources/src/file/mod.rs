@@ -18,7 +18,7 @@ use crate::failure::{ReadError, invalid_at, unavailable};
 use crate::shared::parse::{Input, one_table, parse, table_problems};
 use crate::shared::spool::spool_parts;
 
-/// A continuous inquiry takes a file as still growing if it was written within this many nanoseconds.
+/// A continuous inquiry treats a file as still growing if it was written within this time.
 const GROWS: TimeSpan = TimeSpan::DAY;
 
 #[derive(Default)]
@@ -63,7 +63,8 @@ impl Connector for Files {
         }
         let parts = files.iter().map(|file| (file.path.clone(), file.rows.clone()));
         let rows = one_table(parts.collect()).map_err(unavailable)?;
-        // The description of a file may repeat its parameters.
+        // Record no file descriptions if the parameters contain secrets, because a description may repeat the
+        // parameters.
         if !secret::names_in(source.parameters()).is_empty() {
             files.clear();
         }
@@ -107,7 +108,7 @@ async fn read_one(
     Ok(Data { written, files, ..data })
 }
 
-/// When a file was written, in nanoseconds since the Unix epoch.
+/// When a file was written.
 fn modified(file: &File) -> Option<Timestamp> {
     let since = file.metadata().ok()?.modified().ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;
     i64::try_from(since.as_nanos()).ok().map(Timestamp::from_nanos)

@@ -30,7 +30,7 @@ enum Shape {
     Table(Option<Layout>),
 }
 
-/// What the body of a page says.
+/// Information extracted from the body of a page.
 #[derive(Default)]
 pub(super) struct Page {
     /// The number of its rows, if that is known without the file reader.
@@ -45,7 +45,7 @@ impl JoinedPages {
         Ok(Self { file: tempfile::tempfile()?, shape: None })
     }
 
-    /// Whether the file has JSON, or nothing.
+    /// Returns whether the file contains JSON or is still empty.
     pub(super) fn is_json(&self) -> bool {
         !matches!(self.shape, Some(Shape::Table(_)))
     }
@@ -102,7 +102,7 @@ impl JoinedPages {
                         "the first page is a list of rows, and this one is {text}"
                     )));
                 }
-                // One object may as well be the only line of a page of JSON Lines.
+                // A single object could also be the only line of a page of JSON Lines.
                 self.shape.get_or_insert(if is_row { Shape::Json } else { Shape::Document });
                 let signs = Signs::of_body(document, (!is_row).then_some(rows), next, is_first);
                 return Ok(Page { count: Some(self.write(rows)?), signs, damage: None });
@@ -113,7 +113,7 @@ impl JoinedPages {
         let damage = Some(error.to_string());
         if api.rows.is_empty() {
             self.file.write_all(text)?;
-            // The member that `next` names cannot be read.
+            // The damage matters here only if `next` is set, because the member that it names cannot be read.
             return Ok(Page { damage: damage.filter(|_| next.is_some()), ..Page::default() });
         }
         let salvaged = envelope::salvage(&json, &api.rows, error.is_eof()).ok_or_else(|| {
@@ -131,7 +131,8 @@ impl JoinedPages {
         let (mut file, mut count, mut result) = (BufWriter::new(&self.file), 0, Ok(()));
         let mut write = |row: &RawValue| {
             count += 1;
-            // Line ends can only be between members: inside of texts they are escaped.
+            // Removing line breaks is safe: they occur only between tokens, because inside strings they are
+            // escaped.
             let mut parts = row.get().split(['\n', '\r']).chain(["\n"]);
             if let Err(error) = parts.try_for_each(|part| file.write_all(part.as_bytes())) {
                 result = Err(error);

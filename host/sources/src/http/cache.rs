@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 
 use super::pages::Fetched;
 
-/// The most answers that are kept, and the most bytes of each.
+/// The maximum number of cached answers, and the maximum size of each in bytes.
 const MAX_ANSWERS: usize = 64;
 const MAX_BYTES: u64 = 16 << 20;
 /// How long an unused answer is kept.

@@ -17,9 +17,9 @@ use crate::context::Context;
 use crate::failure::{failed, unavailable};
 use crate::shared::spool::{CHUNK, check_room};
 
-/// Bytes of one JSON page with an envelope, which is searched in memory.
+/// The maximum size in bytes of a JSON page with an envelope, because such a page is searched in memory.
 pub(super) const MAX_JSON: usize = 8 << 20;
-/// Bytes of all pages, after gzip is unpacked.
+/// The maximum size in bytes of all pages together, after gzip is unpacked.
 const MAX_BYTES: u64 = 256 << 20;
 /// The most pages, and the most byte ranges of one page.
 pub(super) const MAX_PAGES: usize = 10_000;
@@ -29,7 +29,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// The bounds of a `Retry-After` that is honoured between two pages. A longer wait is left to the next attempt.
 const MAX_WAIT: Duration = Duration::from_secs(60);
 const LEAST_WAIT: Duration = Duration::from_millis(100);
-/// Retries of one page after a 503. Only the step's timeout limits the retries after a 429.
+/// The maximum number of retries of one page after a 503. Retries after a 429 are limited only by the step's
+/// timeout.
 const MAX_RETRIES: u32 = 3;
 
 /// Sends the requests of one attempt.
@@ -42,7 +43,7 @@ pub(super) struct Client<'a, 'c> {
 /// The request for a page.
 #[derive(Clone, Copy)]
 pub(super) struct Get<'a> {
-    /// May hold secrets, so messages show `shown`.
+    /// The URL. It may contain secrets, so messages use `shown` instead.
     pub(super) url: &'a Url,
     pub(super) shown: &'a str,
     pub(super) is_first: bool,
@@ -79,7 +80,7 @@ impl Client<'_, '_> {
         Ok(head)
     }
 
-    /// Appends the other bytes of a page, of which `body` has the first `length`.
+    /// Fetches and appends the remaining bytes of a page. `body` already has the first `length` bytes.
     async fn complete(
         &self,
         get: Get<'_>,
@@ -90,7 +91,8 @@ impl Client<'_, '_> {
     ) -> Result<(), Failure> {
         let shown = get.shown;
         let partial = |why: &str| failed(format!("{shown} answers with only some of its bytes, and {why}"));
-        // Each answer is redacted alone, so joining two could restore a secret.
+        // Each response is redacted separately, so joining two of them could reassemble a secret that was
+        // split between them.
         if !self.context.secrets.redactor().is_empty() {
             return Err(partial("a source with secrets must send them all at once"));
         }
@@ -149,7 +151,8 @@ impl Client<'_, '_> {
                 }
                 _ => false,
             };
-            // A client that started over after each 429 would never reach the last page of an API with a rate limit.
+            // Wait and retry this page. Starting over after each 429 would never reach the last page of a
+            // rate-limited API.
             match retry_after(answer.head.headers()) {
                 Some(wait) if is_busy && !get.is_first && wait <= MAX_WAIT => {
                     drop(answer);

@@ -8,7 +8,8 @@ use url::Url;
 
 use super::signs::{is_next, is_no_token};
 
-/// The ends of headers' names, and the parameters of the query that repeat their values.
+/// Suffixes of header names, each with the query parameter that carries the header's value in the next
+/// request.
 const PARAMETERS: &[(&str, &str)] = &[
     // Azure Table Storage.
     ("x-ms-continuation-nextpartitionkey", "NextPartitionKey"),
@@ -21,7 +22,8 @@ const PARAMETERS: &[(&str, &str)] = &[
     ("next-cursor", "cursor"),
     ("next-offset", "offset"),
 ];
-/// The ends of the names of headers that the request repeats, as for Azure Cosmos DB.
+/// Suffixes of the names of headers that are sent back unchanged in the next request, as Azure Cosmos DB
+/// requires.
 const REPEATED: &[&str] = &["continuation", "continuation-token"];
 
 /// How the headers of a page lead to the next one.
@@ -37,7 +39,7 @@ pub(super) enum Continuation {
     },
 }
 
-/// `url` is the address of the page that has these headers.
+/// Finds the continuation in a page's headers. `url` is the address of that page.
 pub(super) fn of(headers: &HeaderMap, url: &Url) -> Option<Continuation> {
     let values = || {
         let texts =
@@ -65,7 +67,8 @@ pub(super) fn of(headers: &HeaderMap, url: &Url) -> Option<Continuation> {
         })
         .collect();
     if let Some((name, ..)) = tokens.first() {
-        // Azure omits the row key at the start of a partition, and the previous one must then go.
+        // Azure omits the row key at the start of a partition. The previous row key must then be removed from
+        // the query.
         let is_replaced = |key: &str| {
             tokens.iter().any(|(_, parameter, _)| {
                 *parameter == key || (*parameter, key) == ("NextPartitionKey", "NextRowKey")

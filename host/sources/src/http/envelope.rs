@@ -11,7 +11,7 @@ use super::raw::{each_member, member, pointer};
 
 /// The most bytes that are parsed in search of the end of a damaged list.
 const MAX_SEARCHED: usize = 32 << 20;
-/// The levels in which a list is sought for a hint.
+/// The maximum nesting depth at which a list is searched for, to suggest it in a hint.
 const MAX_DEPTH: usize = 4;
 
 /// The rows of a valid page. `path` is the parameter `rows`.
@@ -46,7 +46,7 @@ fn list_in(value: &RawValue, path: &mut Vec<String>) -> Option<String> {
     found
 }
 
-/// What is left of a page that is not valid JSON.
+/// The parts that can be recovered from a page that is not valid JSON.
 pub(super) struct Salvaged {
     /// The bytes that have the rows. If their end is unknown, they reach to the end of the page.
     pub(super) rows: Range<usize>,
@@ -54,7 +54,8 @@ pub(super) struct Salvaged {
     pub(super) envelope: Option<Box<RawValue>>,
 }
 
-/// `None` if the rows cannot be found. `is_torn` means that the page is valid as far as it goes.
+/// Recovers the rows from a damaged page, or returns `None` if they cannot be found. `is_torn` means that the
+/// page is truncated but otherwise valid.
 pub(super) fn salvage(page: &[u8], path: &[String], is_torn: bool) -> Option<Salvaged> {
     let mut start = 0;
     for name in path {
@@ -64,11 +65,13 @@ pub(super) fn salvage(page: &[u8], path: &[String], is_torn: bool) -> Option<Sal
     if let Some(end) = end_by_envelope(page, start).filter(|_| !is_torn) {
         let envelope = String::from_utf8([&page[..start], b"[]", &page[end..]].concat()).ok();
         let envelope = envelope.and_then(|envelope| RawValue::from_string(envelope).ok());
-        // The file reader would not notice that a list lacks its opening bracket, or that two pages are run together.
+        // Trust the envelope only if the damage is inside the list, where the file reader reports it. The
+        // file reader would not notice a missing opening bracket, or two pages that are run together.
         let is_list = page[start] == b'[' && value::<IgnoredAny>(page, start).is_none();
         return Some(Salvaged { rows: start..end, envelope: envelope.filter(|_| is_list) });
     }
-    // A stray bracket also ends a valid list, and then rows follow.
+    // A stray bracket can make the list look complete while more rows follow. Accept the list's end only if
+    // no object follows it.
     let end = value::<IgnoredAny>(page, start).map(|(_, end)| end).filter(|end| {
         page[*end..].iter().find(|byte| matches!(byte, b'"' | b'{')) != Some(&b'{') && page[start] == b'['
     });
@@ -98,8 +101,9 @@ fn enter(page: &[u8], at: usize, name: &str) -> Result<usize, usize> {
     Err(at)
 }
 
-/// The position of the list or object that follows the name, at or after a damaged member. If the name is nowhere, that member may have
-/// had it, unless the page is only torn.
+/// Searches for `name` at or after a damaged member, and returns the position of the list or object that
+/// follows the name. If the name is not found, the damaged member may have had that name, so the next list or
+/// object is used. That fallback does not apply to a page that is only truncated.
 fn search(page: &[u8], damage: usize, name: &str, is_torn: bool) -> Option<usize> {
     let opening = |at: usize| {
         let gap = page[at..].iter().position(|byte| !b"\": \t\r\n".contains(byte))?;
@@ -108,12 +112,13 @@ fn search(page: &[u8], damage: usize, name: &str, is_torn: bool) -> Option<usize
     let quoted = format!("\"{name}\"");
     let by_name =
         memmem::find_iter(&page[damage..], &quoted).find_map(|at| opening(damage + at + quoted.len()));
-    // The items of a list have no names, so another item could be taken for the one that is wanted.
+    // Do not guess for a list index. List items have no names, so the wrong item could be chosen.
     let unnamed = || memchr::memchr2(b'[', b'{', page.get(damage + 1..)?).map(|at| damage + 1 + at);
     by_name.or_else(|| unnamed().filter(|_| !is_torn && name.parse::<usize>().is_err()))
 }
 
-/// The first closing bracket after which the page continues as its beginning requires.
+/// Finds the end of the rows: the first closing bracket for which the text before the rows and the text after
+/// the bracket form a valid envelope.
 fn end_by_envelope(page: &[u8], start: usize) -> Option<usize> {
     let mut searched = 0;
     for end in memchr_iter(b']', &page[start..]).map(|at| start + at + 1) {

@@ -127,7 +127,8 @@ impl Connector for Http {
     }
 }
 
-/// The number of rows that the file reader finds. Lines are no measure: a row may have several, and a comment is no row.
+/// Counts the rows with the file reader. Counting lines would not work, because a row may span several lines,
+/// and comments are not rows.
 async fn count_rows(
     context: &mut Context<'_>,
     file: &File,

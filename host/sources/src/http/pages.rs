@@ -1,4 +1,5 @@
-//! Fetches the pages of an API's answer. The rows that arrived are kept if the rest cannot be had.
+//! Fetches the pages of an API's answer. If the remaining pages cannot be fetched, the rows that have arrived
+//! are kept.
 
 use std::fs::File;
 use std::io::{self, Seek as _};
@@ -19,7 +20,7 @@ use super::signs::Total;
 use crate::failure::{failed, unavailable};
 use crate::shared::spool::check_room;
 
-/// The last try leaves one part in so many of the step's timeout for keeping the rows that have arrived.
+/// The last try reserves 1/`TIME_RESERVE` of the step's timeout for keeping the rows that have arrived.
 const TIME_RESERVE: u32 = 20;
 
 /// The rows of an answer.
@@ -45,7 +46,7 @@ pub(super) struct Fetch<'a, 'c> {
 }
 
 impl Fetch<'_, '_> {
-    /// `None` if the answer has not changed.
+    /// Fetches all pages. Returns `None` if the answer has not changed.
     pub(super) async fn all(&self, mut pager: Pager) -> Result<Option<Fetched>, Failure> {
         let timeout = self.client.context.request.timeout;
         let deadline = Instant::now() + timeout.saturating_sub(timeout / TIME_RESERVE);
@@ -74,7 +75,7 @@ impl Fetch<'_, '_> {
                 Err(failure) if !failure.is_transient() => break Some(failure),
                 Err(failure) if !self.is_last_try => return Err(failure),
                 Err(failure) => {
-                    // The failure is the cause of the loss, whatever is wrong with the beginning of the page.
+                    // Ignore any error in the partial page. The download's failure is the cause of the loss.
                     (answer, _) = self.add(answer, body, true).await?;
                     break Some(failure);
                 }

@@ -14,12 +14,15 @@ use super::link;
 use super::range::{Part, Range, remainder};
 use super::signs::{Next, Signs, Total};
 
-/// So many empty pages in a row end an answer whose addresses only count on. CKAN names a next page for ever. One empty page is not
-/// enough, because a server may filter its rows after it has divided them into pages.
+/// The number of consecutive empty pages that end an answer whose next-page addresses merely count upwards.
+/// CKAN names a next page for ever. One empty page is not enough, because a server may filter its rows after
+/// it has divided them into pages.
 const EMPTY_AT_END: u32 = 5;
-/// So many empty pages in a row are a loss if their tokens are opaque. Azure sends such pages while it searches a table.
+/// The number of consecutive empty pages that count as a loss if their tokens are opaque. Azure sends such
+/// pages while it searches a table.
 const MAX_EMPTY: u32 = 100;
-/// Parameters of a query with which the first request skips rows, so that the pages cannot add up to the total.
+/// Query parameters with which the first request can skip rows. If one is used, the pages cannot add up to
+/// the total.
 const STARTS: &[&str] = &["offset", "skip", "$skip", "start", "page", "cursor", "after"];
 
 /// What follows a page.
@@ -31,7 +34,7 @@ pub(super) enum Step {
     Repeated(PagingProblem),
 }
 
-/// The way through the pages of one answer.
+/// Tracks the progress through the pages of one answer.
 pub(super) struct Pager {
     url: Url,
     shown: String,
@@ -43,7 +46,7 @@ pub(super) struct Pager {
     pages: u64,
     /// `None` if only the file reader can count the rows.
     rows: Option<u64>,
-    /// Empty pages in a row.
+    /// The number of consecutive empty pages.
     empty: u32,
     /// The totals of the first page.
     total_rows: Option<Total>,
@@ -51,7 +54,7 @@ pub(super) struct Pager {
 }
 
 impl Pager {
-    /// `url` may hold secrets, so messages show `shown`.
+    /// Starts at `url`. The URL may contain secrets, so messages use `shown` instead.
     pub(super) fn new(url: Url, shown: &str) -> Self {
         let skips_rows = url.query_pairs().any(|(name, value)| {
             STARTS.contains(&&*name) && value != "0" && !(name == "page" && value == "1")
@@ -93,7 +96,7 @@ impl Pager {
             false => Ok(None),
         };
         if self.pages == 0 {
-            // A total that the first page meets may be the size of each page.
+            // Ignore a total that the first page already reaches, because it may really be the page size.
             let rows =
                 [headers.rows, body.rows].into_iter().flatten().filter(|total| Some(total.number) > count);
             self.total_rows = rows.max_by_key(|total| total.number);
@@ -214,8 +217,9 @@ fn joined(url: &Url, next: &str) -> Result<Url, PagingProblem> {
     Ok(with_secrets_of(url, joined))
 }
 
-/// An address that an answer named. Many APIs repeat the key that they were asked with, which was redacted from the answer: it is put
-/// back from the address that was asked, where the same server is meant.
+/// Restores secrets in an address that an answer named. Many APIs repeat the request's key in the next page's
+/// address, where it was redacted. If both addresses have the same origin, the key is copied back from the
+/// `asked` address.
 fn with_secrets_of(asked: &Url, mut named: Url) -> Url {
     if asked.origin() != named.origin() || !named.query_pairs().any(|(_, value)| value == REDACTED) {
         return named;
@@ -236,7 +240,8 @@ fn with_secrets_of(asked: &Url, mut named: Url) -> Url {
 mod tests {
     use super::*;
 
-    /// How an answer ends whose pages have these numbers of rows and then none, and always name a next page.
+    /// Simulates an answer whose pages have these row counts, followed by empty pages, and always name a next
+    /// page. Returns the number of pages read, or the cause of the loss.
     fn end(counts: &[u64], total: Option<u64>, link: fn(usize) -> String) -> Result<usize, PagingProblem> {
         let mut pager = Pager::new(Url::parse("https://a.example/").unwrap(), "");
         for pages in 1.. {

@@ -14,16 +14,17 @@ use crate::s3::Keys;
 const OWN: [&str; 5] = ["headers", "rows", "next", "format", "s3"];
 const MAX_HEADERS: usize = 32;
 
-/// What is asked of an API, and where its answers have the rows.
+/// The settings for requests to an API, and the location of the rows in its answers.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Api {
     /// Headers of each request.
     pub(crate) headers: BTreeMap<String, String>,
-    /// What requests are signed with.
+    /// The keys with which requests are signed.
     pub(crate) s3: Option<Keys>,
     /// Set if `format` says that the answer is a table.
     pub(super) table: Option<Layout>,
-    /// Whether the parameters say that the answer is JSON. If they say neither, its content decides.
+    /// Whether the parameters declare the answer to be JSON. If they declare neither JSON nor a table, the
+    /// content decides.
     pub(super) is_json: bool,
     pub(super) rows: Vec<String>,
     pub(super) paging: Paging,
@@ -37,7 +38,7 @@ pub(super) enum Paging {
     /// A header leads to the next page.
     #[default]
     Headers,
-    /// The member at this JSON Pointer does, or else the headers.
+    /// The member at this JSON Pointer leads to the next page. If it does not, the headers are used.
     Member(Vec<String>),
     /// Only the first page is wanted.
     Off,
@@ -107,8 +108,9 @@ impl Api {
         Ok(api)
     }
 
-    /// Whether no later answer can have a second page. Only then does a 304 mean that nothing is new: an `ETag` covers the body of
-    /// one page, and a 304 need not repeat `Link` or `Content-Range`.
+    /// Returns whether the source's answers always have a single page. Only then does a 304 mean that nothing
+    /// is new, because an `ETag` covers the body of one page, and a 304 need not repeat `Link` or
+    /// `Content-Range`.
     pub(super) fn has_one_page(&self) -> bool {
         self.paging == Paging::Off || self.s3.is_some()
     }

@@ -118,10 +118,10 @@ pub(super) fn remainder(
     if total == Some(next) {
         return Ok(None);
     }
-    // A smaller total was an estimate.
+    // Ignore a total that has already been passed, because it was only an estimate.
     let total = total.filter(|total| *total > next);
     if total.is_none() && expected.is_none() {
-        // This server links its pages, and has linked no other.
+        // This server links its pages and has linked no further page, so the answer is complete.
         return Ok(None);
     }
     let last = last.saturating_add(size).min(total.map_or(u64::MAX, |total| total - 1));

@@ -26,10 +26,12 @@ pub fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     Some(Duration::try_from(date.duration_since(Timestamp::now())).unwrap_or_default())
 }
 
-/// The status of an error answer, with the beginning of its body. Of an S3 error, only the code and the message are shown.
+/// Returns the status of an error response with the beginning of its body. For an S3 error, only the code and
+/// the message are shown.
 pub async fn error_text(answer: &mut StreamedResponse, redactor: &Redactor) -> String {
     let mut body = answer.beginning(MAX_READ).await;
-    // Before the text is cut, which could leave a part of a secret.
+    // Redact before truncating, because truncation could leave part of a secret that would no longer be
+    // recognized.
     redactor.redact_bytes(&mut body);
     let (status, text) = (answer.head.status(), summary(&String::from_utf8_lossy(&body)));
     if text.is_empty() { status.to_string() } else { format!("{status}: {text}") }
@@ -58,7 +60,7 @@ pub(super) async fn refusal(url: &str, mut answer: StreamedResponse) -> Failure 
             "{url} answered {status}, to {place}; no redirect is followed, so write that address"
         ));
     }
-    // The answers of a source are redacted as they arrive.
+    // No redactor is needed here, because a source's answers are redacted as they arrive.
     let text = error_text(&mut answer, &Redactor::default()).await;
     let message = format!("{url} answered {text}");
     if status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS {

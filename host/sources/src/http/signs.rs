@@ -8,12 +8,14 @@ use serde_json::value::RawValue;
 use super::link::has_next;
 use super::raw::{self, each_member, escaped, member, text};
 
-/// Bounds of the search: the levels of objects, the bytes of a name, and the members that a message lists.
+/// Limits of the search: the nesting depth of objects, the length of a name in bytes, and the number of
+/// members that a message lists.
 const MAX_DEPTH: usize = 5;
 const MAX_NAME: usize = 100;
 const MAX_LISTED: usize = MAX_SIMILAR;
 
-/// Names are compared in lower case, and without other characters than letters and digits. These may follow `next` or `nextpage`.
+/// Suffixes that may follow `next` or `nextpage` in a name. Names are compared in lower case, ignoring
+/// everything except letters and digits.
 const AFTER_NEXT: &[&str] = &[
     "",
     "url",
@@ -40,7 +42,8 @@ const TOKENS: &[&str] = &[
     "lastevaluatedkey",
     "resumptiontoken",
 ];
-/// In a JSON answer these may describe the present page. A header has no other use for them.
+/// Names that indicate a next page only in a header. In a JSON body, they may describe the current page
+/// instead.
 const HEADER_TOKENS: &[&str] = &["cursor", "pagetoken", "continue", "scrollid", "searchafter"];
 /// Members that are true if there is a next page.
 const FLAGS: &[&str] =
@@ -63,7 +66,8 @@ const ROW_COUNTS: &[&str] = &[
     "odatacount",
     "iotcount",
 ];
-/// These may also be sums of readings. They count rows only if the answer has a member that describes a page.
+/// Ambiguous names, which may also be sums of readings. They count as row totals only if the answer also has
+/// a member that describes a page.
 const TOTALS: &[&str] = &["total", "count"];
 const OF_A_PAGE: &[&str] = &["limit", "offset", "skip", "page", "perpage", "pagesize", "startat"];
 /// The words that may precede `total` or `count` in a header that counts rows, as in `X-WP-Total` and `NGSILD-Results-Count`.
@@ -81,10 +85,10 @@ const BEFORE_TOTAL: &[&str] = &[
     "row",
     "rows",
 ];
-/// Headers with these words are about the client's allowance or about bytes.
+/// Headers whose names contain these words are about rate limits or byte sizes, and not about paging.
 const NOT_PAGING: &[&str] = &["ratelimit", "quota", "size", "retry"];
 
-/// What a page says about the page after it.
+/// A page's information about the next page.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) enum Next {
     At(String),
@@ -94,7 +98,7 @@ pub(super) enum Next {
     Unclear(PagingProblem),
 }
 
-/// The number of rows or pages that the whole answer is said to have.
+/// The number of rows or pages that the server announces for the whole answer.
 #[derive(Debug)]
 pub(super) struct Total {
     /// The member or header, for messages.
@@ -120,7 +124,7 @@ impl Total {
     }
 }
 
-/// What a page says about the rest of the answer.
+/// A page's information about the rest of the answer.
 #[derive(Debug, Default)]
 pub(super) struct Signs {
     pub(super) next: Next,
@@ -131,7 +135,8 @@ pub(super) struct Signs {
 }
 
 impl Signs {
-    /// `rows` is a part of `document`, or `None` if the document itself is the row. `pointer` is the parameter `next`.
+    /// Finds the signs in a page's JSON. `rows` is the part of `document` that holds the rows, or `None` if
+    /// the document itself is a single row. `pointer` is the parameter `next`.
     pub(super) fn of_body(
         document: &RawValue,
         rows: Option<&RawValue>,
@@ -151,7 +156,7 @@ impl Signs {
         let mut found = Found { wanted, ..Found::default() };
         found.search(document, rows, "", 0);
         if rows.is_none() && !found.describes_a_page {
-            // A count in a row is a reading.
+            // The document is a single row, so a count in it is a reading and not a row total.
             found.rows = None;
         }
         let next = match value {
@@ -161,7 +166,8 @@ impl Signs {
         found.into_signs(next)
     }
 
-    /// A header's name may begin with any words of its vendor, as in `Fiware-Total-Count`.
+    /// Finds the signs in a page's headers. A header's name may begin with arbitrary vendor words, as in
+    /// `Fiware-Total-Count`.
     pub(super) fn of_headers(headers: &HeaderMap) -> Self {
         let mut found = Found { describes_a_page: true, ..Found::default() };
         for (name, value) in headers {
@@ -229,13 +235,13 @@ fn relation(link: &RawValue) -> Option<String> {
     member(link, "rel").or_else(|| member(link, "relation")).and_then(text)
 }
 
-/// The members outside the rows that concern paging, as JSON Pointers, or the headers that do.
+/// The paging-related members outside the rows, as JSON Pointers, or the paging-related headers.
 #[derive(Default)]
 struct Found {
     /// The last name in the parameter `next`.
     wanted: Option<String>,
     addresses: Vec<String>,
-    /// The largest of the [`ROW_COUNTS`], of the [`TOTALS`] and of the [`PAGE_COUNTS`].
+    /// The largest value found for each of [`ROW_COUNTS`], [`TOTALS`] and [`PAGE_COUNTS`].
     rows: Option<Total>,
     total: Option<Total>,
     pages: Option<Total>,
@@ -246,9 +252,9 @@ struct Found {
     tokens: Vec<String>,
     /// A flag such as `has_more` is false.
     is_last: bool,
-    /// Members that `next` may mean, whatever their value.
+    /// Members that the parameter `next` may have been meant to name, whatever their value.
     similar: Vec<String>,
-    /// The answer has anything besides the rows.
+    /// Whether the answer has any member besides the rows.
     has_members: bool,
 }
 
@@ -275,7 +281,7 @@ impl Found {
         });
     }
 
-    /// Returns whether the name is one of those that concern paging.
+    /// Records a member or a header if its name concerns paging. Returns whether it does.
     fn note(&mut self, name: &str, value: &RawValue, path: &str, is_in_next: bool) -> bool {
         let add = |list: &mut Vec<String>| {
             if list.len() < MAX_LISTED {
@@ -310,7 +316,8 @@ impl Found {
                 add(&mut self.more);
             }
         } else if text(value).as_deref().is_some_and(is_address) {
-            // Every link has an `href` or a `url`, and `last_page_url` is no misspelling of `next_page_url`.
+            // Exclude names that are similar only by chance: every link has an `href` or a `url`, and
+            // `last_page_url` is not a misspelling of `next_page_url`.
             let is_other = AFTER_NEXT.contains(&name)
                 || ["first", "last", "prev"].iter().any(|other| name.contains(other))
                 || self.wanted.as_deref().is_some_and(is_next);
@@ -325,7 +332,7 @@ impl Found {
         true
     }
 
-    /// A sign of a next page that has no address.
+    /// Returns a sign that a next page exists although no address for it is given.
     fn unreachable(&self) -> Option<&String> {
         self.more.first().or(self.tokens.first().filter(|_| !self.is_last))
     }
@@ -352,7 +359,7 @@ impl Found {
     }
 }
 
-/// Whether this is what servers write in place of a cursor on the last page.
+/// Returns whether the text is a placeholder that servers send instead of a cursor on the last page.
 pub(super) fn is_no_token(text: &str) -> bool {
     ["", "0", "-1", "null", "none", "false"].iter().any(|none| text.eq_ignore_ascii_case(none))
 }

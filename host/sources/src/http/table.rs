@@ -21,9 +21,9 @@ const CANNOT_JOIN: &str = "there is a next page, but the host can join only page
 pub(super) struct Layout {
     /// False if pages of this format cannot be joined.
     pub(super) is_text: bool,
-    /// Lines that may differ between pages.
+    /// The number of preamble lines, which may differ between pages.
     preamble: u64,
-    /// The names of the columns and the rows of units, which must not differ.
+    /// The number of lines with column names and units, which must be the same on every page.
     header: u64,
 }
 
@@ -48,7 +48,8 @@ impl Layout {
         }
     }
 
-    /// The layout that the file reader finds in a first page. If it finds none, it will say why when it reads the rows.
+    /// Detects the layout of a first page with the file reader. A failure is ignored here, because the file
+    /// reader reports it later when it reads the rows.
     pub(super) fn detect(page: &File, parameters: &Parameters) -> Self {
         let read =
             |page| inquisitor_substrate::read(Opened::new(page, "page", Origin::Live), parameters, None).ok();
@@ -118,8 +119,8 @@ fn is_remark(line: &[u8]) -> bool {
     line.is_empty() || line == b"#" || line.starts_with(b"# ") || line.starts_with(b"sep=")
 }
 
-/// Drops the last line of a page that broke off, because `-18.4` looks like `-1` without its end. Nothing is left of a page that is not
-/// text in lines of bytes.
+/// Drops the last line of a truncated page, because a cut-off `-18.4` would look like `-1`. If the page is
+/// not byte-oriented text, all of it is dropped.
 pub(super) fn drop_torn_line(page: &mut File, layout: Option<Layout>) -> io::Result<()> {
     let start = page.metadata()?.len().saturating_sub(MAX_HEAD);
     let mut tail = Vec::new();

@@ -1,7 +1,8 @@
-//! Counts the tries of each step since it last got a whole answer.
+//! Counts the tries of each step since it last got a complete answer.
 //!
-//! A failure that may pass fails the step, so that the engine retries it. When the retries are used up, the source keeps the rows that it
-//! has instead. The count spans rounds, because a short round has no time for its retries.
+//! A transient failure fails the step, so that the engine retries it. When the retries are used up, the
+//! source instead keeps the rows that it has. The count spans rounds, because a short round has no time for
+//! its retries.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -10,7 +11,7 @@ use parking_lot::Mutex;
 
 use crate::context::Request;
 
-/// How long the count of a step that is not tried again is kept.
+/// How long a step's count is kept after its last try.
 const KEPT_FOR: Duration = Duration::from_secs(3600);
 
 /// The tries and the time of the latest one, by inquiry and step.

@@ -16,15 +16,17 @@ use crate::context::Context;
 use crate::failure::{failed, invalid, permanent, unavailable};
 use crate::shared::broker::{Endpoint, Incoming, MAX_EARLY, Message, Protocol, Topics};
 
-/// AWS IoT Core takes no more filters in one SUBSCRIBE.
+/// The maximum number of filters in one SUBSCRIBE. AWS IoT Core accepts no more than this.
 const FILTERS_AT_ONCE: usize = 8;
-/// The unacknowledged messages that a broker is trusted to allow in MQTT 3.1.1. Most allow 20 or more, but Mosquitto 2.0.11 exceeds its
-/// own limit while it drains a queue, so a higher count proves nothing.
+/// The number of unacknowledged messages that an MQTT 3.1.1 broker is assumed to allow. Most allow 20 or
+/// more. Seeing a higher count proves nothing, because Mosquitto 2.0.11 exceeds its own limit while it drains
+/// a queue.
 const IN_FLIGHT_V3: u64 = 10;
-/// The answer of MQTT 3.1.1 to a client id that the broker refuses. Mosquitto also gives it if the keep-alive exceeds its `max_keepalive`.
+/// The MQTT 3.1.1 return code for a rejected client id. Mosquitto also returns it if the keep-alive exceeds
+/// its `max_keepalive`.
 const IDENTIFIER_REJECTED: u8 = 2;
 
-/// A broker that passes on messages.
+/// A connection on which a broker delivers messages.
 pub(super) struct Client {
     broker: Framed<Box<dyn Stream>, Codec>,
     version: Version,
@@ -38,15 +40,16 @@ pub(super) struct Client {
     unconfirmed: usize,
     /// The messages that came before the last confirmation.
     early: VecDeque<Message>,
-    /// The id of the last message, until it is acknowledged. That happens with the next call, when the caller has the message.
+    /// The id of the last message, until it is acknowledged. The next call acknowledges it, because by then
+    /// the caller has the message.
     unacknowledged: Option<u16>,
 }
 
 /// How a login ended.
 enum Login {
-    /// With whether the broker has a session of this id.
+    /// The broker accepted the login. The flag tells whether it has a session with this id.
     Accepted(Box<Client>, bool),
-    /// With the broker's code.
+    /// The broker refused the login with this code.
     Refused(u8),
     /// The broker closed the connection, or answered in another version.
     NotUnderstood(Failure),
@@ -75,7 +78,8 @@ impl Protocol for Client {
         client.qos = session.is_some().into();
         let subscribe = async {
             client.ask_for_retained(&endpoint.url).await?;
-            // In a resumed session, the kept messages come before the confirmations.
+            // Do not wait for the confirmations in a resumed session, because the broker first delivers all
+            // stored messages.
             if is_resumed { Ok(()) } else { client.confirmations(&endpoint.url, asked.max_message).await }
         };
         let subscribed = timeout(asked.timeout, subscribe).await;
@@ -151,7 +155,8 @@ impl Client {
         };
         for keep_alive in keep_alives {
             return match try_with(Version::V3, *keep_alive).await? {
-                // The unanswered login may have begun that session.
+                // After an unanswered login, do not count the session as resumed, because that login may have
+                // created it.
                 Login::Accepted(client, has_session) => Ok((*client, has_session && !was_silent)),
                 Login::Refused(IDENTIFIER_REJECTED) => continue,
                 Login::Refused(code) => Err(refused(url, code)),
@@ -218,7 +223,8 @@ impl Client {
         self.topics.chunks(if self.is_numbered { 1 } else { FILTERS_AT_ONCE })
     }
 
-    /// Waits until the broker has confirmed all subscriptions, or until the messages that came meanwhile have `max_bytes`.
+    /// Waits until the broker has confirmed all subscriptions, or until the messages that arrived in the
+    /// meantime total `max_bytes`.
     async fn confirmations(&mut self, url: &str, max_bytes: usize) -> Result<(), Failure> {
         let (asked, mut bytes) = (self.unconfirmed, 0);
         for _ in 0..MAX_EARLY {
@@ -283,7 +289,8 @@ impl Client {
 
     async fn acknowledge(&mut self, url: &str) -> Result<(), Failure> {
         let broken = |error| unavailable(format!("{url}: {error}"));
-        // In two stages, so that dropping this future neither repeats nor skips the acknowledgement.
+        // Queue and flush in two steps, so that dropping this future neither repeats nor skips the
+        // acknowledgement.
         if let Some(id) = self.unacknowledged {
             self.broker.feed(&packet::acknowledgement(id)).await.map_err(broken)?;
             self.unacknowledged = None;

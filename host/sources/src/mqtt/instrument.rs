@@ -1,5 +1,6 @@
-//! Listens for the `mqtt` instrument. Its own parameters name the broker and the topics, and its own grants decide whether and how the
-//! host connects. `docs/reference/devices/mqtt.md` describes the parameters, and the plugin's schema has checked them.
+//! Listens to a broker on behalf of the `mqtt` instrument. The instrument's parameters name the broker and
+//! the topics, and its grants decide whether and how the host connects. `docs/reference/devices/mqtt.md`
+//! describes the parameters. They have already been checked against the plugin's schema.
 
 use std::collections::HashSet;
 use std::net::SocketAddr;
@@ -19,7 +20,7 @@ use crate::context::Context;
 use crate::failure::invalid;
 use crate::shared::broker::{Endpoint, MAX_QUEUED, MAX_ROWS, Topics, WRONG_WILDCARD, is_filter};
 
-/// `window` and `timeout` if the manifest does not say.
+/// The defaults for `window` and `timeout`.
 const WINDOW: Duration = Duration::from_secs(10);
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The longest `window` or `timeout`.
@@ -39,10 +40,10 @@ struct Instrument {
     max_queued_messages: Option<u32>,
 }
 
-/// What to listen to for the instrument whose source is being read.
+/// Returns the broker and the topics of the instrument whose source is being read.
 pub(super) fn of_step(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {
     let (inquiry, source) = (context.request.inquiry, context.request.source);
-    // The sources of two instruments may be equal.
+    // Compare by pointer, because the sources of two instruments may be equal.
     let mut instruments = inquiry.plan.instruments.values();
     let instrument = instruments.find(|one| one.source.as_ref().is_some_and(|own| std::ptr::eq(own, source)));
     let instrument = instrument.ok_or_else(|| invalid("this source belongs to no instrument"))?;
@@ -65,7 +66,7 @@ pub(super) fn of_step(context: &mut Context<'_>) -> Result<(Endpoint, Topics), F
     Ok((endpoint(context.url().to_owned(), &address, grants, &context.host.threads)?, asked))
 }
 
-/// What to listen to outside an inquiry. `grants` are those of the instrument.
+/// Returns the broker and the topics for a call outside an inquiry. `grants` are the instrument's grants.
 pub(super) fn of_call(
     url: &str,
     parameters: &Parameters,
@@ -75,10 +76,11 @@ pub(super) fn of_call(
     Ok((endpoint(url.to_owned(), &address, grants, &Threads::new(None))?, asked))
 }
 
-/// The way to `address`, if it is among the grants for TCP.
+/// Returns the endpoint for `address`, provided that the TCP grants include it.
 fn endpoint(url: String, address: &str, mut grants: Grants, threads: &Threads) -> Result<Endpoint, Failure> {
     let is_it = |granted: &str| normal(granted) == normal(address);
-    // The host's own connections look for their certificates in `trust`, by the grant's spelling of the address.
+    // The host's own connections look up their certificates in `trust`, under the address exactly as the
+    // grant writes it.
     grants.trust = std::mem::take(&mut grants.tls);
     let tls = grants.trust.iter().map(Trust::to).find(|granted| is_it(granted));
     let granted = tls.or_else(|| grants.tcp.iter().map(String::as_str).find(|granted| is_it(granted)));
@@ -93,7 +95,7 @@ fn endpoint(url: String, address: &str, mut grants: Grants, threads: &Threads) -
     })
 }
 
-/// The host and the port of an address, in one spelling.
+/// Returns the host and the port of an address in a normalized form.
 fn normal(address: &str) -> (String, Option<u16>) {
     if let Ok(address) = address.parse::<SocketAddr>() {
         return (address.ip().to_canonical().to_string(), Some(address.port()));
@@ -102,7 +104,7 @@ fn normal(address: &str) -> (String, Option<u16>) {
     (host.trim_end_matches('.').to_ascii_lowercase(), port.parse().ok())
 }
 
-/// The broker's address, and what to listen to.
+/// Parses the parameters into the broker's address and the subscription settings.
 fn read(parameters: Parameters) -> Result<(String, Topics), Failure> {
     let own: Instrument = serde_json::from_value(parameters.into()).map_err(|error| wrong("", error))?;
     own.check()?;

@@ -1,7 +1,7 @@
 //! The packets that a subscriber sends and receives, in MQTT 5.0 and 3.1.1. The numbers in comments are sections of MQTT 5.0.
 //!
-//! One codec reads both versions, because the first answer of a broker may be in either. It also passes over a message that is too
-//! large, so that the messages behind it are still read.
+//! One codec reads both versions, because the first answer of a broker may be in either. It also skips a
+//! message that is too large, so that the messages after it are still read.
 
 use bytes::{Buf as _, BufMut as _, BytesMut};
 use tokio_util::codec::{Decoder, Encoder};
@@ -11,8 +11,8 @@ use crate::shared::broker::{Delivery, Message};
 pub(super) const PINGREQ: [u8; 2] = [0xc0, 0];
 pub(super) const DISCONNECT: [u8; 2] = [0xe0, 0];
 
-/// The unacknowledged messages that a broker may send. This is the most that the protocol allows. It is also the standard's default,
-/// but Mosquitto takes its own `max_inflight_messages` unless the client names a number.
+/// The number of unacknowledged messages that a broker may send. This is the protocol's maximum and also its
+/// default. It is sent explicitly, because Mosquitto otherwise uses its own `max_inflight_messages`.
 pub(super) const RECEIVE_MAXIMUM: u16 = u16::MAX;
 /// The seconds for which a broker keeps a session without a connection. The session of an aborted inquiry should not stay for ever.
 const SESSION_EXPIRY: u32 = 30 * 24 * 3600;
@@ -32,7 +32,7 @@ pub(super) enum Packet {
         code: u8,
         properties: Option<Properties>,
     },
-    /// `id` is there if the message must be acknowledged.
+    /// `id` is present if the message must be acknowledged.
     Publish {
         message: Message,
         id: Option<u16>,
@@ -69,7 +69,7 @@ pub(super) enum Error {
 pub(super) struct Codec {
     version: Version,
     max_packet: usize,
-    /// The bytes of a large message that are still to be passed over.
+    /// The number of bytes of an oversized message that still have to be skipped.
     skip: usize,
 }
 
@@ -130,7 +130,7 @@ fn text(text: &str) -> Option<Vec<u8>> {
     Some([&u16::try_from(text.len()).ok()?.to_be_bytes(), text.as_bytes()].concat())
 }
 
-/// The bytes behind their length.
+/// Returns the bytes, prefixed with their length.
 fn sized(bytes: &[u8]) -> Vec<u8> {
     [&varint(bytes.len()), bytes].concat()
 }
@@ -207,7 +207,7 @@ impl Codec {
         Self { version, max_packet, skip: 0 }
     }
 
-    /// `body` is the beginning of the packet's body if it is not `is_whole`.
+    /// Parses a packet. If `is_whole` is false, `body` holds only the beginning of the packet's body.
     fn packet(&self, first: u8, body: &bytes::Bytes, is_whole: bool) -> Option<Packet> {
         let mut fields = Fields(body);
         Some(match first >> 4 {
@@ -243,7 +243,7 @@ impl Decoder for Codec {
     type Error = Error;
 
     fn decode(&mut self, from: &mut BytesMut) -> Result<Option<Packet>, Error> {
-        /// The first byte, and the longest length (2.1.1).
+        /// The maximum size of the fixed header: one type byte and up to four length bytes (2.1.1).
         const MAX_HEADER: usize = 5;
         let skipped = self.skip.min(from.len());
         from.advance(skipped);
@@ -261,7 +261,7 @@ impl Decoder for Codec {
         self.packet(first, &from.split_to(read).freeze(), read == length).map(Some).ok_or(Error::Malformed)
     }
 
-    /// A connection may break in the middle of a packet.
+    /// Ignores an incomplete last packet, because a connection may break in the middle of one.
     fn decode_eof(&mut self, from: &mut BytesMut) -> Result<Option<Packet>, Error> {
         self.decode(from)
     }
@@ -282,7 +282,8 @@ mod tests {
 
     use super::*;
 
-    /// The packets in bytes that arrive one by one. A packet may have 40 bytes.
+    /// Feeds the bytes to the codec one at a time, and returns the packets. The maximum packet size is 40
+    /// bytes.
     fn packets(version: Version, bytes: &[u8]) -> Result<Vec<Packet>, Error> {
         let (mut codec, mut buffer, mut packets) = (Codec::new(version, 40), BytesMut::new(), Vec::new());
         for byte in bytes {

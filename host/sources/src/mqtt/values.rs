@@ -1,10 +1,12 @@
-//! Picks the values for the `mqtt` instrument out of a message. The plugin gets a row for each, and makes a reading of it.
+//! Extracts the values for the `mqtt` instrument from a message. The plugin gets one row for each value, and
+//! turns it into a reading.
 //!
-//! The columns are `entry` (the position in the instrument's `topics`), `topic`, `received`, `retained`, and `value` and `measured`.
-//! The last two hold the JSON at the entry's pointers `value` and `time`.
+//! The columns are `entry` (the position in the instrument's `topics`), `topic`, `received`, `retained`,
+//! `value` and `measured`. The last two hold the JSON at the entry's pointers `value` and `time`.
 //!
-//! The instrument's parameters promise JSON Pointers and values that keep their JSON type. The decoder of rows has neither: its
-//! columns have one declared type each, and it splits a list before a pointer could lead into it.
+//! The general row decoder cannot be used here. The instrument's parameters promise JSON Pointers, and values
+//! that keep their JSON type. In the row decoder, each column has one declared type, and a list is split
+//! before a pointer could lead into it.
 
 use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::spec::Parameters;
@@ -16,7 +18,7 @@ use serde_json::{Value, json};
 use super::filter::delivers;
 use crate::shared::broker::{Decode, Message, Rows};
 
-/// The most bytes of a message. Larger ones are pictures or files.
+/// The maximum size of a message in bytes. Larger messages are pictures or files.
 pub(super) const MAX_MESSAGE: usize = 256 << 10;
 /// The most bytes of the rows of one message. Each item of a list gives a row for each entry.
 const MAX_LINES: usize = 8 << 20;
@@ -100,8 +102,8 @@ impl Decode for Values {
 }
 
 impl Entry {
-    /// The entry's values in a message, each with the part of the message that the pointers start at. A list is several messages,
-    /// unless the pointer leads into it.
+    /// Returns the entry's values in a message, each with the part of the message to which the pointers are
+    /// relative. A list counts as several messages, unless the pointer leads into the list.
     fn values<'a>(&self, document: &'a Value) -> Vec<(&'a Value, &'a Value)> {
         let find = |item: &'a Value| {
             let is_other_event = self.value.is_empty() && (item.is_object() || item.is_array());
@@ -130,7 +132,8 @@ fn document(payload: &[u8]) -> Result<Value, MessageProblem> {
     };
     match std::str::from_utf8(payload) {
         Err(_) => Err(MessageProblem::NoText),
-        // As a text, it would pass for a message without the value.
+        // Report broken JSON as an error. If it were treated as text, it would look like a message that
+        // simply lacks the value.
         Ok(text) if text.trim_start().starts_with(['{', '[']) => {
             Err(MessageProblem::BrokenJson { text: format!("{text:.60}"), message: error.to_string() })
         }

@@ -20,19 +20,19 @@ use crate::shared::database::{Query, offset_text};
 use crate::shared::subprocess::input::From;
 use crate::shared::subprocess::{Error, Rows};
 
-/// Bytes of a message of the server, which has one row at most.
+/// The maximum size in bytes of a server message. A message holds at most one row.
 const MAX_MESSAGE: usize = 2 << 20;
 
-/// What is asked of a server.
+/// The query job for the child process.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Job {
     /// The server's address as the manifest has it.
     pub(crate) url: String,
     /// The name of the database, or empty for none.
     pub(crate) database: String,
-    /// A port of this machine that leads to the server.
+    /// The local port of the relay to the server.
     pub(crate) port: u16,
-    /// The statement, and who asks.
+    /// The statement and the login.
     pub(crate) query: Query,
     /// The session's offset in seconds east of UTC. `None` takes the server's current offset.
     pub(crate) offset: Option<i32>,
@@ -40,7 +40,7 @@ pub(crate) struct Job {
     pub(crate) timeout: Duration,
 }
 
-/// Write the rows for the job on the standard input.
+/// Reads a job from standard input, and writes the resulting rows.
 pub(crate) fn write(rows: &mut Rows<impl Write>) -> Result<(), Error> {
     let malformed = |error: &dyn std::fmt::Display| Error::Malformed(error.to_string());
     let mut job = Vec::new();
@@ -51,7 +51,7 @@ pub(crate) fn write(rows: &mut Rows<impl Write>) -> Result<(), Error> {
     let options = OptsBuilder::default()
         .ip_or_hostname(Ipv4Addr::LOCALHOST.to_string())
         .tcp_port(job.port)
-        // Else the client would change to a socket that the server names.
+        // Otherwise the client would switch to a Unix socket that the server names.
         .prefer_socket(false)
         .user(Some(query.user.as_deref().unwrap_or("inquisitor")))
         .pass(query.password.as_deref())
@@ -65,7 +65,8 @@ pub(crate) fn write(rows: &mut Rows<impl Write>) -> Result<(), Error> {
     runtime.block_on(asked).unwrap_or_else(|refusal| Err(error_of(&job.url, &refusal)))
 }
 
-/// The server must prove that it is the one that the manifest names, and may ask the same of the host.
+/// Returns the TLS options. The server's certificate must match the host name in the manifest. A client
+/// certificate is offered if the query has one.
 fn encrypted(database: &Url, query: &Query) -> SslOpts {
     let name = database.host_str().unwrap_or_default().trim_matches(['[', ']']).to_owned();
     let pem = |text: &String| text.as_bytes().to_vec();
@@ -80,12 +81,13 @@ fn encrypted(database: &Url, query: &Query) -> SslOpts {
     }
 }
 
-/// Write the rows that the server answers with. The outer error is the client's or the server's.
+/// Runs the query and writes its rows. The outer error comes from the client library or the server.
 async fn ask(mut client: Conn, job: &Job, rows: &mut Rows<impl Write>) -> Result<Result<(), Error>, Refusal> {
     let (query, timeout) = (&job.query, job.timeout);
     let offset = set_offset(&mut client, job.offset).await?;
-    // The server ends the query in time. The first limit is MariaDB's, in seconds, the second MySQL's, in milliseconds;
-    // each server refuses the other's. The third statement lifts a default that would cut the result short without an error.
+    // Make the server end the query at the timeout. The first statement is for MariaDB (seconds) and the
+    // second for MySQL (milliseconds); each server rejects the other's statement. The third statement lifts a
+    // default limit that would silently truncate the result.
     for limit in [
         format!("SET max_statement_time = {}", timeout.as_secs_f64()),
         format!("SET max_execution_time = {}", timeout.as_millis()),
@@ -165,7 +167,7 @@ fn value(value: &Json) -> Value {
 const CERTIFICATE: &str = "the server's certificate must name its host, which MySQL's generated certificate does not; \
                            `tls: false` connects without encryption, if you trust the network";
 
-/// What went wrong, in the server's words where it has some.
+/// Converts an error, using the server's own message if there is one.
 fn error_of(url: &str, refusal: &Refusal) -> Error {
     match refusal {
         // Too many connections, a lock that others hold, a deadlock; a shutdown, a killed query, a killed connection.

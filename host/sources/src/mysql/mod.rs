@@ -79,7 +79,8 @@ impl Connector for MySql {
     }
 }
 
-/// Notes that the answer had begun if the child has written a row. It does so when dropped, which also covers a timeout.
+/// A guard that marks the answer as begun if the child has written a row. It checks when it is dropped, so it
+/// also works after a timeout.
 struct NoteFirstRow<'a, 'b> {
     rows: &'a File,
     context: &'a Context<'b>,

@@ -17,10 +17,10 @@ use crate::shared::broker::{
     Delivery, Endpoint, Incoming, MAX_EARLY, MAX_MESSAGE, Message, Protocol, Topics,
 };
 
-/// Bytes of a line. That of `INFO` names all servers of a cluster.
+/// The maximum length of a line in bytes. It is large because the `INFO` line lists all servers of a cluster.
 const MAX_LINE: usize = 64 << 10;
 
-/// A server that passes on messages.
+/// A connection on which a NATS server delivers messages.
 pub(super) struct Client {
     server: Framed<Box<dyn Stream>, Codec>,
     /// The position of a subject is the id of its subscription.
@@ -30,10 +30,10 @@ pub(super) struct Client {
 
 struct Codec;
 
-/// What a server says.
+/// A frame that a server sends.
 #[derive(Debug, PartialEq)]
 enum Frame {
-    /// What it is, which comes first.
+    /// The server's description of itself, which is its first frame.
     Info(Value),
     /// The subject, the id of the subscription, and the payload.
     Message(String, usize, Bytes),
@@ -90,7 +90,7 @@ impl Protocol for Client {
 
 impl Client {
     async fn log_in(connection: Box<dyn Stream>, url: &str, asked: &Topics) -> Result<Self, Failure> {
-        // Before an encrypted connection, the server has already sent its `INFO`.
+        // On an encrypted connection, the server has already sent its `INFO` before the TLS handshake.
         let is_encrypted = url.starts_with("tls:");
         if let Some(topic) = asked.topics.iter().find(|topic| !is_subject(topic)) {
             return Err(invalid(format!(
@@ -187,7 +187,7 @@ impl Decoder for Codec {
         let (verb, rest) = line.split_once([' ', '\t']).unwrap_or((line, ""));
         let frame = match verb.to_ascii_uppercase().as_str() {
             "MSG" => {
-                // Subject, number of the subscription, perhaps where to answer, and length.
+                // The words are the subject, the subscription id, an optional reply subject, and the length.
                 let words: Vec<&str> = rest.split_ascii_whitespace().collect();
                 let (Some(subject), Some(length)) =
                     (words.first(), words.last().and_then(|word| word.parse().ok()))
@@ -224,7 +224,7 @@ impl Decoder for Codec {
 mod tests {
     use super::*;
 
-    /// What the codec makes of bytes that come one by one.
+    /// Feeds the bytes to the codec one at a time, and returns the frames.
     fn frames(bytes: &[u8]) -> Result<Vec<Frame>, String> {
         let (mut buffer, mut frames) = (BytesMut::new(), Vec::new());
         for byte in bytes {

@@ -11,12 +11,13 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// Largest message of the server, in bytes. A message has one row at most.
 const MAX_MESSAGE: u32 = 2 << 20;
-/// Most bytes of all messages together that are no rows of the query. The client may keep each of them in memory, with
-/// [`OVERHEAD`] bytes of its own.
+/// The maximum total size in bytes of all messages other than the query's rows. The client may keep each such
+/// message in memory, with an extra [`OVERHEAD`] bytes.
 const MAX_OTHERS: u32 = 512 << 10;
 const OVERHEAD: u32 = 256;
-/// Most requests that the server answers. The client looks up each unknown type, and then the types that it is made of: a
-/// hostile server could make up more and more, until the client's stack overflows.
+/// The maximum number of requests that the server may answer. The client looks up each unknown type, and then
+/// the types that it consists of. A hostile server could keep inventing types until the client's stack
+/// overflows.
 const MAX_ANSWERS: u32 = 64;
 /// The type of a message that is a row.
 const ROW: u8 = b'D';
@@ -34,7 +35,7 @@ pub(super) struct Bounded {
     rest: usize,
     /// Whether the query was sent, so that rows belong to its answer.
     reads_rows: Arc<AtomicBool>,
-    /// Bytes of all messages that were no such rows.
+    /// The total size in bytes of all messages other than the query's rows.
     others: u32,
     /// Requests that were answered.
     answers: u32,
@@ -70,7 +71,7 @@ impl Bounded {
                         "a row has {length} bytes, and may have {MAX_MESSAGE}"
                     )));
                 }
-                // The length counts itself.
+                // The length includes its own four bytes.
                 (self.known, self.rest) = (0, length.saturating_sub(4) as usize);
             }
         }

@@ -23,8 +23,9 @@ use crate::failure::{failed, unavailable};
 use crate::shared::database::{self, Query};
 use crate::shared::spool::Spool;
 
-/// Has the server look every second whether its client is still there, and stop the query if not. Servers before version 14
-/// lack the setting. Servers on Windows have the setting and refuse to change it.
+/// Makes the server check every second whether its client is still connected, and stop the query if it is
+/// not. Servers before version 14 lack the setting. Servers on Windows have the setting but refuse to change
+/// it.
 const STOP_WHEN_CLIENT_LEAVES: &str =
     "SELECT set_config(name, '1s', true) FROM pg_settings WHERE name = 'client_connection_check_interval'";
 
@@ -49,7 +50,8 @@ pub(super) async fn query(
     let (mut client, connection) = config.connect_raw(server, NoTls).await.map_err(failure_of)?;
     let connection = AbortOnDropHandle::new(tokio::spawn(connection));
     let rows = ask(&mut client, &url, &query, timeout, &reads_rows, first_row).await;
-    // The client only learns that the connection has ended. The connection itself knows why.
+    // The client's error only reports that the connection has closed. The connection task has the actual
+    // reason.
     if rows.is_err()
         && client.is_closed()
         && let Ok(Err(error)) = connection.await
@@ -121,21 +123,24 @@ async fn configure(
     transaction.batch_execute(&settings).await
 }
 
-/// The session's zone as `SET TIME ZONE` takes it. A name comes from the host's own list of zones, so it needs no escaping.
+/// Returns the session's time zone in the syntax of `SET TIME ZONE`. A name comes from the host's own list of
+/// zones, so it needs no escaping.
 fn zone_in_sql(query: &Query) -> Option<String> {
     Some(match query.zone.as_ref().and_then(TimeZone::iana_name) {
         Some(name) => format!("'{name}'"),
-        // The server would read a plain `'+02:00'` as POSIX does, as two hours west of UTC.
+        // Use an interval, because the server would read a plain `'+02:00'` in the POSIX way, as two hours
+        // west of UTC.
         None => format!("INTERVAL '{}' HOUR TO MINUTE", database::offset_text(query.current_offset()?)),
     })
 }
 
-/// A row as one line. The server copies a `json` column with its line breaks, which JSON allows only between tokens.
+/// Returns a row as a single line. The server copies a `json` column with its line breaks. Replacing them is
+/// safe, because JSON allows line breaks only between tokens.
 fn line(row: &str) -> Vec<u8> {
     row.bytes().map(|byte| if matches!(byte, b'\n' | b'\r') { b' ' } else { byte }).chain(*b"\n").collect()
 }
 
-/// What went wrong, in the server's words where it has some.
+/// Converts an error to a failure, using the server's own message if there is one.
 fn failure_of(url: &str, error: &tokio_postgres::Error) -> Failure {
     let Some(answer) = error.as_db_error() else {
         let cause = error.source().map(|source| format!(": {source}")).unwrap_or_default();
@@ -145,7 +150,8 @@ fn failure_of(url: &str, error: &tokio_postgres::Error) -> Failure {
     for more in [answer.detail(), answer.hint()].into_iter().flatten() {
         message.push_str(&format!("; {more}"));
     }
-    // Connections, resources, the operator, the system: appendix A of PostgreSQL's documentation.
+    // The transient error classes are connection exceptions, insufficient resources, operator intervention
+    // and system errors (appendix A of PostgreSQL's documentation).
     let is_transient = ["08", "53", "57", "58"].iter().any(|class| answer.code().code().starts_with(class));
     if is_transient { unavailable(message) } else { failed(message) }
 }

@@ -45,13 +45,15 @@ impl Connector for Postgres {
         let (first_row, has_first_row) = oneshot::channel();
         let rows = client::query(server, context.url().to_owned(), query, context.request.timeout, first_row);
         let context = &*context;
-        // This runs beside the client, because a timeout drops the client before it returns.
+        // Note the first row concurrently with the client, and not after it returns, because a timeout drops
+        // the client before it returns.
         let note_first_row = async {
             if has_first_row.await.is_ok() {
                 context.answer_begins();
             }
         };
-        // The server decides how much computing it takes to log in and to read its answer, so the client runs at low priority.
+        // Run the client at low priority, because the server controls how much CPU time the login and the
+        // answer take.
         let (rows, ()) = join(context.host.threads.run(rows), note_first_row).await;
         let rows = rows.map_err(unavailable)??;
         Ok(database::output(rows, context))

@@ -1,7 +1,7 @@
 //! Addresses of buckets at Amazon.
 
-/// The address with the bucket in its path, if `url` has a bucket with a dot in its host name. The wildcard in Amazon's certificate
-/// covers only one label, so TLS fails for such a name.
+/// Returns the path-style address for a `url` whose host name contains a bucket name with a dot. TLS fails
+/// for such a host name, because the wildcard in Amazon's certificate covers only one label.
 pub(crate) fn path_style(url: &str) -> Option<String> {
     let (host, key) = url.strip_prefix("https://")?.split_once('/')?;
     let (bucket, region) = host.strip_suffix("amazonaws.com")?.rsplit_once(".s3.")?;

@@ -4,7 +4,7 @@ use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{DEFAULT_REGION, Parameters};
 use inquisitor_substrate::parameters::Reader;
 
-/// What requests to a store are signed with.
+/// The region and the credentials with which requests to a store are signed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Keys {
     /// Region of the store.
@@ -16,10 +16,10 @@ pub struct Keys {
 }
 
 impl Keys {
-    /// Read them from the object at `pointer`.
+    /// Reads the keys from the object at `pointer`.
     ///
     /// # Errors
-    /// All that is wrong with it.
+    /// All problems with the object.
     pub fn new(parameters: &Parameters, pointer: &str) -> Result<Self, Vec<ParameterProblem>> {
         let mut reader =
             Reader::new(parameters, pointer, &["region", "access_key", "secret_key", "session_token"]);

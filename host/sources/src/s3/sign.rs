@@ -23,11 +23,11 @@ pub fn signed_put(url: Url, keys: &Keys, content_md5: &str) -> Url {
     signed(Method::Put, url, keys, &[("content-md5", content_md5)])
 }
 
-/// The address with its signature; unchanged if there is no key. It has to be one of HTTP.
+/// Returns the URL with its signature, or unchanged if there is no key. The URL must be an HTTP or HTTPS URL.
 fn signed(method: Method, mut url: Url, keys: &Keys, headers: &[(&str, &str)]) -> Url {
     let Some((name, secret)) = &keys.key else { return url };
     let mut pairs: Vec<(String, String)> = url.query_pairs().into_owned().collect();
-    // The signer expects them in order.
+    // The signer expects the query parameters to be sorted.
     pairs.sort();
     url.set_query(None);
     url.set_path(&canonical(url.path()));

@@ -19,15 +19,16 @@ use crate::connector::Output;
 use crate::context::Context;
 use crate::failure::invalid_at;
 
-/// Bytes of a user or a password; fewer with letters beyond ASCII, of which some expand to many. The client hashes the
-/// password as often as the server says.
+/// The maximum size in bytes of a user name or a password. The limit is lower for non-ASCII text, because
+/// some of its characters expand to many. A limit is needed because the client hashes the password as many
+/// times as the server demands.
 const MAX_NAME: usize = 4 << 10;
 const MAX_NON_ASCII_BYTES: usize = 256;
 const OWN: [&str; 7] = ["query", "values", "user", "password", "certificates", "identity", "tls"];
 /// The parameter that applies both to the session and to the rows.
 const TIME_ZONE: &str = "time_zone";
 
-/// What is asked of a database.
+/// A query, with the settings for logging in to the database.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Query {
     /// A statement in SQL.
@@ -53,7 +54,7 @@ impl Query {
     /// Read the parameters of the source.
     ///
     /// # Errors
-    /// All that is wrong with them.
+    /// All problems with the parameters.
     pub(crate) fn new(parameters: &Parameters) -> Result<Self, Vec<ParameterProblem>> {
         let own = only(parameters, &OWN);
         let mut reader = Reader::new(&own, "/parameters", &OWN);
@@ -65,7 +66,7 @@ impl Query {
             certificates: reader.text("certificates").map(str::to_owned),
             identity: reader.text("identity").map(str::to_owned),
             tls: reader.flag("tls").unwrap_or(true),
-            // The check of the file's parameters below refuses a wrong zone.
+            // An invalid zone is reported below, by the check of the file's parameters.
             zone: zone(parameters),
         };
         for (name, value) in [("user", &query.user), ("password", &query.password)] {
@@ -120,7 +121,7 @@ pub(crate) fn name_in(url: &str) -> Result<String, Failure> {
     }
 }
 
-/// What messages call the rows.
+/// The name of the rows in messages.
 const NAME: &str = "the database's answer";
 
 /// The output for a file with the rows of a query, as JSON lines.
@@ -139,7 +140,8 @@ fn file_parameters(parameters: &Parameters) -> Parameters {
     for name in OWN {
         parameters.remove(name);
     }
-    // A file refuses a zone for times that are counted or have an offset. The zone then applies only to the session.
+    // The file reader rejects a time zone for times that are epoch counts or have an offset. In that case,
+    // apply the zone only to the session.
     if zone(&parameters).is_some()
         && let Err(problems) = file::check(NAME, &parameters, file::Origin::Live)
         && problems.iter().any(|problem| problem.pointer.ends_with(TIME_ZONE))
@@ -151,7 +153,8 @@ fn file_parameters(parameters: &Parameters) -> Parameters {
 
 /// A statement without its final `;`, and without the comments that follow it.
 fn without_terminator(query: &str) -> &str {
-    // A quote means that the semicolon may be in a text.
+    // A line with a quote does not count as a comment, because the semicolon may then be inside a string
+    // literal.
     let is_comment =
         |line: &str| line.trim().is_empty() || (line.trim().starts_with("--") && !line.contains(['\'', '"']));
     let statement = query.rsplit_once(';').filter(|(_, rest)| rest.lines().all(is_comment));

@@ -21,7 +21,7 @@ use crate::failure::{ReadError, failed, unavailable};
 /// An open file, and how to read it.
 pub(crate) struct Input {
     pub(crate) file: File,
-    /// What messages call the file.
+    /// The name of the file in messages.
     pub(crate) name: String,
     pub(crate) parameters: Parameters,
     pub(crate) origin: Origin,
@@ -32,7 +32,8 @@ pub(crate) struct Input {
 pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Data, ReadError> {
     let Input { mut file, name, parameters, origin, table } = input;
     if let Some(table) = &table {
-        // The request has no slot yet if only a secret or the content shows that the file is a table.
+        // The request may have no disk slot yet, if only a secret in the path or the content revealed that
+        // the file is a table.
         context.reserve_disk().await;
         let _memory = context.reserve_memory(tables::memory_mib(&file, table.format)?).await;
         file = tables::convert(file, table, context.request.convert_timeout).await?;
@@ -68,7 +69,8 @@ pub(crate) fn table_problems(problems: Vec<ExplainedProblem>) -> Failure {
     unavailable(OpenError::Parameters(problems))
 }
 
-/// Bytes of a file; for a compressed one, a generous guess.
+/// Returns the size of a file in bytes. For a compressed file, returns a generous estimate of its unpacked
+/// size.
 fn unpacked_size(file: &File) -> u64 {
     /// gzip shrinks a table of readings to between a third and a twentieth.
     const GZIP_RATIO: u64 = 32;

@@ -10,7 +10,7 @@ use tokio::io::AsyncWriteExt as _;
 
 use crate::failure::{failed, unavailable};
 
-/// Most bytes of all rows.
+/// The maximum total size of the rows, in bytes.
 const MAX_BYTES: usize = 1 << 30;
 /// Bytes that are written to the disk at once.
 pub(crate) const CHUNK: usize = 256 << 10;
@@ -74,7 +74,7 @@ pub(crate) async fn spool_parts(
 pub(crate) fn check_room(file: impl AsFd) -> Result<(), Failure> {
     match inquisitor_folder::has_room_for_large_data(file) {
         Ok(false) => Err(unavailable("the disk of this host is almost full")),
-        // Not every system tells.
+        // Also continue if the check fails, because not every system reports its free space.
         _ => Ok(()),
     }
 }

@@ -12,7 +12,7 @@ use inquisitor_substrate::reader::Records;
 use super::random::Seed;
 use super::timeline::MAX_ROWS;
 
-/// Bytes of a prefix; it is repeated in every row.
+/// The maximum size of the prefix in bytes. It is limited because it is repeated in every row.
 const MAX_PREFIX_BYTES: usize = 1024;
 
 #[derive(Debug, Clone, PartialEq)]

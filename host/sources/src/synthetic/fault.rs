@@ -23,7 +23,7 @@ use super::gaussian::MAX_MAGNITUDE;
 use super::random::{Draws, Seed};
 use super::timeline::Timeline;
 
-/// Faults of a generator; each is looked at for every row.
+/// The maximum number of faults of a generator. Each fault is checked for every row.
 const MAX_FAULTS: usize = 100;
 
 /// A fault as declared.
@@ -179,10 +179,11 @@ impl Faults {
         Self { by_sensor: (0..sensors).map(of_sensor).collect() }
     }
 
-    /// What the sensor shows instead of a value.
+    /// Applies the sensor's faults to a value, and returns the value that the sensor reports.
     pub(super) fn apply(&mut self, sensor: usize, time: i64, value: f64) -> Option<f64> {
         let mut shown = Some(value);
-        // All faults apply, even after one has removed the value: each draws as if it were alone.
+        // Apply all faults, even after one has removed the value, so that each fault consumes the same random
+        // numbers as it would alone.
         for active in &mut self.by_sensor[sensor] {
             shown = active.apply(time, shown);
         }

@@ -11,7 +11,8 @@ use inquisitor_substrate::reader::Records;
 use super::random::{Draws, Seed};
 use super::timeline::{Position, Timeline};
 
-/// Magnitudes beyond this are no measurement, and sums of them would not stay finite.
+/// The largest allowed magnitude. Larger values are not plausible measurements, and their sums could
+/// overflow.
 pub(super) const MAX_MAGNITUDE: f64 = 1e100;
 
 #[derive(Debug, Clone, PartialEq)]

@@ -1,4 +1,5 @@
-//! Draws that are the same everywhere; the algorithm is in the header of the parent module.
+//! Random numbers that are identical on every machine. The parent module's documentation describes the
+//! algorithm.
 
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::parameters::Reader;
@@ -26,7 +27,7 @@ impl Seed {
         reader.whole("seed", 0..=u64::MAX);
     }
 
-    /// The draws of one purpose.
+    /// Returns an independent stream of random numbers. Each purpose uses its own stream.
     pub(super) fn stream(&self, stream: u64) -> Draws {
         let mut random = ChaCha12Rng::from_seed(self.0);
         random.set_stream(stream);
@@ -72,7 +73,7 @@ mod tests {
         }
         let mean = sum / f64::from(count);
         let variance = squares / f64::from(count) - mean * mean;
-        // Five standard errors of each.
+        // Each tolerance is five standard errors.
         assert!(mean.abs() < 0.016, "{mean}");
         assert!((variance - 1.0).abs() < 0.023, "{variance}");
         let share = beyond_two as f64 / f64::from(count);

@@ -1,9 +1,10 @@
-//! `temperature_simulator`: a room or a cold store over the day, seen by one or more sensors.
+//! `temperature_simulator`: the daily cycle of a room or a cold store, as seen by one or more sensors.
 //!
-//! At `t` after the start, the swing is `amplitude · sin(2π t / period)`. A sensor's temperature is `baseline` + swing +
-//! `noise · n₁`, then what its faults make of it; its humidity is `humidity` − 2 · swing + `humidity_noise · n₂`, kept
-//! within 0 and 100. Air that warms takes up no water, so that its relative humidity falls; the factor 2 is of the
-//! order seen in rooms. Sensor `s` (from 0) draws `n₁`, then `n₂`, from stream `1 + s`.
+//! At time `t` after the start, the swing is `amplitude · sin(2π t / period)`. A sensor's temperature is
+//! `baseline` + swing + `noise · n₁`, to which its faults are then applied. Its humidity is `humidity` − 2 ·
+//! swing + `humidity_noise · n₂`, clamped to the range 0 to 100. Warming air gains no water, so its relative
+//! humidity falls. The factor 2 is about what is seen in rooms. Sensor `s` (from 0) draws `n₁` and then `n₂`
+//! from stream `1 + s`.
 
 use std::borrow::Cow;
 
@@ -104,7 +105,7 @@ impl Records for TemperatureRecords {
         }
         let sensor = self.position.sensor;
         let time = model.timeline.at(self.position.moment);
-        // The remainder first, in integers: exact however long the record is.
+        // Take the remainder first, in integers, so that the phase is exact however long the record is.
         let into_period = i128::from(time) - i128::from(model.timeline.start);
         let into_period = into_period.rem_euclid(i128::from(model.period));
         #[allow(clippy::cast_precision_loss)]

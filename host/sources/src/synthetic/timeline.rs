@@ -3,9 +3,10 @@
 use inquisitor_substrate::parameters::Reader;
 use serde_json::Value;
 
-/// Rows of a generator. More than any instrument reads in its time limit; the bound keeps times within their range.
+/// The maximum number of rows of a generator. This is more than any instrument can read within its time
+/// limit. The bound keeps the times within their range.
 pub(crate) const MAX_ROWS: u64 = 100_000_000;
-/// Sensors of a generator; each has a state of its own.
+/// The maximum number of sensors of a generator. Each sensor has its own state.
 pub(crate) const MAX_SENSORS: usize = 1000;
 
 /// 2026-01-01T00:00:00Z in nanoseconds since the Unix epoch.
@@ -59,7 +60,7 @@ pub(super) fn sensors(reader: &mut Reader<'_>) -> Vec<String> {
     }
 }
 
-/// Position in rows of one sensor after another at each moment.
+/// A position in the generated rows, which are ordered by moment and then by sensor.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Position {
     pub(super) moment: u64,

@@ -1,9 +1,9 @@
 //! `random_walk`: a value that wanders, seen by one or more sensors.
 //!
-//! The walk starts at `initial`; each later moment adds `drift + step · n` and is reflected at `min` and `max`. A
-//! sensor sees the walk plus `noise · n`, then what its faults make of it. With `shared` all sensors see the walk of
-//! stream 0; without it, each walks by itself on stream `2^20 + s`. Sensor `s` (from 0) draws its noise from stream
-//! `1 + s`, and none where `noise` is zero.
+//! The walk starts at `initial`; each later moment adds `drift + step · n` and is reflected at `min` and
+//! `max`. A sensor sees the walk plus `noise · n`, to which its faults are then applied. With `shared` all
+//! sensors see the walk of stream 0; without it, each walks by itself on stream `2^20 + s`. Sensor `s`
+//! (from 0) draws its noise from stream `1 + s`, and none where `noise` is zero.
 
 use std::borrow::Cow;
 
@@ -19,7 +19,7 @@ use super::gaussian::MAX_MAGNITUDE;
 use super::random::{Draws, Seed};
 use super::timeline::{Position, Timeline, sensors};
 
-/// First stream of walks that are not shared; above that of any sensor's noise.
+/// The first random stream for walks that are not shared. It is higher than the stream of any sensor's noise.
 const OWN_WALKS: u64 = 1 << 20;
 
 #[derive(Debug, Clone, PartialEq)]

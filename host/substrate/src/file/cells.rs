@@ -13,15 +13,16 @@ use crate::batch::ColumnType;
 use crate::cell::Cell;
 use crate::units::{self, Conversion};
 
-/// What one reader remembers of a column.
+/// The state that one reader keeps for a column.
 #[derive(Debug, Clone, Default)]
 pub(super) struct ColumnState {
     history: History,
-    /// The row and the moment of the last time. A row may be read twice, and must count only once in the history.
+    /// The row number and the value of the last time that was read. A row may be read twice, but must count
+    /// only once in the history.
     last_time: Option<(u64, i64)>,
     /// The unit of the last value that had one of its own, and its conversion to the column's unit.
     conversion: Option<(Vec<u8>, Conversion)>,
-    /// Whether the reader tells the units of the rows apart itself, and so gets the values as they are written.
+    /// Whether the reader handles each row's unit itself, and therefore gets the values unconverted.
     pub(super) ignores_unit_column: bool,
     /// The unit of the first value, in a column that has none of its own.
     pub(super) first_unit: Option<String>,
@@ -32,7 +33,8 @@ pub(super) struct ColumnState {
 pub(super) enum Unreadable {
     /// Only this cell is lost.
     Cell(Box<RowFault>),
-    /// The column has no unit of its own and has shown a second quantity, so nothing tells which rows are the readings.
+    /// The column has no unit of its own and has turned out to contain a second quantity, so it is impossible
+    /// to tell which rows are the readings.
     Column(Box<RowFault>),
 }
 
@@ -100,7 +102,8 @@ pub(super) fn read<'a>(
     Err(if is_of_column { Unreadable::Column(fault) } else { Unreadable::Cell(fault) })
 }
 
-/// A text as it is written. One that is not UTF-8, beyond the part that decided the encoding, is read as Windows wrote it.
+/// Returns a text cell as it is written. Invalid UTF-8, which can occur after the part of the file that
+/// determined the encoding, is decoded as Windows-1252.
 fn label<'a>(dialect: &Dialect, text: &'a [u8]) -> Cell<'a> {
     match std::str::from_utf8(text) {
         _ if text.is_empty() || dialect.numbers.is_null(text) => Cell::Absent,
@@ -118,7 +121,8 @@ fn why_no_number(text: &[u8], mark: u8) -> CellProblem {
     }
 }
 
-/// The quick way of [`read`] for a time in the most common form. `None` if the field has anything else.
+/// A fast path of [`read`] for a time in the most common format. Returns `None` if the field contains
+/// anything else.
 #[inline]
 pub(super) fn usual_time(
     dialect: &Dialect,
@@ -153,7 +157,8 @@ fn time(
     Ok(moment)
 }
 
-/// From the unit of this row's value to that of its column. `own` is the unit in the value's cell.
+/// Returns the conversion from the unit of this row's value to the unit of its column. `own` is the unit that
+/// is written in the value's cell, if any.
 fn conversion(
     dialect: &Dialect,
     column: usize,
@@ -176,7 +181,8 @@ fn conversion(
     let other_unit =
         |usual: &str| CellProblem::OtherUnit { unit: Excerpt::of(from), usual: Excerpt::of(usual) };
     let conversion = match (&column.info.unit, &state.first_unit) {
-        // The manifest's `units` say what an unknown spelling means.
+        // Convert only from a recognized unit. An unrecognized unit is taken to mean the unit that the
+        // manifest's `units` declare.
         (Some(to), _) if known.is_some() => Conversion::between(from, to).ok_or_else(|| other_unit(to))?,
         (None, None) if column.unit_column.is_none() => return Err(CellProblem::UnexpectedUnit),
         (Some(_), Some(first)) if first != from => return Err(other_unit(first)),

@@ -22,7 +22,7 @@ pub(super) type Input = Box<dyn Read + Send>;
 /// Where the bytes are.
 #[derive(Clone)]
 pub(super) enum Store {
-    /// A file is opened only once: opened again by its name, it might be another one.
+    /// An open file. It is opened only once, because reopening it by name might give a different file.
     File(Arc<File>),
     Memory(Arc<[u8]>),
 }
@@ -49,7 +49,7 @@ pub(super) struct Content {
     pub(super) range: Range<u64>,
     /// `None` leaves the bytes as they are.
     pub(super) encoding: Option<&'static Encoding>,
-    /// Set when nobody waits for the rows any more.
+    /// Set to cancel reading when the rows are no longer needed.
     pub(super) stop: Arc<AtomicBool>,
 }
 
@@ -63,7 +63,7 @@ impl Content {
         self.watched(Arc::default())
     }
 
-    /// Like [`Self::open`]. `position` follows the position in the file.
+    /// Like [`Self::open`], but keeps `position` updated with the current position in the file.
     pub(super) fn watched(&self, position: Arc<AtomicU64>) -> Input {
         position.store(self.range.start, Ordering::Relaxed);
         let file = FromStart { store: self.store.clone(), position, end: self.range.end };
@@ -81,15 +81,16 @@ impl Content {
         }
     }
 
-    /// The share of the bytes that lie before a position.
+    /// Returns the fraction of the bytes that lie before a position.
     pub(super) fn share(&self, position: u64) -> Option<f64> {
         let end = self.store.len().ok()?.min(self.range.end);
         Some(if position >= end { 1.0 } else { position as f64 / end as f64 })
     }
 }
 
-/// Bytes up to the end of the last whole line. A program that writes through a buffer leaves lines half written, and `-18.4`
-/// looks like `-1` until the rest comes. Compressed text has no lines of its own, and is taken whole.
+/// Returns the length of the file up to the end of its last complete line. A program that writes through a
+/// buffer leaves lines half written, and `-18.4` looks like `-1` until the rest arrives. Line ends cannot be
+/// found in compressed text, so such a file is taken whole.
 pub(super) fn whole_lines(file: &Store) -> io::Result<u64> {
     let mut chunk = [0; 4096];
     let begun = file.read_at(&mut chunk[..GZIP.len()], 0)?;
@@ -98,7 +99,7 @@ pub(super) fn whole_lines(file: &Store) -> io::Result<u64> {
     }
     let size = file.len()?;
     let mut end = size;
-    // No line is longer: reading will say so.
+    // Search no further back than the maximum line length. A longer line is reported when the file is read.
     while size - end <= MAX_LINE_BYTES as u64 {
         let from = end.saturating_sub(chunk.len() as u64);
         let read = file.read_at(&mut chunk, from)?;
@@ -130,7 +131,8 @@ impl Read for FromStart {
     }
 }
 
-/// Ends when `stop` is set: a small gzip file may have many gigabytes to read.
+/// A reader that fails once `stop` is set. It is needed because a small gzip file may unpack to many
+/// gigabytes.
 struct Stoppable<R> {
     input: R,
     stop: Arc<AtomicBool>,

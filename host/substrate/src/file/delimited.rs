@@ -1,5 +1,5 @@
-//! The rows of delimited text: everything below the header that is not blank, a repeated header or a trailer. A row whose
-//! fields cannot be told apart comes as a record with a fault.
+//! Reads the rows of delimited text: every line below the header that is not blank, a repeated header or a
+//! trailer. A row that cannot be split into its fields is returned as a record with a fault.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,7 +14,8 @@ use super::shape::{Look, Shape};
 use crate::batch::SourceError;
 use crate::description::Skipped;
 
-/// Bytes of a trailer. It is held in memory until the end of the file shows that no reading follows.
+/// The maximum size of a trailer in bytes. A possible trailer is held in memory until the end of the file
+/// proves that no reading follows.
 const MAX_TRAILER_BYTES: usize = 4 << 20;
 
 /// Where the table lies in a text, and what its rows look like.
@@ -31,15 +32,16 @@ pub(super) struct Layout {
     pub(super) unit_rows: Vec<Record>,
     /// The number of columns.
     pub(super) width: usize,
-    /// The number of fields that nearly all rows have; 0 if a shorter row means nothing.
+    /// The number of fields that nearly all rows have, or 0 if a shorter row is no sign of damage.
     pub(super) full: usize,
     pub(super) shape: Shape,
 }
 
 impl Layout {
-    /// Whether a logger that restarted has written this line again.
+    /// Returns whether the record repeats the header, a row of units or the preamble, as happens when a
+    /// logger restarts.
     fn repeats(&self, record: &Record) -> bool {
-        // In a single column of text, the header may be a value too.
+        // Skip this check for a table with a single text column, where a value may equal the header.
         (self.width > 1 || self.shape.numeric().next().is_some())
             && self
                 .header
@@ -49,8 +51,8 @@ impl Layout {
                 .any(|line| line.is_like(record))
     }
 
-    /// Whether a row has numbers, and may have lost a cell between them. A row may leave out texts at its end, if its other cells
-    /// fit their columns.
+    /// Returns whether a short row with numbers may have lost a cell, which would shift its values. A row may
+    /// omit trailing text cells, provided that its other cells fit their columns.
     fn may_be_shifted(&self, record: &Record) -> bool {
         let look = |column: usize| Look::of(record.trimmed(column));
         let numeric = || self.shape.numeric().filter(|column| *column < self.full);
@@ -60,8 +62,9 @@ impl Layout {
             && numeric().any(|column| column >= record.len() || look(column) == Look::Text)
     }
 
-    /// Whether a record that is no plain row is the header of another table. It has only names, and either one of them is also in
-    /// this table's header, or it stands apart and has one for each column.
+    /// Returns whether a record that is not a plain row is the header of another table. Such a record
+    /// contains only names. In addition, either one of the names is also in this table's header, or the
+    /// record is set apart (`is_apart`) and has a name for each column.
     fn begins_table(&self, record: &Record, is_apart: bool) -> bool {
         let names = || (0..record.len()).map(|field| record.trimmed(field)).filter(|name| !name.is_empty());
         let is_known = |name: &[u8]| {
@@ -75,8 +78,8 @@ impl Layout {
     }
 }
 
-/// Makes one field of each two that are the halves of a number. False if three or more whole numbers follow each other
-/// that cannot be paired.
+/// Merges each pair of fields that are the two halves of a number with a decimal comma. Returns false if
+/// three or more consecutive whole numbers cannot be paired.
 pub(super) fn mend_numbers(record: &mut Record) -> bool {
     let is_digits = |text: &[u8]| !text.is_empty() && text.iter().all(u8::is_ascii_digit);
     let mut follows_pair = false;
@@ -100,7 +103,7 @@ pub(super) struct Delimited {
     layout: Arc<Layout>,
     /// Records that were read ahead and turned out not to be a trailer.
     ahead: VecDeque<Record>,
-    /// Whether a blank line stands before the last record.
+    /// Whether a blank line precedes the last record.
     is_apart: bool,
     /// The line at which another table begins, unless it is a part of the trailer.
     next_table: u64,
@@ -194,8 +197,9 @@ impl Delimited {
         Some(RowFault::WrongFieldCount { text, fields: record.filled(), columns: width, decimal_comma })
     }
 
-    /// Reads on after a remark. It begins the trailer if only remarks follow. Otherwise all are rows, and reading their cells
-    /// says what is wrong with them.
+    /// Reads ahead after a remark, and returns whether the remark begins the trailer, which is the case if
+    /// only remarks follow. Otherwise all these records count as rows, and their faults are reported when
+    /// their cells are read.
     fn is_trailer(&mut self, first: &Record) -> Result<bool, SourceError> {
         let (before, mut bytes) = (self.skipped, 0);
         let mut record = Record::default();
@@ -267,7 +271,8 @@ impl Delimited {
         Ok(true)
     }
 
-    /// Whether the current line is a whole row, which an open quote must not swallow. If so, the next record begins with it.
+    /// Returns whether the current line is a complete row, which an unclosed quote must not swallow. If it
+    /// is, the line is kept for the next record.
     fn holds_row(&mut self) -> bool {
         let (line, mut row) = (self.lines.line(), Record::default());
         let is_row = memchr::memchr_iter(b'"', line).count().is_multiple_of(2)

@@ -1,4 +1,4 @@
-//! Everything that it takes to read one file: the result of its options and of detection.
+//! All settings that are needed to read one file. They combine its options with the results of detection.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::description::Skipped;
 pub(super) struct Dialect {
     pub(super) syntax: Syntax,
     pub(super) columns: Vec<Column>,
-    /// The columns that make the last one; empty if there is no such column.
+    /// The columns that are joined to form the last column. Empty if there is no joined column.
     pub(super) join: Vec<usize>,
     pub(super) time_column: Option<usize>,
     pub(super) clock: Clock,
@@ -68,7 +68,8 @@ impl Numbers {
         self.null_texts.iter().any(|null| null.as_bytes() == text)
     }
 
-    /// A field without surrounding space as a value. One of `null_values` is a placeholder, however the number is written.
+    /// Parses a trimmed field. A number in `null_values` becomes a placeholder, however the file formats that
+    /// number.
     pub(super) fn value(&self, text: &[u8]) -> Value {
         match Value::of(text, self.mark) {
             Value::Number(number, _) if self.null_numbers.contains(&number) => Value::Placeholder,
@@ -95,7 +96,7 @@ pub(super) enum Notation {
     Json {
         is_growing: bool,
     },
-    /// Line protocol, with the nanoseconds that its times count if they are known.
+    /// Line protocol. `unit` is the unit of its times in nanoseconds, if that is known.
     Points {
         unit: Option<i64>,
     },

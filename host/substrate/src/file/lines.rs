@@ -18,8 +18,8 @@ pub(super) struct Lines {
 }
 
 impl Lines {
-    /// The lines after the first `lines`. Those have the same maximum length as others: a sparse file may be larger than
-    /// any disk.
+    /// Skips the first `lines` lines and returns a reader for the rest. The maximum line length also applies
+    /// to the skipped lines, because a sparse file may be larger than any disk.
     pub(super) fn after(input: Input, lines: u64) -> Result<Self, SourceError> {
         let input = BufReader::with_capacity(BUFFER_BYTES, input);
         let mut all = Self { input, line: Vec::new(), number: 0, ended_with_cr: false, is_held: false };
@@ -73,8 +73,8 @@ impl Lines {
         }
     }
 
-    /// Offers the buffered input to `read`, which returns the length of the next line, including its LF, if it has taken the line.
-    /// [`Self::line`] does not show such a line.
+    /// Passes the buffered input to `read`. If `read` has consumed the next line, it returns the length of
+    /// that line, including its LF. [`Self::line`] does not return a line that was consumed in this way.
     #[inline]
     pub(super) fn advance_with(&mut self, read: impl FnOnce(&[u8]) -> Option<usize>) -> bool {
         let buffer = self.input.buffer();
@@ -88,7 +88,8 @@ impl Lines {
         true
     }
 
-    /// The line without its end, and without a byte order mark. Files that were appended to each other have several.
+    /// Returns the line without its line ending and without a byte order mark. Concatenated files have
+    /// several such marks.
     pub(super) fn line(&self) -> &[u8] {
         match self.line.as_slice() {
             [0xef, 0xbb, 0xbf, rest @ ..] => rest,
@@ -102,7 +103,8 @@ impl Lines {
     }
 }
 
-/// Broken compressed data stay broken, so they are malformed. Other errors may pass.
+/// Converts an I/O error. Corrupt compressed data stay corrupt, so they count as malformed. Other errors may
+/// be temporary.
 pub(super) fn unreadable(error: &io::Error) -> SourceError {
     let message = format!("the file cannot be read: {error}");
     match error.kind() {

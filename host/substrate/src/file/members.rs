@@ -6,7 +6,8 @@ use std::sync::Arc;
 use super::limits::MAX_COLUMNS;
 use super::record::Record;
 
-/// Nested values become columns by themselves only up to this many columns, which leaves room for all others.
+/// Nested values automatically become columns only while there are fewer columns than this. That leaves room
+/// for the values that are not nested.
 const MAX_FOUND_NESTED: usize = MAX_COLUMNS / 2;
 
 /// The names that the column for a row's time may have.
@@ -29,7 +30,8 @@ pub(super) struct Members {
 }
 
 impl Members {
-    /// Without `names`, the first rows give them. `mark` is the decimal mark of numbers in quotes.
+    /// Creates the columns. Without `names`, the column names are taken from the first rows. `mark` is the
+    /// decimal mark of numbers in quotes.
     pub(super) fn new(names: Option<&[String]>, mark: Option<u8>) -> Arc<Self> {
         let mut members = Self { is_open: names.is_none(), has_comma: mark == Some(b','), ..Self::default() };
         names.into_iter().flatten().for_each(|name| members.add(name));
@@ -70,9 +72,9 @@ impl Members {
         self.is_open || self.parents.contains(path)
     }
 
-    /// Gives a field a number that the format writes with a point.
+    /// Sets a field to a number that is written with a decimal point in this format.
     pub(super) fn put_number(&self, record: &mut Record, field: usize, number: &str) {
-        // These formats have one kind of number, so `2.0` is whole.
+        // These formats have only one number type, so `2.0` counts as an integer.
         let number = number.strip_suffix(".0").unwrap_or(number);
         match self.has_comma {
             true => record.put(field, number.replace('.', ",").as_bytes()),

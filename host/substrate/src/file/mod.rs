@@ -1,10 +1,15 @@
-//! Rows in text: delimited text, JSON and line protocol, also compressed by gzip. `docs/reference/files.md` has the rules and the
-//! parameters.
+//! Reads rows from text: delimited text, JSON and line protocol, each optionally compressed with gzip.
+//! `docs/reference/files.md` describes the rules and the parameters.
 //!
-//! Opening a file checks its `options`, and `detect` completes them from the file's content to a `dialect`. Reading then
-//! streams: `content` decodes; `delimited`, `json` or `points` make rows of fields; `cells` gives those their types with
-//! `value` and `time`; and `records` counts what it passes on and marks what it cannot read. A [`message`] takes the same
-//! way as far as `cells`.
+//! When a file is opened, its `options` are checked. `detect` then fills in the missing ones from the file's
+//! content, which gives a `dialect`. Reading is streamed through these steps:
+//!
+//! 1. `content` decodes the bytes.
+//! 2. `delimited`, `json` or `points` splits them into rows of fields.
+//! 3. `cells` converts the fields to their types, using `value` and `time`.
+//! 4. `records` counts the rows that it passes on, and adds markers for those that it cannot read.
+//!
+//! A [`message`] goes through the same steps up to `cells`.
 
 mod cells;
 mod content;
@@ -52,27 +57,28 @@ use crate::lost::{Lost, Marker, Timeline};
 use crate::parameters::{ExplainedProblem, for_manifest};
 use crate::reader::Reader;
 
-/// An open file and how it came to be.
+/// An open file and its origin.
 pub struct Opened<'a> {
     pub(crate) file: File,
-    /// The name for messages.
+    /// The file's name in error messages.
     pub(crate) path: &'a str,
     /// The byte at which the text begins.
     pub(crate) start: u64,
     pub(crate) origin: Origin,
-    /// Whether the text was made of a sheet.
+    /// Whether the text was converted from a spreadsheet.
     pub(crate) is_sheet: bool,
     /// Set when nobody waits for the rows any more.
     pub(crate) stop: Arc<AtomicBool>,
 }
 
 impl<'a> Opened<'a> {
-    /// `name` is what messages call the file. Its extension may choose the format.
+    /// Wraps an open file. `name` is the file's name in error messages. Its extension may select the format.
     pub fn new(file: File, name: &'a str, origin: Origin) -> Self {
         Self { file, path: name, start: 0, origin, is_sheet: false, stop: Arc::default() }
     }
 
-    /// All reading ends soon after `stop` is set, so it may run on a thread that cannot be interrupted.
+    /// Makes all reading end soon after `stop` is set. Reading can therefore run on a thread that cannot be
+    /// interrupted.
     #[must_use]
     pub fn until(self, stop: Arc<AtomicBool>) -> Self {
         Self { stop, ..self }
@@ -96,7 +102,8 @@ pub(crate) fn check_explained(
     options::read(path, parameters, origin).map(|_| ())
 }
 
-/// `amend` may change the description, for a file that was made of another one.
+/// Opens a text file as a source. `amend` may change the description, which is needed if the file was
+/// converted from another file.
 pub(crate) fn read(
     opened: Opened<'_>,
     parameters: &Parameters,

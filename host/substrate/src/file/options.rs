@@ -1,4 +1,5 @@
-//! The parameters of a file, read and checked. What they leave open is detected.
+//! Parses and checks the parameters of a file. Settings that they do not specify are detected from the
+//! content.
 
 use std::path::Path;
 
@@ -37,7 +38,8 @@ pub(super) struct Options {
     pub(super) format: Option<TextFormat>,
     /// Whether the text is one message of many, which need not have all columns that the parameters name.
     pub(super) is_message: bool,
-    /// Whether the text was made of a sheet. Its cells keep their columns, however short a row is.
+    /// Whether the text was converted from a spreadsheet. If so, each cell stays in its column, however short
+    /// its row is.
     pub(super) is_sheet: bool,
     pub(super) delimiter: Option<Delimiter>,
     /// The delimiter that `format` or the extension suggests.
@@ -55,7 +57,7 @@ pub(super) struct Options {
     pub(super) units: Vec<(String, String)>,
     /// Texts that stand for an absent value, beside the empty one and the usual placeholders.
     pub(super) null_values: Vec<String>,
-    /// Columns that make a further one.
+    /// Columns that are joined to form an additional column.
     pub(super) join: Option<Vec<String>>,
     pub(super) times: TimeOptions,
 }
@@ -67,7 +69,7 @@ pub(super) struct TimeOptions {
     pub(super) order: Option<DateOrder>,
     pub(super) zone: Option<NamedZone>,
     pub(super) since: Option<Start>,
-    /// A parameter that speaks of times, if there is one. Then a column must have times.
+    /// The name of a time-related parameter, if one is set. In that case, some column must contain times.
     pub(super) parameter: Option<&'static str>,
 }
 
@@ -75,7 +77,7 @@ pub(super) struct TimeOptions {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) enum Start {
     Moment(i64),
-    /// What the logger's clock showed.
+    /// A local time, as the logger's clock showed it.
     Shown(i64),
 }
 
@@ -97,11 +99,11 @@ const COMMON: &[&str] = &[
 /// Further parameters, for delimited text only.
 const OF_TEXT: &[&str] = &["delimiter", "comment", "has_header", "headers", "unit_rows"];
 
-/// Bytes of a pattern of times. It is applied to each row.
+/// The maximum length of a time pattern in bytes. The pattern is applied to each row.
 const MAX_PATTERN: usize = 64;
-/// Columns that `join` takes. A time has no more parts.
+/// The maximum number of columns in `join`. No time has more parts.
 const MAX_JOINED: usize = 16;
-/// Rows between the header and the data.
+/// The maximum number of rows between the header and the data.
 pub(super) const MAX_UNIT_ROWS: usize = 16;
 
 /// Values of `format`.
@@ -247,7 +249,7 @@ fn times(reader: &mut Reader<'_>, origin: Origin) -> TimeOptions {
     TimeOptions { format, order, zone, since, parameter }
 }
 
-/// A parameter that is text with a meaning. `problem` says what is wrong if it has none.
+/// Reads a text parameter and parses it with `parse`. If parsing fails, `problem` supplies the error message.
 fn parsed<T>(
     reader: &mut Reader<'_>,
     name: &str,
@@ -270,8 +272,8 @@ fn start(text: &str) -> Option<Start> {
 
 /// `None` if the pattern cannot be used to read times.
 fn of_pattern(pattern: &str) -> Option<Format> {
-    // A time that is written with the pattern must keep its hour when it is read. In the afternoon a 12-hour clock
-    // without AM and PM does not.
+    // Formatting a time with the pattern and parsing it again must preserve the hour. A 12-hour clock without
+    // AM and PM fails this check in the afternoon.
     const AFTERNOON: i64 = 1_771_248_840;
     let sample = jiff::Timestamp::from_second(AFTERNOON).ok()?.to_zoned_datetime(TimeZone::UTC);
     let written = strtime::format(pattern, &sample).ok().filter(|_| pattern.len() <= MAX_PATTERN)?;
@@ -319,7 +321,7 @@ fn column_type(name: &str) -> Option<ColumnType> {
     }
 }
 
-/// An object from names of columns to texts, each read by `read`.
+/// Reads a parameter that maps column names to texts, and parses each text with `read`.
 fn by_column<T>(
     reader: &mut Reader<'_>,
     name: &str,
@@ -356,7 +358,7 @@ fn by_column<T>(
 }
 
 fn null_values(reader: &mut Reader<'_>) -> Vec<String> {
-    // More texts that all mean "no value" than this is a mistake.
+    // A list with more null values than this is a mistake.
     const MAX_NULL_VALUES: usize = 64;
     reader.names("null_values", MAX_NULL_VALUES).unwrap_or_default()
 }

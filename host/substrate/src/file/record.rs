@@ -67,7 +67,8 @@ impl FieldFault {
     }
 }
 
-/// A byte that is not UTF-8 is read as Latin-1, which is what such devices mostly send.
+/// Decodes text as UTF-8. An invalid byte is read as Latin-1, which is what most devices that do not use
+/// UTF-8 send.
 pub(super) fn decoded(text: &[u8]) -> Cow<'_, str> {
     if let Ok(text) = std::str::from_utf8(text) {
         return Cow::Borrowed(text);
@@ -84,9 +85,9 @@ pub(super) fn decoded(text: &[u8]) -> Cow<'_, str> {
 #[derive(Debug, Clone)]
 pub(super) struct Fault {
     pub(super) why: RowFault,
-    /// The columns whose values are lost. `None` means that they may be any.
+    /// The columns whose values are lost. `None` means that any column may be affected.
     pub(super) columns: Option<BTreeSet<String>>,
-    /// Whether a text column that is empty was empty in the row too.
+    /// Whether all labels are known, so that an empty text column was also empty in the original row.
     pub(super) has_all_labels: bool,
     /// The cause with its original place, and the span of time, if the record is a stored marker.
     pub(super) stored: Option<(Cause, (i64, i64))>,
@@ -139,13 +140,13 @@ impl Record {
         self.resize(fields);
     }
 
-    /// Makes this a record of which nothing is known but its place.
+    /// Marks the record as lost. Only its position is kept.
     pub(super) fn lose(&mut self, why: RowFault) {
         self.empty();
         self.fault = Some(Box::new(Fault { why, columns: None, has_all_labels: false, stored: None }));
     }
 
-    /// Where a person finds the record.
+    /// Returns the record's position in the file, for a message to the user.
     pub(super) fn place(&self) -> Place {
         Place { line: self.line, item: self.item }
     }
@@ -155,7 +156,8 @@ impl Record {
         self.named.as_ref().is_none_or(|named| named.get(field) != Some(&false))
     }
 
-    /// Gives a field the value that the row names.
+    /// Sets a field to a value from the row. If the row has already given the field a different value, the
+    /// field becomes unreadable.
     pub(super) fn put(&mut self, field: usize, text: &[u8]) {
         let was_named = self.named.as_mut().is_some_and(|named| std::mem::replace(&mut named[field], true));
         match was_named && self.get(field) != text {
@@ -258,7 +260,8 @@ impl Record {
         self.fields.remove(field + 1);
     }
 
-    /// Makes this the record of a line. Returns whether a quote is still open, so that [`Self::split_more`] has to follow.
+    /// Splits a line into the fields of this record. Returns whether a quote is still open, in which case the
+    /// caller must continue with [`Self::split_more`].
     pub(super) fn split(&mut self, line: &[u8], delimiter: Delimiter) -> bool {
         self.clear();
         match delimiter {
@@ -274,8 +277,9 @@ impl Record {
         false
     }
 
-    /// Makes this empty record that of the first line of a text, in one pass over eight bytes at a time. Returns the length of the
-    /// line with its end. `None` leaves the line to [`Self::split`], because it has a quote, or no LF in sight.
+    /// Splits the first line of `text` into this record, which must be empty. It makes one pass, eight bytes
+    /// at a time. Returns the length of the line, including its line ending. Returns `None` if the line has a
+    /// quote or no LF is found; the caller must then use [`Self::split`].
     #[inline]
     pub(super) fn split_first_line(&mut self, text: &[u8], delimiter: u8) -> Option<usize> {
         const ONES: u64 = u64::MAX / 0xff;

@@ -1,4 +1,5 @@
-//! One pass over a file: its rows as typed cells, the markers of what cannot be read, and the counts for its description.
+//! Makes one pass over a file. It yields the rows as typed cells, adds markers for rows that cannot be read,
+//! and collects the counts for the file's description.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -21,7 +22,7 @@ use crate::lost::{MAX_MARKERS, Marker, Timeline};
 use crate::parameters::{position_of, shown};
 use crate::reader::Records;
 
-/// Bytes of a label that is counted. Longer texts are remarks.
+/// The maximum length in bytes of a label that is counted. Longer texts are remarks, not labels.
 const MAX_LABEL_BYTES: usize = 256;
 
 /// The labels of a column, each with its rows and whether it matches a filter.
@@ -39,10 +40,10 @@ enum Held {
 /// The selected rows that could not be read, in whole or in part.
 struct Losses {
     timeline: Timeline,
-    /// The selected rows, and those of them that have a marker.
+    /// The number of selected rows. `count` is the number of those that have a marker.
     rows: u64,
     count: u64,
-    /// The number of the last such row.
+    /// The row number of the last row that got a marker.
     last: u64,
     /// Why the first one could not be read.
     first: Option<Cause>,
@@ -60,7 +61,8 @@ impl Losses {
         }
     }
 
-    /// A sentence, if there are more losses than can be listed, or if they put the layout in doubt.
+    /// Returns a remark if there are more losses than can be listed, or so many that the layout may have been
+    /// misread.
     fn remark(&self) -> Option<Explanation> {
         let Self { rows, count, first, .. } = self;
         let counts = Explanation::from(format!("Rows that cannot be read: {count} of {rows}"));
@@ -79,7 +81,8 @@ pub(super) struct FileRecords {
     record: Record,
     dialect: Arc<Dialect>,
     column_states: RefCell<Vec<ColumnState>>,
-    /// For each column, the last numeric cell that was gathered. It counts once its row is in a batch.
+    /// For each column, the kind of the last numeric cell that was gathered. The cell is counted only once
+    /// its row is in a batch.
     held: Vec<Option<Held>>,
     /// The selected column with the time of each row.
     clock: Option<usize>,
@@ -87,7 +90,7 @@ pub(super) struct FileRecords {
     time: Option<i64>,
     /// The columns that are selected or have a condition.
     used: Vec<usize>,
-    /// Why none of the current row's cells is given.
+    /// The reason why all cells of the current row are withheld, if they are.
     void: Option<UnreadableRow>,
     losses: Losses,
     /// The numeric columns that are selected, with their counts.
@@ -95,7 +98,7 @@ pub(super) struct FileRecords {
     period: Option<(i64, i64)>,
     /// For each filter, its column and the labels found there.
     labels: Vec<(usize, Labels)>,
-    /// Where the counts go at the end.
+    /// The description that receives the counts at the end of the pass.
     description: Arc<Mutex<Description>>,
     /// How many of its assumptions stay when this reader adds its own.
     detected_assumptions: usize,
@@ -161,7 +164,8 @@ impl FileRecords {
         cells::read(&self.dialect, column, &self.record, &mut self.column_states.borrow_mut()[column])
     }
 
-    /// Adds the reading of a void row to the reason. False if the row has only values that nobody reads.
+    /// Adds the value of a withheld row to the reason in `void`. Returns false if the row has values only in
+    /// columns that are not used.
     fn note_untimed(&mut self) -> bool {
         let columns = &self.dialect.columns;
         let numeric = (0..columns.len())
@@ -169,7 +173,8 @@ impl FileRecords {
         let (used, others): (Vec<usize>, Vec<usize>) = numeric.partition(|column| self.used.contains(column));
         let is_filled = |column: &&usize| !self.record.trimmed(**column).is_empty();
         let Some(reading) = used.iter().find(is_filled) else {
-            // A torn row has lost its end, so only a value after the time shows that the row is whole.
+            // A truncated row has lost its end, so only a value after the time column shows that the row is
+            // complete.
             return used.is_empty()
                 || !others.iter().filter(is_filled).any(|column| Some(*column) > self.clock);
         };
@@ -179,13 +184,14 @@ impl FileRecords {
         true
     }
 
-    /// Marks the current row.
+    /// Marks the current row as lost.
     fn lose(&mut self, row: UnreadableRow) {
         let cause = UnreadableRow { place: Some(self.record.place()), ..row }.into();
         self.losses.add(self.record.number, cause, self.time.map(|time| (time, time)));
     }
 
-    /// A label matches as it is written, whatever type its column was given; and so does its typed value.
+    /// Returns whether a cell matches a filter. The cell's text is compared as a label, whatever the type of
+    /// its column. If that does not match, its typed value is compared.
     fn is_match(&self, column: usize, wanted: &Wanted) -> Result<bool, Unreadable> {
         let of = &self.dialect.columns[column];
         let text = self.record.trimmed(column);
@@ -267,7 +273,7 @@ impl Records for FileRecords {
         self.read(column).map_err(|why| malformed(self.record.line, Cause::from(why.into_fault())))
     }
 
-    /// A row that may meet the condition counts as meeting it, so that its loss is not overlooked.
+    /// A row that might meet the condition is treated as a match, so that its loss is not overlooked.
     fn matches(&mut self, filter: usize, column: usize, wanted: &Wanted) -> Result<bool, SourceError> {
         let (info, has_label) = (&self.dialect.columns[column].info, !self.record.trimmed(column).is_empty());
         match &self.record.fault {

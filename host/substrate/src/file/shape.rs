@@ -1,4 +1,4 @@
-//! What the rows of a table look like, and so which lines are not rows.
+//! Describes what the rows of a table look like, in order to recognize lines that are not rows.
 
 use super::record::Record;
 use super::time::written::Written;
@@ -77,8 +77,8 @@ impl Shape {
         }
     }
 
-    /// Whether a record is a remark, a summary or the like, and nothing in it looks like a reading. `is_apart` says that a
-    /// blank line or another remark stands before it.
+    /// Returns whether a record is a remark, a summary or similar, with nothing in it that looks like a
+    /// reading. `is_apart` is true if the record follows a blank line or another remark.
     pub(super) fn is_remark(&self, record: &Record, is_apart: bool) -> bool {
         let Some(first) = (0..record.len()).map(|field| record.trimmed(field)).find(|text| !text.is_empty())
         else {
@@ -89,7 +89,8 @@ impl Shape {
             Look::of(text) == Look::Number || matches!(Value::of(text, b'.'), Value::Overload(_))
         };
         let has_value = self.numeric().any(is_value);
-        // Where rows begin with a name, only its meaning or a missing rest tells a remark from a row.
+        // If rows begin with a name, a remark differs from a row only by the meaning of its first word, or by
+        // lacking the other fields.
         let rows_have_names = self.looks.first() == Some(&Look::Text);
         let is_alone = record.len() == 1 && self.looks.len() > 1;
         match self.time.map(|time| Look::of(record.trimmed(time))) {
@@ -113,7 +114,7 @@ fn is_summary(text: &[u8]) -> bool {
         .is_some_and(|word| SUMMARIES.iter().any(|summary| word.eq_ignore_ascii_case(summary.as_bytes())))
 }
 
-/// Whether a text is made of words, and does not stand for a value or a time that failed.
+/// Returns whether a text consists of words and is not an error text in place of a value or a time.
 fn is_label(text: &[u8]) -> bool {
     let letters = text.iter().filter(|byte| byte.is_ascii_alphabetic() || !byte.is_ascii()).count();
     let lower = text.to_ascii_lowercase();
@@ -128,12 +129,13 @@ fn is_label(text: &[u8]) -> bool {
         && Look::of(text) == Look::Text
 }
 
-/// True of the start of a row that was cut off, and of the zeros that a power cut leaves in a file.
+/// Returns true for the start of a truncated row, and for the zero bytes that a power cut leaves in a file.
 fn is_torn(text: &[u8]) -> bool {
     text.contains(&0) || (text[0].is_ascii_digit() && !is_label(text))
 }
 
-/// True of a row with a broken time, or with another delimiter.
+/// Returns whether a text begins with a date. That is the case for a row with a broken time or with a
+/// different delimiter.
 fn begins_with_date(text: &[u8]) -> bool {
     ("2.3.26".len()..="2026-03-02".len())
         .any(|length| text.get(..length).is_some_and(|start| Look::of(start) == Look::Time))

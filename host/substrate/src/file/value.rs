@@ -55,7 +55,8 @@ impl Value {
     }
 }
 
-/// A number, and the unit that follows it. The other decimal mark is refused: it separates thousands, or is a mistake.
+/// Parses a number and the unit that follows it. A number with the other decimal mark is rejected, because
+/// that mark is a thousands separator or a mistake.
 fn measured(text: &str, mark: u8) -> Option<(f64, Option<&'static str>)> {
     let is_of_number =
         |letter: char| letter.is_ascii_digit() || letter == char::from(mark) || "+-eE".contains(letter);
@@ -78,9 +79,9 @@ pub(super) fn number(text: &[u8]) -> Option<f64> {
     std::str::from_utf8(text).ok()?.parse().ok().filter(|number: &f64| number.is_finite())
 }
 
-/// The quick way for decimals of few digits and no exponent: both the digits and the power of ten are exact in a
-/// double, so that one division rounds correctly (Clinger 1990). `None` if the text is anything else, even if it only
-/// has space around it.
+/// The fast path for decimals with few digits and no exponent. Both the digits and the power of ten are exact
+/// in a double, so a single division rounds correctly (Clinger 1990). Returns `None` for any other text, even
+/// for such a decimal with surrounding space.
 #[inline]
 pub(super) fn short_decimal(text: &[u8], mark: u8) -> Option<f64> {
     const POWERS: [f64; 16] =

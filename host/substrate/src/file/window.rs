@@ -54,7 +54,7 @@ impl Window {
         &rest[..rest.len().min(MAX_LINE_BYTES)]
     }
 
-    /// Checks that the input ends with [`Self::rest`], for a row that does not end before.
+    /// Checks that the input ends with [`Self::rest`]. It is called for a row whose end is not within `rest`.
     pub(super) fn check_end(&self) -> Result<(), SourceError> {
         match self.bytes.len() - self.start > MAX_LINE_BYTES {
             true => Err(malformed(self.line, format!("longer than {MAX_LINE_BYTES} bytes"))),

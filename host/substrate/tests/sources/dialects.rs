@@ -40,7 +40,8 @@ struct Dialect {
     offset_hours: i8,
     unit_in: UnitIn,
     placeholder: &'static str,
-    /// An index column, a title, a trailer, a delimiter at the end of each line, and the newest row first.
+    /// Whether the file has each of these: an index column, a title, a trailer, a delimiter at the end of
+    /// each line, and the newest row first.
     extras: [bool; 5],
 }
 

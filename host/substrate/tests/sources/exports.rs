@@ -250,7 +250,7 @@ fn units_that_change_are_converted_or_refused() {
         ["41.5", "42"]
     );
     assert_eq!(source.description().unwrap().columns_read[0].unit.as_deref(), FAHRENHEIT);
-    // A reader that takes the labels or the units along tells the rows apart itself.
+    // A reader that also selects the label or unit column distinguishes the rows itself.
     for other in ["kind", "unit"] {
         let selection = Selection { columns: vec!["value".into(), other.into()], ..Selection::default() };
         assert_eq!(rows(&*source, &selection, 10).unwrap()[1][0], "40.0");

@@ -1,4 +1,4 @@
-//! What users rely on when they name a file.
+//! Tests of the behavior that users rely on when they name a file as a source.
 
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -84,7 +84,7 @@ fn times_as_numbers() {
     insta::assert_snapshot!(text_of("a.csv", "t\n1767225600000\n1767225600000.25\n", &parameters));
 }
 
-/// As loggers' own programs write it.
+/// The file is in the form that a logger's own software writes.
 #[test]
 fn a_loggers_export_as_it_comes() {
     let text = "Logger 7\nDatum;Uhrzeit;Temperatur \u{b0}C\n16.02.2026;06:00;5,2\n16.02.2026;06:05;-0,75\n16.02.2026;;4\n";

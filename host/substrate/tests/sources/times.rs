@@ -1,4 +1,4 @@
-//! Which column has the times of a file, and how they are placed.
+//! Tests of which column holds the times of a file, and of how those times are converted to moments.
 
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -33,7 +33,7 @@ fn the_order_of_a_date_follows_from_the_dates() {
     assert_eq!(first("Time", &["02.03.2026 08:00", "02.03.2026 09:00"]), "2026-03-02T08:00:00Z");
     assert_eq!(first("Time", &["15/11/24 08:00", "15/11/24 09:00"]), "2024-11-15T08:00:00Z");
     assert_eq!(first("Time (DD/MM/YYYY)", &["02/03/2026 08:00"]), "2026-03-02T08:00:00Z");
-    // Midnight leads to the next day.
+    // The change of date at midnight shows which number is the day.
     assert_eq!(
         first("Time", &["04.08.21 23:00", "04.08.21 23:30", "04.09.21 00:00"]),
         "2021-04-08T23:00:00Z"

@@ -1,4 +1,5 @@
-//! A cell or row that cannot be read is marked at its place in time, and takes no other row along.
+//! A cell or row that cannot be read gets a marker with its time, and does not cause any other row to be
+//! lost.
 
 use inquisitor_findings::legacy::losses::sentence;
 use inquisitor_substrate::batch::{Scalar, Selection, Source};

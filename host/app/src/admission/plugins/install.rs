@@ -44,9 +44,9 @@ pub struct Installation {
     pub tenant: Option<String>,
     by: String,
     permit: Permit,
-    /// Allows removing another one with the same owner, name and version.
+    /// The permit to remove an installed plugin with the same owner, name and version.
     replace: Option<Permit>,
-    /// Held until the end.
+    /// The upload slot, which is held until the installation ends.
     slot: Share,
 }
 
@@ -150,8 +150,8 @@ impl Installation {
                 Refusal::VersionTaken { name: old.name, version: old.version, digest: old.digest }.into()
             );
         }
-        // How long the check takes must not tell a tenant whether others have this component. Keys above tenants see
-        // everything anyway.
+        // The duration of the check must not reveal to a tenant whether other tenants have this component.
+        // Keys above tenants see everything anyway.
         let report = match &tenant {
             None => app.plugins.runtime.check(&bytes).await,
             Some(tenant) => app.plugins.runtime.check_anew(tenant, &bytes).await,
@@ -193,7 +193,7 @@ impl Installation {
         let command = Command::InstallPlugin { plugin: Box::new(record.clone()), at: now };
         let applied = match (app.gate.commit(permit, command).await, replaced) {
             (Err(refused), Some(old)) => {
-                // Put the old one back: it is better than none.
+                // Reinstall the old plugin, which is better than having neither.
                 let again = Command::InstallPlugin { plugin: Box::new(old), at: now };
                 if let Err(error) = app.conductor.propose(again).await {
                     tracing::error!(%error, plugin = record.name, "a plugin was removed, and neither it nor its successor is there");
@@ -222,7 +222,8 @@ impl Installation {
     }
 }
 
-/// Pulling the same component again, perhaps from a mirror, loses neither a signature nor the tag that it is pinned to.
+/// Merges the records of two pulls of the same component, perhaps from different mirrors. The earlier
+/// signatures and the pinned tag are kept.
 fn joined(mut new: Pulled, before: Option<Pulled>) -> Pulled {
     const MAX_KEPT: usize = 32;
     if let Some(mut before) = before {
@@ -267,7 +268,7 @@ pub async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) -> Resu
     Ok(())
 }
 
-/// The plugin of this digest, if it belongs to the tenant or ships with the host.
+/// Returns the installed plugin with this digest, if it belongs to the tenant or ships with the host.
 fn there(app: &App, digest: &str, tenant: Option<&str>) -> Option<Installed> {
     app.plugins.catalogue.installed().into_iter().find(|one| {
         one.plugin.digest() == digest
@@ -278,10 +279,10 @@ fn there(app: &App, digest: &str, tenant: Option<&str>) -> Option<Installed> {
     })
 }
 
-/// What is wrong with a component, as `plugin check` says it.
+/// Converts a failed check of a component to a problem, with the same findings as `plugin check`.
 fn refused(report: &CheckReport) -> AppError {
     let errors = || report.findings.iter().filter(|finding| finding.severity == Severity::Error);
-    // An error of the host's disk or compiler says nothing about the component.
+    // An error of the host's disk or compiler is not the component's fault.
     if let Some(own) = errors().find(|finding| finding.name == "io") {
         return AppError::internal(&io::Error::other(own.message.clone()));
     }

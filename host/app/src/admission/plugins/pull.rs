@@ -73,12 +73,13 @@ impl<'a> Pull<'a> {
     async fn download(mut self, app: &App, principal: &Principal) -> Result<(Vec<u8>, Pulled)> {
         let reference: Reference = self.reference.parse()?;
         let owner = self.tenant.or(principal.sees());
-        // Only those who run the host may choose any registry, and use the host's own logins.
+        // Only administrators and operators above tenants may choose any registry and use the host's own
+        // logins.
         let way = if principal.tenant.is_none() && matches!(principal.role, Role::Admin | Role::Operator) {
             if self.login.is_none() {
                 self.login = Login::stored(&reference).await?;
             }
-            // The server of its tokens may have another port.
+            // Allow any port, because the registry's token server may listen on another one.
             let any_port = format!("{}*", reference.authority().trim_end_matches(char::is_numeric));
             Admitted {
                 app,
@@ -136,7 +137,8 @@ pub(crate) fn pinned(app: &App, owner: Option<&str>, reference: &Reference) -> V
 struct Admitted<'a> {
     app: &'a App,
     bounds: Bounds,
-    /// A principal for whom the tenant's policy must allow each server that the registry leads to.
+    /// If set, the tenant's policy must allow each server that the pull contacts. Refusals are attributed to
+    /// this principal.
     limited: Option<&'a Principal>,
 }
 

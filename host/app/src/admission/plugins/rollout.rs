@@ -1,4 +1,5 @@
-//! Moves running inquiries to a newer version of a plugin. Each submits its manifest again, and takes over from itself.
+//! Moves running inquiries to a newer version of a plugin. Each inquiry's manifest is submitted again, and
+//! the new inquiry takes over from the old one.
 
 use std::sync::Arc;
 
@@ -19,7 +20,8 @@ use crate::queries::plan::from_plan;
 use crate::queries::{inquiries, plugin_use};
 use crate::state::App;
 
-/// An inquiry that cannot move keeps running as it is, and does not stop the others.
+/// Moves each outdated inquiry to `plugin`. An inquiry that cannot be moved keeps running unchanged, and does
+/// not stop the others from moving.
 pub fn run<'a>(
     app: &'a Arc<App>,
     principal: &'a Principal,

@@ -18,13 +18,13 @@ use crate::quota;
 use crate::state::App;
 
 pub(super) enum SubmitResult {
-    /// The file has this inquiry. `earlier` if it was submitted before.
+    /// The file has this inquiry. `earlier` is true if an earlier submission had already created the inquiry.
     Submitted { inquiry: InquiryId, earlier: bool },
     /// The file's text has changed since the plan was made, or its plugins are gone.
     Changed,
-    /// It is not allowed. Trying again is useless while text, tenants and plugins stay the same.
+    /// The submission is not allowed. A retry is useless until the text, the tenants or the plugins change.
     Refused(String),
-    /// It failed, but may succeed later.
+    /// The submission failed, but may succeed later.
     NotNow(String),
 }
 
@@ -38,7 +38,8 @@ pub(super) async fn cancel(
     admission::cancel(app, permit, inquiry).await
 }
 
-/// Read a file again and submit it. `after` is the inquiry that this one follows: an ended one of the same text, or its predecessor.
+/// Reads a file again and submits it. `after` is the inquiry that the new one follows: either an ended
+/// inquiry of the same text, or the predecessor that is being replaced.
 pub(super) async fn submit(
     app: &Arc<App>,
     principal: &Principal,
@@ -87,8 +88,9 @@ fn may_pass(error: &AppError) -> bool {
     }
 }
 
-/// The key for the same file, text and ended inquiry before it is the same on every member and after every restart. It is a
-/// digest, because file names may be longer than a key.
+/// Derives the idempotency key from the file name, the text's digest and the preceding inquiry. The key is
+/// therefore the same on every member and after every restart. It is a hash, because a file name may be
+/// longer than a key is allowed to be.
 fn idempotency_key(file: &str, digest: &str, after: Option<&str>) -> String {
     let mut hash = Sha256::new();
     for part in [file, digest, after.unwrap_or_default()] {

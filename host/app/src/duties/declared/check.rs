@@ -15,12 +15,12 @@ use crate::error::{AppError, Result};
 use crate::gate::Principal;
 use crate::state::{App, off_thread};
 
-/// Diagnostics that are kept of a file; the rest are counted.
+/// The number of diagnostics that are kept for a file. Further ones are only counted.
 const KEPT_DIAGNOSTICS: usize = 20;
-/// Bytes of the rendered diagnostics that go to the log.
+/// The maximum number of bytes of rendered diagnostics that are logged.
 const MAX_RENDERED: usize = 16 << 10;
 
-/// The name in the ledger in place of a key's id.
+/// The name that the ledger records instead of a key's id for actions on declared manifests.
 pub(super) const DECLARED: &str = "declared";
 
 /// The principal that acts for the directory, with a new request id.
@@ -29,7 +29,7 @@ pub(super) fn principal() -> Principal {
     Principal { key: DECLARED.to_owned(), role: Role::Operator, tenant: None, push_to: None, request }
 }
 
-/// How far the validation of a file came.
+/// How far the validation of a file got.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Progress {
     /// The file cannot be read, or its tenant does not exist.
@@ -40,7 +40,7 @@ pub(super) enum Progress {
     Validated,
 }
 
-/// What was found in a file.
+/// The result of checking a file.
 #[derive(Debug, Clone)]
 pub(super) struct Checked {
     /// SHA-256 of the text; `None` if it could not be read.
@@ -51,7 +51,7 @@ pub(super) struct Checked {
     pub(super) manifest_id: Option<String>,
     /// Version of the registry that the file was checked against. `None` forces another check.
     pub(super) registry: Option<u64>,
-    /// What it wants, or why it cannot be used.
+    /// The inquiry that the file declares, or the reason why the file cannot be used.
     pub(super) wanted: Result<Wanted, String>,
     pub(super) progress: Progress,
     pub(super) diagnostics: Vec<Diagnostic>,
@@ -62,7 +62,7 @@ pub(super) struct Checked {
 }
 
 impl Checked {
-    /// A file that cannot even be read.
+    /// Returns the result for a file that cannot be read.
     pub(super) fn unreadable(message: String) -> Self {
         Self {
             digest: None,
@@ -130,7 +130,7 @@ fn summarize(
                 }
                 other => (other.to_string(), Progress::Waiting),
             };
-            // The tenant and the id of the manifest are shown all the same.
+            // Parse the manifest anyway, so that its tenant and id can be shown.
             let parsed = parse_bytes(file, text);
             let diagnostics = parsed.diagnostics.clone();
             (parsed, diagnostics, Err(message), progress)

@@ -14,10 +14,11 @@ use std::path::Path;
 use inquisitor_folder::{Error, Folder};
 use inquisitor_manifest::MAX_MANIFEST_BYTES;
 
-/// Files that are looked at; the rest are counted.
+/// The maximum number of files that are examined. Further files are only counted.
 pub(super) const MAX_FILES: usize = 1000;
 
-/// Device and inode of the directory. They differ if another directory was mounted or renamed to its place.
+/// The device and inode of the directory. They change if another directory is mounted at the same path, or
+/// renamed to it.
 pub(super) type Identity = (u64, u64);
 
 #[derive(Debug, PartialEq, Eq)]
@@ -33,14 +34,14 @@ pub(super) enum Content {
     Bytes(Vec<u8>),
     /// The file was deleted after it was listed.
     Gone,
-    /// Something is there that cannot be used, and why.
+    /// The entry exists but cannot be used. The string gives the reason.
     Unusable(String),
 }
 
-/// The names of the files.
+/// Lists the names of the manifest files.
 ///
 /// # Errors
-/// If the directory is missing or cannot be read; a sentence for people.
+/// Returns a message for users if the directory is missing or cannot be read.
 pub(super) fn names(directory: &Path) -> Result<Names, String> {
     let failed = |error: std::io::Error| match error.kind() {
         ErrorKind::NotFound => "the directory is not there".to_owned(),
@@ -66,7 +67,7 @@ pub(super) fn names(directory: &Path) -> Result<Names, String> {
     Ok(Names { identity, files, beyond })
 }
 
-/// The identity of the directory that is there.
+/// Returns the identity of the directory that is currently at this path.
 ///
 /// # Errors
 /// If it cannot be accessed.
@@ -87,7 +88,8 @@ pub(super) fn is_manifest(name: &str) -> bool {
 pub(super) fn read(directory: &Path, name: &str) -> Content {
     let file = match Folder::open(directory).and_then(|folder| folder.file(Path::new(name))) {
         Ok(file) => file,
-        // A link without a target still declares an inquiry, which must not end for that.
+        // A dangling link still declares an inquiry. It must not count as a removed file, which would end the
+        // inquiry.
         Err(Error::NotFound) if directory.join(name).is_symlink() => {
             return Content::Unusable("it is a symbolic link to something that is not there".to_owned());
         }
@@ -140,7 +142,7 @@ mod tests {
         symlink("..2026_02", folder.path().join("..data_tmp")).unwrap();
         std::fs::rename(folder.path().join("..data_tmp"), folder.path().join("..data")).unwrap();
         assert_eq!(read(folder.path(), "a.yaml"), Content::Bytes(b"two".to_vec()));
-        // Half an update: the link is there, its target is not.
+        // Simulate a half-finished update: the link exists, but its target does not.
         std::fs::remove_file(folder.path().join("..data")).unwrap();
         assert!(matches!(read(folder.path(), "a.yaml"), Content::Unusable(_)));
     }

@@ -8,13 +8,13 @@ use inquisitor_values::InquiryId;
 
 use super::plan::{End, Last, Live, Wanted};
 
-/// Inquiries that are searched, newest first, for the last one of each text. An older one is found by its idempotency key
-/// when the text is submitted again.
+/// The maximum number of inquiries that are searched, newest first, to find the last inquiry of each text. An
+/// older inquiry is found by its idempotency key when the text is submitted again.
 const SEARCHED: usize = 10_000;
-/// Inquiries asked for at once.
+/// The number of inquiries that are requested in one page.
 const PAGE: usize = 500;
 
-/// What ran last for each file.
+/// The last inquiry of each file.
 #[derive(Default)]
 pub(super) struct History(BTreeMap<String, Latest>);
 
@@ -24,7 +24,8 @@ struct Latest {
     inquiry: Option<(InquiryId, Option<End>)>,
 }
 
-/// An unfinished inquiry of a declared file. `None` if it is no declared file's.
+/// Converts the summary of an unfinished inquiry. Returns `None` if the inquiry did not come from a declared
+/// file.
 pub(super) fn live(summary: &Summary) -> Option<Live> {
     let Origin::Declared { file } = &summary.origin else { return None };
     Some(Live {
@@ -50,7 +51,8 @@ fn end(summary: &Summary) -> Option<End> {
 }
 
 impl History {
-    /// Update what is remembered. Returns the files whose known inquiry has ended since, and how it ended.
+    /// Updates the history. Returns each file whose inquiry has ended since the last update, with the way it
+    /// ended.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -136,7 +138,7 @@ impl History {
         Ok(())
     }
 
-    /// By file, the last inquiry if it has ended.
+    /// Returns the last inquiry of each file, for those files whose last inquiry has ended.
     pub(super) fn ended(&self) -> BTreeMap<String, Last> {
         let last = |latest: &Latest| {
             let (inquiry, end) = latest.inquiry.as_ref()?;

@@ -2,8 +2,9 @@
 //!
 //! Every member reads its own directory and shows it under `/v1/manifests`. Only the leader submits and ends inquiries.
 //!
-//! Start reading at [`plan`](mod@plan), which decides what is to be done. `scan` reads the directory and has `check` validate
-//! each file, `history` remembers what ran before, and `reconcile` has `apply` carry the plan out.
+//! Start reading at [`plan`](mod@plan), which decides what to do. `scan` reads the directory and calls
+//! `check` to validate each file, `history` remembers what ran before, and `reconcile` calls `apply` to carry
+//! out the plan.
 
 mod apply;
 mod check;

@@ -21,7 +21,7 @@ pub(super) struct Wanted {
     /// SHA-256 of the text.
     pub(super) digest: String,
     pub(super) continuous: bool,
-    /// Whether it takes over from the inquiry of an earlier text.
+    /// Whether the file's inquiry takes over from the inquiry of an earlier text.
     pub(super) takes_over: bool,
 }
 
@@ -34,7 +34,7 @@ pub(super) struct Live {
     pub(super) manifest_id: String,
     pub(super) digest: String,
     pub(super) continuous: bool,
-    /// Whether somebody asked for its end.
+    /// Whether a cancellation has been requested.
     pub(super) stopping: bool,
 }
 
@@ -48,11 +48,11 @@ pub(super) struct Last {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum End {
-    /// By itself, with a finding.
+    /// The inquiry ended by itself, with a finding.
     Concluded,
-    /// Because somebody asked for it.
+    /// The inquiry ended because it was cancelled.
     Cancelled,
-    /// Without a finding, and nobody asked for it.
+    /// The inquiry ended without a finding, although it was not cancelled.
     Failed,
 }
 
@@ -63,15 +63,16 @@ pub(super) enum FileState {
     Running(InquiryId),
     /// Its inquiry has ended and is not to run again.
     Ended(InquiryId),
-    /// To be submitted now. `after` is an earlier inquiry of the same text, if that ended although it should run.
+    /// The file should be submitted now. `after` is an earlier inquiry of the same text that ended although
+    /// it should still be running.
     Due { after: Option<InquiryId> },
     /// To be submitted now, as the successor of this inquiry.
     Replacing(InquiryId),
-    /// To be submitted, but not yet: the last try was a short while ago.
+    /// The file should be submitted later, because the last attempt was too recent.
     Held,
     /// To be submitted once this inquiry has ended.
     Waiting(InquiryId),
-    /// Another file has its manifest id.
+    /// Another file already uses the same manifest id.
     Duplicate { of: String },
     /// The file cannot be used. An inquiry that already runs for it continues.
     Broken(Option<InquiryId>),
@@ -83,7 +84,8 @@ pub(super) struct Plan {
     pub(super) files: BTreeMap<String, FileState>,
     /// Inquiries to cancel, with their tenants.
     pub(super) cancel: Vec<(InquiryId, String)>,
-    /// Differences between what is declared and what runs: inquiries that should not run, files that should and do not.
+    /// The number of differences between the declared and the actual state: inquiries that run but should
+    /// not, and files that should run but do not.
     pub(super) drift: usize,
 }
 
@@ -95,11 +97,11 @@ pub(super) fn plan(
     last: &BTreeMap<String, Last>,
     held: &BTreeSet<String>,
 ) -> Plan {
-    // Which inquiries continue, and which file has which manifest id.
+    // First decide which inquiries continue, and which file owns each manifest id.
     let mut owners: BTreeMap<(&str, &str), &str> = BTreeMap::new();
     let mut kept: BTreeMap<&str, &Live> = BTreeMap::new();
     let mut unwanted: Vec<&Live> = Vec::new();
-    // A predecessor that is still ending has no claim on its file.
+    // Skip a predecessor that is still ending: its file already belongs to the successor.
     let has_successor =
         |position: usize| live[position + 1..].iter().any(|later| later.file == live[position].file);
     for (_, inquiry) in
@@ -164,7 +166,8 @@ fn id<'a>(tenant: &'a str, manifest: &'a str) -> (&'a str, &'a str) {
     (tenant, manifest)
 }
 
-/// Takes the inquiry that a file's new text replaces out of those that are cancelled. It runs until the takeover succeeds.
+/// Removes from `unwanted`, and returns, the inquiry that the file's new text replaces. That inquiry is not
+/// cancelled, because it must run until the takeover succeeds.
 fn take_predecessor<'l>(
     file: &str,
     wanted: &Wanted,

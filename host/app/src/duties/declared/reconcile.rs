@@ -1,7 +1,8 @@
-//! The loop that scans the directory, compares it with the inquiries that run, and applies the plan.
+//! The loop that scans the directory, compares it with the running inquiries, and applies the plan.
 //!
-//! The whole directory is read after a change in it, after a change of tenants, keys or plugins, and at least every
-//! [`EVERY`]. Every [`TICK`] it is compared with what runs, if the ledger grew or something was left to do.
+//! The whole directory is read after it changes, after tenants, keys or plugins change, and at least every
+//! [`EVERY`]. Every [`TICK`], the last scan is compared with the running inquiries, provided that the ledger
+//! has grown or work remains.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -24,8 +25,8 @@ use crate::admission::Replaces;
 use crate::state::declared::Directory;
 use crate::state::{App, off_thread};
 
-/// After a change of tenants or plugins, the directory is read at once, and again after this time: a plugin is registered
-/// before it can be used.
+/// After tenants or plugins change, the directory is read at once, and again after this delay. The second
+/// read is needed because a plugin is registered before it becomes usable.
 const SOON: Duration = Duration::from_secs(5);
 /// The directory is read at least this often.
 const EVERY: Duration = Duration::from_secs(30);
@@ -35,7 +36,7 @@ const TICK: Duration = Duration::from_secs(2);
 const QUIET: Duration = Duration::from_millis(300);
 /// If the changes never stop, the directory is read after this time.
 const MAX_UNREST: Duration = Duration::from_secs(3);
-/// Rounds of planning and doing in one go; what is left waits for the next tick.
+/// The maximum number of consecutive rounds of planning and applying. Remaining work waits for the next tick.
 const MAX_ROUNDS: usize = 4;
 /// Pause before an inquiry that failed, or could not be submitted, is submitted again. Doubles up to [`MAX_HOLD`].
 const HOLD: Duration = Duration::from_secs(10);
@@ -60,7 +61,7 @@ struct Reconciler {
     read_at: Option<Timestamp>,
     checks: BTreeMap<String, Checked>,
     history: History,
-    /// Files whose text was refused, mostly by a policy.
+    /// Files whose submission was refused, usually by a policy.
     refused: BTreeMap<String, Refused>,
     holds: BTreeMap<String, Hold>,
     /// What was last logged about each file.
@@ -68,7 +69,7 @@ struct Reconciler {
     unsettled: bool,
 }
 
-/// A text that was refused. It is not tried again until it or the registry changes.
+/// A text whose submission was refused. It is not retried until the text or the registry changes.
 struct Refused {
     digest: String,
     registry: u64,
@@ -140,7 +141,7 @@ impl Reconciler {
     async fn scan(&mut self) {
         let mut watch = self.watch.take().unwrap_or_else(|| Watch::new(self.wake.clone()));
         let directory = self.directory.clone();
-        // Watch first, so that a change during the read causes another read.
+        // Start watching before reading, so that a change during the read triggers another read.
         let watching = off_thread(move || {
             watch.follow(&directory);
             watch
@@ -174,7 +175,8 @@ impl Reconciler {
         }
     }
 
-    /// Whether a volume was unmounted: that leaves an empty directory in its place.
+    /// Returns whether an empty directory has replaced the previous one, which happens when a volume is
+    /// unmounted.
     fn replaced_by_an_empty_one(&self, names: &files::Names) -> bool {
         names.files.is_empty()
             && !self.checks.is_empty()
@@ -188,7 +190,7 @@ impl Reconciler {
         self.problem = Some(message);
     }
 
-    /// Make what runs the same as what is declared, as far as that is possible now.
+    /// Brings the running inquiries in line with the declared files, as far as currently possible.
     async fn reconcile(&mut self) {
         for _ in 0..MAX_ROUNDS {
             match self.round().await {
@@ -209,7 +211,7 @@ impl Reconciler {
     /// Plan and act once. Returns whether something was done.
     async fn round(&mut self) -> Result<bool, Box<dyn std::error::Error + Send + Sync>> {
         let leads = self.app.conductor.status().await?.role == "leader";
-        // Until the directory was read once, nobody knows what is declared.
+        // The declared files are unknown until the directory has been read once.
         if self.read_at.is_none() {
             self.unsettled = false;
             self.app.declared.set(Directory { leads, problem: self.problem.clone(), ..Directory::default() });
@@ -231,7 +233,8 @@ impl Reconciler {
         self.apply(plan).await
     }
 
-    /// What each file wants; `None` if it cannot be used. Also forgets what was remembered of other texts.
+    /// Returns the inquiry that each file declares, or `None` for a file that cannot be used. Also drops the
+    /// refusals and holds of texts that have changed.
     fn wanted(&mut self) -> BTreeMap<String, Option<plan::Wanted>> {
         let registry = self.app.conductor.registry().version;
         let checks = &self.checks;
@@ -374,7 +377,8 @@ impl Reconciler {
             files.insert(file.clone(), declaration);
         }
         let count = |state: &str| files.values().filter(|file| <&str>::from(file.state) == state).count();
-        // The plan knows files that wait for a plugin only as unusable. They should run, so they are drift.
+        // The plan treats a file that waits for a plugin as unusable. Such a file should be running, so count
+        // it as drift.
         let waits = |file: &&DeclaredManifest| {
             file.inquiry.is_none() && self.checks[&file.file].progress == Progress::Waiting
         };

@@ -14,11 +14,11 @@ pub(super) struct Scan {
     pub(super) checks: BTreeMap<String, Checked>,
 }
 
-/// Read every file. Check it again if its text or the registry has changed, or if it was unusable: its plugin may be there
-/// by now.
+/// Reads every file. A known file is validated again if its text or the registry has changed. An unusable
+/// file is always validated again, because its plugin may have become available.
 ///
 /// # Errors
-/// If the directory cannot be read; a sentence for people.
+/// Returns a message for users if the directory cannot be read.
 pub(super) async fn scan(
     app: &Arc<App>,
     directory: &Path,
@@ -39,7 +39,8 @@ pub(super) async fn scan(
         checks.insert(name.clone(), checked);
     }
     if !gone.is_empty() {
-        // Single deleted files are no longer listed. If the whole directory is gone, this fails.
+        // List the directory again. Individually deleted files are now missing from the list, but if the
+        // whole directory is gone, the listing fails.
         let now = list(directory.to_owned()).await?;
         for name in gone {
             if now.files.contains(&name) {

@@ -10,11 +10,11 @@ use tokio::sync::Notify;
 
 use super::files::{self, Identity};
 
-/// Tells when something in the directory changes.
+/// Signals changes in the directory.
 pub(super) struct Watch {
     wake: Arc<Notify>,
     current: Option<(Identity, RecommendedWatcher)>,
-    /// Whether the log says already that the directory cannot be watched.
+    /// Whether the failure to watch the directory has already been logged.
     complained: bool,
 }
 
@@ -24,7 +24,7 @@ impl Watch {
         Self { wake, current: None, complained: false }
     }
 
-    /// Watch the directory. If another one has taken its place, watch that one.
+    /// Watches the directory. If another directory has replaced it at this path, switches to the new one.
     pub(super) fn follow(&mut self, directory: &Path) {
         let identity = files::identity(directory).ok();
         if self.current.as_ref().map(|(identity, _)| *identity) == identity {
@@ -49,7 +49,8 @@ impl Watch {
 
 fn watch(directory: &Path, wake: Arc<Notify>) -> notify::Result<RecommendedWatcher> {
     let mut watcher = notify::recommended_watcher(move |event: notify::Result<notify::Event>| {
-        // Ignore reads, or reading the files would cause the next read. An error may mean that events were lost.
+        // Ignore read events, or each scan would trigger the next scan. An error counts as a change, because
+        // it may mean that events were lost.
         if !event.is_ok_and(|event| is_read(event.kind)) {
             wake.notify_one();
         }

@@ -120,7 +120,7 @@ fn a_secret_goes_only_to_addresses_that_the_policy_names() {
     }
 }
 
-/// What allows exactly the plan above.
+/// Returns a policy that allows exactly the plan above.
 fn fitting() -> Policy {
     let names = |name: &str| BTreeSet::from([name.to_owned()]);
     Policy {
@@ -250,7 +250,7 @@ proptest! {
         prop_assert_eq!(rules(&plan(), &policy), expected);
     }
 
-    /// A pattern without a wildcard stands for itself alone.
+    /// A pattern without a wildcard matches only itself.
     #[test]
     fn an_authority_without_wildcards_matches_itself_alone(
         one in "[a-z]{1,8}(\\.[a-z]{1,3})?:[1-9][0-9]{0,3}", other in "[a-z]{1,8}(\\.[a-z]{1,3})?:[1-9][0-9]{0,3}",

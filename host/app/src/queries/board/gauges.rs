@@ -14,7 +14,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::STUCK_AFTER;
 
-/// The readings of a gauge's course.
+/// The number of readings in a gauge's `course`.
 pub(super) const POINTS: usize = 60;
 
 /// One quantity at one instrument, or the combined value of several.
@@ -26,7 +26,8 @@ pub struct Gauge {
     pub subject: String,
     /// The name of the quantity.
     pub quantity: String,
-    /// Whether the subject tells it from others: it has a requirement of its own name, or the inquiry has other gauges of this quantity.
+    /// Whether the gauge is identified by its subject. That is the case if its requirement is named after the
+    /// subject, or if the inquiry has other gauges of the same quantity.
     pub goes_by_subject: bool,
     /// Whether its alarms are paused.
     pub is_paused: bool,
@@ -34,11 +35,11 @@ pub struct Gauge {
     pub state: Option<State>,
     /// Whether the finding is too old to say anything about the present.
     pub(super) is_outdated: bool,
-    /// What a reader must know to understand the state.
+    /// Remarks that a reader needs in order to understand the state.
     pub notes: Vec<String>,
     /// The last value and its unit, as people write them.
     pub value: Option<(String, String)>,
-    /// The time of the last value, in nanoseconds since the Unix epoch.
+    /// The time of the last value.
     pub read: Option<Timestamp>,
     /// Such as `2 to 8 °C`.
     pub limits: Option<String>,
@@ -48,13 +49,14 @@ pub struct Gauge {
     pub min: Option<f64>,
     /// The upper limit.
     pub max: Option<f64>,
-    /// The longest time between two readings that counts as seen, in nanoseconds.
+    /// The longest interval between two readings that does not count as a gap.
     pub max_gap: Option<TimeSpan>,
     /// The latest values, oldest first.
     pub course: Vec<Spot>,
 }
 
-/// A gauge for each subject of each requirement. Then a gauge for each other number that an instrument gives.
+/// Returns a gauge for each subject of each requirement, followed by a gauge for each other numeric value
+/// that an instrument reports.
 pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: Timestamp, now: Timestamp) -> Vec<Gauge> {
     let mut gauges = Vec::new();
     for asked in &finding.requirements {
@@ -153,7 +155,8 @@ fn watched(
 }
 
 impl Gauge {
-    /// A finding that the host no longer updates must not show that all is well.
+    /// Marks the gauge as outdated if its finding is too old, and raises its state to at least `NoData`. A
+    /// finding that the host has stopped updating must not show that all is well.
     fn unless_outdated(mut self, drawn: Timestamp, now: Timestamp) -> Self {
         self.is_outdated = self.max_gap.is_some_and(|max_gap| now - STUCK_AFTER > drawn + max_gap);
         if self.is_outdated {
@@ -179,7 +182,7 @@ fn last_in(unit: &str, from: &str, spots: impl Iterator<Item = Spot>) -> Vec<Spo
     let Ok(converter) = Converter::between(from, unit) else { return Vec::new() };
     let mut spots: Vec<Spot> = spots.collect();
     spots.sort_by_key(|spot| spot.time);
-    // A file gives the same rows in each round.
+    // Remove duplicates, because a file source returns the same rows in every round.
     spots.dedup();
     let last = spots[spots.len().saturating_sub(POINTS)..].iter();
     last.map(|spot| Spot { value: converter.value(spot.value), ..*spot })

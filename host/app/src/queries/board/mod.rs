@@ -1,4 +1,5 @@
-//! Everything that runs, at a glance: a gauge for each watched value, and what needs somebody.
+//! An overview of all running inquiries: a gauge for each watched value, and the problems that need
+//! attention.
 
 mod gauges;
 mod waiting;
@@ -20,13 +21,14 @@ use crate::state::{App, off_thread};
 pub use self::gauges::Gauge;
 pub(crate) use self::waiting::Waiting;
 
-/// The gauges on one page.
+/// The number of gauges on one page.
 pub const GAUGES_ON_A_PAGE: usize = 48;
-/// How long an inquiry may make no progress before it counts as stuck, in nanoseconds.
+/// How long an inquiry may make no progress before it counts as stuck.
 pub const STUCK_AFTER: TimeSpan = TimeSpan::MINUTE;
-/// A board is reused for this many times as long as it took to read, so it takes at most a hundredth of a processor.
+/// A board is reused for this multiple of the time that it took to read, so that reading boards uses at most
+/// one hundredth of a processor.
 const FRESH_SHARE: u32 = 100;
-/// The most inquiries without a gauge that are listed, and whose steps are looked at.
+/// The maximum number of inquiries without a gauge that are listed and have their steps examined.
 const MAX_OTHERS: usize = 64;
 
 /// The running inquiries that a principal sees.
@@ -48,7 +50,8 @@ pub struct Board {
     pub is_cut: bool,
 }
 
-/// The board with this page of gauges, from 0. All pages of a tenant share it for a second or more.
+/// Returns the board with the given page of gauges, counted from 0. All of a tenant's browser pages share the
+/// result for a second or more.
 pub async fn board(app: &App, principal: &Principal, page: u16) -> Result<Arc<Board>> {
     app.gate.require(principal, Action::InquiryRead).await?;
     let key = format!("{page} {}", principal.sees().unwrap_or_default());
@@ -100,7 +103,8 @@ pub async fn present(
     read.await?.map_err(|error: serde_json::Error| AppError::internal(&error))
 }
 
-/// The instruments whose silence is longer than their requirements tolerate. A logger may push less often than it is observed.
+/// Returns the instruments that have been silent for longer than their requirements tolerate. Shorter
+/// silences are normal, because a logger may push less often than it is observed.
 pub fn overdue(finding: &Finding, submitted: Timestamp, now: Timestamp) -> Vec<Silence> {
     let is_overdue = |silence: &&Silence| {
         let records = finding.requirements.iter().flat_map(|asked| &asked.records);
@@ -121,7 +125,8 @@ pub fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
         .collect()
 }
 
-/// Reads the latest readings for the gauges of instruments. The finding has only the courses of combined values.
+/// Loads the latest readings into the gauges of instruments. The finding itself only has the recent values of
+/// combined subjects.
 async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
     let mut of_inquiries: BTreeMap<u64, Vec<&mut Gauge>> = BTreeMap::new();
     for gauge in gauges.iter_mut().filter(|gauge| gauge.course.is_empty()) {
@@ -141,7 +146,8 @@ async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
             depth,
             move |numbers| copies.iter().map(|gauge| gauge.course_in(numbers)).collect::<Vec<_>>(),
         );
-        // Readings that cannot be read cost one inquiry its lines, and not the whole board.
+        // If an inquiry's readings cannot be read, only its sparklines stay empty. The rest of the board
+        // still works.
         own.into_iter()
             .zip(courses.await.unwrap_or_default())
             .for_each(|(gauge, course)| gauge.course = course);

@@ -10,11 +10,11 @@ use crate::error::Result;
 use crate::queries::inquiries;
 use crate::state::App;
 
-/// An inquiry that does not go on.
+/// An inquiry that is not making progress.
 pub struct Waiting {
     /// The inquiry.
     pub inquiry: Arc<Summary>,
-    /// In nanoseconds since the Unix epoch.
+    /// When the waiting began.
     pub since: Timestamp,
     /// What it waits for, in a sentence.
     pub why: String,
@@ -40,7 +40,8 @@ impl Waiting {
         Ok(why.map(|why| Self { inquiry: inquiry.clone(), since: inquiry.submitted, why }))
     }
 
-    /// The oldest of the inquiries that wait for their turn, which stands for all of them. `queued` is sorted newest first.
+    /// Returns one entry for the whole queue, which describes the oldest queued inquiry. `queued` is sorted
+    /// newest first.
     pub(super) async fn of_queue(app: &App, queued: &[Summary]) -> Result<Option<Self>> {
         let Some((oldest, others)) = queued.split_last() else { return Ok(None) };
         let Some(mut waiting) = Self::of_steps(app, &Arc::new(oldest.clone())).await? else {

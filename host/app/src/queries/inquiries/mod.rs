@@ -31,11 +31,11 @@ pub(crate) use view::{new_inquiry, outcome, plan_summary};
 
 /// Longest id that is looked up. Ids are UUIDs, which are shorter.
 const MAX_ID: usize = 64;
-/// This many steps take up to a MiB while their details are written, because messages of failures are long.
+/// The number of steps that may need one MiB while their details are rendered. Failure messages can be long.
 const STEPS_IN_A_MIB: usize = 32;
-/// Ledger entries that [`last_entry`] reads at once.
+/// The number of ledger entries that [`last_entry`] reads in one batch.
 const LOOK_BACK: usize = 32;
-/// Members' clocks differ by less than this, in nanoseconds.
+/// Members' clocks differ by less than this.
 const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;
 /// The most running inquiries that a page looks at.
 const MAX_RUNNING: usize = 5000;
@@ -148,7 +148,8 @@ pub(crate) async fn running_of(app: &App, tenant: Option<&str>) -> Result<(Vec<S
     }
 }
 
-/// Render the details of an inquiry that [`readable`] returned. `removed` says why its readings are no longer kept.
+/// Renders the details of an inquiry that [`readable`] returned. `removed` gives the reason if its readings
+/// were removed.
 ///
 /// The details of thousands of steps take much memory, which stays reserved until `render` returns.
 pub async fn details<T: Send + 'static>(
@@ -198,7 +199,7 @@ pub(crate) async fn latest_finding(app: &App, id: &InquiryId) -> Result<Option<S
     Ok(present.map(|present| StoredFinding { json: present.json, interim: true, at: present.at }).or(stored))
 }
 
-/// The latest finding of an inquiry, and its place in the ledger.
+/// Returns the latest finding of an inquiry, and its position in the ledger.
 pub async fn finding(app: &App, principal: &Principal, id: InquiryId) -> Result<StoredFindingDocument> {
     let summary = readable(app, principal, &id).await?;
     let Some(stored) = latest_finding(app, &id).await? else {
@@ -228,8 +229,9 @@ pub async fn finding(app: &App, principal: &Principal, id: InquiryId) -> Result<
     })
 }
 
-/// The inquiry's last ledger entry of this kind, which was made at `at`. Searches backwards, because few entries follow a finding.
-/// An interim finding that equals the one before has no entry, so the search ends at entries that are older.
+/// Returns the inquiry's last ledger entry of this kind, which is expected at the time `at`. The search goes
+/// backwards, because few entries follow a finding. The entry may not exist, because an interim finding that
+/// equals the previous one gets none. The search therefore stops at entries that are older than `at`.
 async fn last_entry(app: &App, id: &InquiryId, kind: &str, at: Timestamp) -> Result<Option<Entry>> {
     // Times in the ledger have a fixed width, so they sort as text.
     let earliest = inquisitor_ledger::rfc3339(at - CLOCKS_DIFFER);

@@ -1,4 +1,4 @@
-//! Finds the inquiry that the id of a manifest stands for.
+//! Resolves the id of a manifest to an inquiry.
 
 use inquisitor_conductor::InquiryFilter;
 use inquisitor_journal::LineageStore as _;
@@ -8,7 +8,7 @@ use crate::error::{AppError, Result, shortened};
 use crate::gate::Principal;
 use crate::state::App;
 
-/// The most inquiries that a question lists.
+/// The maximum number of inquiries that are listed in the error for an ambiguous id.
 const MAX_LISTED: usize = 10;
 
 /// The inquiry that runs under this manifest id, or else the latest one. Any other name is returned as it is.
@@ -23,7 +23,7 @@ pub async fn resolve(app: &App, principal: &Principal, name: String) -> Result<I
     );
     for tenant in &tenants {
         for id in app.conductor.all_running_of(tenant, &name, MAX_LISTED)? {
-            // A predecessor runs for a moment beside its successor.
+            // Skip a predecessor, which keeps running briefly alongside its successor.
             if app.conductor.lineage(&id).await?.0.successor.is_none() {
                 running.push((id, *tenant));
             }

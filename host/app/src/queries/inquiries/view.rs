@@ -75,8 +75,9 @@ pub(crate) fn new_inquiry(plan: &Plan, tenant: &str, origin: InquiryOrigin) -> I
     }
 }
 
-/// An inquiry with its steps and finding, and what `engine` says of those that wait. `inquiry` was read after `summary`, so it may have ended in between.
-/// `removed` says why its readings are no longer kept, `queued_before` how many inquiries are ahead of it.
+/// Builds the details of an inquiry: its steps, its finding, and the reasons that `engine` gives for waiting
+/// steps. `inquiry` was read after `summary`, so the inquiry may have ended in between. `removed` gives the
+/// reason if its readings were removed. `queued_before` is the number of inquiries ahead of it in the queue.
 pub(super) fn details(
     engine: &Engine,
     mut summary: InquirySummary,
@@ -145,7 +146,7 @@ pub(super) fn details(
     }
     if let Some(removed) = removed {
         details.message.get_or_insert_with(|| no_readings(removed));
-        // A step that somebody ran has a record, or had one.
+        // A step with an executor has run, so its missing record must have been removed.
         for step in &mut details.step_details {
             if step.outcome == "not run" && step.executor.is_some() {
                 "removed".clone_into(&mut step.outcome);
@@ -156,7 +157,7 @@ pub(super) fn details(
     details
 }
 
-/// Why there are no readings and logs of an inquiry any more.
+/// Returns the message that explains why an inquiry's readings and logs are gone.
 pub(super) fn no_readings(removed: &Removed) -> String {
     let at = Rfc3339(removed.at);
     format!("its readings and logs were removed at {at} ({}); the ledger keeps their digests", removed.rule)
@@ -230,7 +231,7 @@ fn obstacle(engine: &Engine, leads: bool) -> Option<&'static str> {
     if leads && engine.step_slots() == 0 { Some(NO_SLOTS) } else { None }
 }
 
-/// Steps as they stand at `now`, in nanoseconds since the Unix epoch. `of_host` says why none of them can go on.
+/// Returns the state of the steps at `now`. `of_host` is a host-wide reason why no step can proceed.
 fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: Timestamp) -> Vec<StepDetails> {
     let outcomes = outcomes(inquiry);
     let steps = outcomes.into_iter().enumerate().filter_map(|(position, outcome)| {
@@ -240,7 +241,8 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: Timesta
         let current = state.filter(|state| state.record.is_none() && inquiry.status == Status::Running);
         let next_attempt =
             current.and_then(|state| next_attempt(&inquiry.plan, state)).filter(|next| *next > now);
-        // An attempt that runs has begun and not ended; one that waits shows the attempt before.
+        // A running attempt has a start time but no end time. A step that waits for a retry shows the times
+        // of its previous attempt.
         let runs_since = if next_attempt.is_none() { current.map(|state| state.leased) } else { None };
         let instrument = current.and_then(|_| inquiry.plan.steps[position].action.instrument());
         let open_breaker = || engine.executor().open_breaker(inquiry, instrument?);

@@ -19,9 +19,11 @@ use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};
 use series::{Exposition, Shown};
 
-/// Inquiries to choose from: at most this many unfinished ones, and this many of the latest.
+/// The maximum number of unfinished inquiries that are considered. The same number of latest inquiries is
+/// considered too.
 const LOOKED_AT: usize = 1000;
-/// An answer is reused for this many times as long as it took to make, so scrapes take at most a twentieth of a processor.
+/// A response is reused for this multiple of the time that it took to build, so that scrapes use at most one
+/// twentieth of a processor.
 const FRESH_SHARE: u32 = 20;
 
 /// The measurements of a tenant, by default the principal's own, in the text format of Prometheus.
@@ -69,8 +71,9 @@ async fn write(app: &App, tenant: &str) -> Result<Bytes> {
     text.map(Bytes::from).map_err(|error| AppError::internal(&error))
 }
 
-/// Choose an inquiry for each manifest. `recent` is sorted newest first. An inquiry that runs once has no results until it
-/// ends, so the one before it is shown. Running continuous inquiries come first, then the newest.
+/// Chooses the inquiry to show for each manifest. `recent` is sorted newest first. A one-off inquiry has no
+/// results until it ends, so the previous inquiry is shown while it runs. The result lists running continuous
+/// inquiries first, and then the newest.
 fn choose(recent: Vec<Summary>) -> Vec<Shown> {
     let mut chosen: BTreeMap<String, Shown> = BTreeMap::new();
     for inquiry in recent {

@@ -15,8 +15,8 @@ use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 
 use crate::error::Result;
 
-/// An answer has at most this many series, of some 200 bytes each. Plugins choose their quantities, and Prometheus keeps
-/// every series that it ever saw.
+/// The maximum number of series in a response. Each takes about 200 bytes. A limit is needed because plugins
+/// choose their own quantities, and Prometheus keeps every series that it has ever seen.
 const MAX_SERIES: usize = 7_000;
 
 /// A family of series, which all have the labels `tenant` and `inquiry`.
@@ -71,7 +71,7 @@ families! {
         "How far the last value is from the nearest limit, less the guard band; below 0 conformity can no longer be stated.";
 }
 
-/// What is shown of a manifest.
+/// The inquiry that is shown for a manifest.
 #[derive(Debug)]
 pub(super) struct Shown {
     /// The inquiry whose results are shown.
@@ -81,7 +81,7 @@ pub(super) struct Shown {
 }
 
 impl Shown {
-    /// Whether its instruments are observed again and again.
+    /// Returns whether the inquiry is continuous and still running.
     pub(super) fn is_observed(&self) -> bool {
         self.inquiry.continuous && self.inquiry.stage == SummaryStage::Running
     }
@@ -126,7 +126,7 @@ impl Exposition {
         of.set(&RUNNING, &[], flag(shown.is_running))?;
         for &(ref id, interval) in intervals {
             of.set(&INTERVAL, &[id], interval.as_secs_f64())?;
-            // The finding replaces this once there is a reading.
+            // Start with the time of submission. The finding overwrites it once there is a reading.
             of.set(&READING_TIME, &[id], seconds(inquiry.submitted))?;
         }
         if matches!(inquiry.stage, SummaryStage::Aborted { .. }) {
@@ -154,7 +154,7 @@ impl Exposition {
         )
     }
 
-    /// The text for Prometheus, with what the tenant has `stored` and may store.
+    /// Returns the text for Prometheus, including the tenant's `stored` usage and its `quota`.
     pub(super) fn text(&self, stored: Usage, quota: Quota) -> Result<String, ExpositionError> {
         let omitted = self.series.saturating_sub(MAX_SERIES) as u64;
         for (name, help, value) in [
@@ -288,7 +288,8 @@ impl ManifestSeries<'_> {
             }
         }
         let usable = summary.latest.iter().filter_map(|latest| latest.usable).map(|usable| usable.time).max();
-        // The kept history may begin after the last reading. Then the finding says since when the instrument is silent.
+        // The last reading may be older than the retained history. In that case, use the time since which the
+        // finding reports the instrument as silent.
         let silent = finding.silent.iter().find(|silent| silent.instrument == id);
         if let Some(time) = usable.or(silent.and_then(|silent| silent.since)) {
             self.set(&READING_TIME, &[id], seconds(time))?;

@@ -48,7 +48,7 @@ pub struct Stored {
 }
 
 impl Stored {
-    /// `turn` is held until all is sent.
+    /// Streams the readings as CSV. The response slot `turn` is held until everything is sent.
     pub fn csv(self, app: Arc<App>, principal: Principal, turn: Share) -> Result<Lines> {
         Sheet::stream(app, principal, self.revisions.newest.plan.time_zone(), &OF_SERIES, |mut sheet| {
             async move {
@@ -65,7 +65,7 @@ impl Stored {
         })
     }
 
-    /// Adds the readings for which `line` gives cells.
+    /// Writes a line for each reading for which `line` returns cells.
     async fn write<const N: usize>(
         &self,
         sheet: &mut Sheet,
@@ -94,7 +94,7 @@ impl Stored {
 
 /// The readings of an inquiry. Each step begins with the archived readings that are older than its history.
 pub(super) struct Export {
-    /// Held until all is sent.
+    /// The response slot, which is held until everything is sent.
     pub(super) _turn: Share,
     pub(super) revisions: Revisions,
     pub(super) parts: Parts,
@@ -112,7 +112,8 @@ impl Export {
 
     async fn write(mut self, mut sheet: Sheet) -> Result<()> {
         let inquiry = self.revisions.newest.clone();
-        // All rounds of a step are read first, because its history moves on while the older readings are sent.
+        // Read all rounds of a step first, because the step's history keeps advancing while the older
+        // readings are sent.
         while let Some((position, parts)) = self.parts.next_step(&sheet.app).await? {
             let step = &inquiry.plan.steps[position];
             if inquiry.plan.probe_interval(step).is_some() {

@@ -67,7 +67,7 @@ pub async fn csv(app: Arc<App>, principal: Principal, id: &InquiryId, query: Rea
         return Err(AppError::invalid("`limit` and `cursor` are for JSON; CSV has all readings"));
     }
     let selection = select(&app, &principal, id, query).await?;
-    // An export waits for its turn before anything large is read.
+    // Wait for a response slot before reading anything large.
     let turn = app.budgets.large_response(principal.sees()).await?;
     let (parts, selection, exclusions) = open(&app, id, selection, None).await?;
     let since = selection.since.unwrap_or(Timestamp::MIN);

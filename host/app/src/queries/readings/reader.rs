@@ -17,7 +17,8 @@ use inquisitor_values::{Digest, InquiryId, Timestamp};
 use crate::error::{AppError, Result};
 use crate::state::{App, off_thread};
 
-/// Attempts that are read at once. Must be more than a round can have, or [`Parts::next`] would not get past that round.
+/// The number of attempts that are read in one batch. It must exceed the maximum number of attempts in a
+/// round, or [`Parts::next`] would never get past such a round.
 const SLICE: usize = 50;
 
 /// Which readings are wanted.
@@ -66,7 +67,7 @@ struct Observed {
 pub(super) struct Parts {
     inquiry: InquiryId,
     steps: VecDeque<Observed>,
-    /// The next round to read, of the first of these steps.
+    /// The next round to read from the first step in `steps`.
     round: u32,
     ready: VecDeque<Part>,
 }
@@ -113,7 +114,8 @@ impl Parts {
         let rounds = self.round..=u32::MAX;
         let attempts = app.conductor.attempts(&self.inquiry, step.position, rounds, SLICE, false).await?;
         let is_cut = attempts.len() == SLICE;
-        // Only final attempts have readings, so reading a cut round again gives none of them twice.
+        // If the batch ended in the middle of a round, read that round again. This yields no duplicates,
+        // because only final attempts have readings.
         self.round = attempts.last().map_or(0, |last| last.round.saturating_add(last.is_final.into()));
         self.ready.extend(attempts.into_iter().filter_map(|attempt| part(step, attempt)));
         if !is_cut {
@@ -147,22 +149,22 @@ pub(super) struct Reader {
     part: Part,
     observation: Observation,
     index: usize,
-    /// Series and row of the next reading, after the single ones.
+    /// The series and the row of the next reading. They apply once all single readings have been returned.
     series: usize,
     row: usize,
     /// Memory of the host, reserved for readings that come from a blob.
     _memory: Option<Share>,
 }
 
-/// Readings between two yields to other tasks of the thread.
+/// The number of readings that are processed before yielding to other tasks on the thread.
 const AT_ONCE: usize = 1000;
 /// This many readings take a MiB once they are parsed.
 const IN_A_MIB: usize = 4000;
-/// The same for readings that are stored in columns, with their blob.
+/// This many readings take a MiB if they are stored in columns, including their blob.
 const COLUMNS_IN_A_MIB: usize = 20_000;
 
 impl Reader {
-    /// `tenant` is that of the key, `None` for a key above tenants.
+    /// Loads the readings of a part. `tenant` is the key's tenant, or `None` for a key above tenants.
     pub(super) async fn open(app: &App, mut part: Part, tenant: Option<&str>) -> Result<Self> {
         let mut memory = None;
         let observation = match std::mem::replace(&mut part.content, Content::Here(Observation::default())) {
@@ -179,7 +181,7 @@ impl Reader {
         Ok(Self { part, observation, index: 0, series: 0, row: 0, _memory: memory })
     }
 
-    /// The quantities of its numbers.
+    /// Returns the quantities of the part's numeric readings.
     pub(super) fn quantities(&self) -> impl Iterator<Item = &String> {
         let Observation { readings, series } = &self.observation;
         readings
@@ -262,10 +264,10 @@ pub fn json(value: &Value) -> (serde_json::Value, ValueType) {
     }
 }
 
-/// What the finding says of readings.
+/// The finding's information about which readings it used or excluded.
 #[derive(Default)]
 pub(super) struct Exclusions {
-    /// Only steps that had ended by then are in the finding. `None` if there is no finding.
+    /// The finding includes only steps that had ended by this time. `None` if there is no finding.
     until: Option<Timestamp>,
     /// Step, position and time of a reading → why it was excluded.
     exclusions: HashMap<(String, usize, Timestamp), ReadingExclusion>,
@@ -274,7 +276,7 @@ pub(super) struct Exclusions {
 }
 
 impl Exclusions {
-    /// By the last finding of an inquiry. An aborted inquiry has none.
+    /// Reads the exclusions from an inquiry's latest finding. An aborted inquiry has no finding.
     pub(super) async fn of(finding: Option<StoredFinding>) -> Result<Self> {
         let Some(StoredFinding { json, interim, at }) = finding else { return Ok(Self::default()) };
         let until = if interim { at } else { Timestamp::MAX };

@@ -27,14 +27,15 @@ pub(super) struct Sheet {
     pub(super) app: Arc<App>,
     pub(super) principal: Principal,
     zone: TimeZone,
-    /// The quantities of which each instrument has given numbers.
+    /// The quantities for which each instrument has reported numeric readings.
     quantities: HashMap<String, HashSet<String>>,
     out: csv::Writer<Vec<u8>>,
     parts: mpsc::Sender<Bytes>,
 }
 
 impl Sheet {
-    /// The lines that `write` adds below these columns. It runs only while the client reads.
+    /// Returns a stream of the header `columns`, followed by the lines that `write` adds. `write` makes
+    /// progress only while the client reads.
     pub(super) fn stream(
         app: Arc<App>,
         principal: Principal,
@@ -48,13 +49,14 @@ impl Sheet {
             .map_err(|error| AppError::internal(&error))?;
         let writing = write(Self { app, principal, zone, quantities: HashMap::new(), out, parts });
         let failure = writing.map(|done| stream::iter(done.err().map(Err))).flatten_stream();
-        // The layer that compresses polls a body again after its end.
+        // Fuse the stream, because the compression layer polls a body again after it has ended.
         Ok(stream::select(stream::poll_fn(move |context| sent.poll_recv(context)).map(Ok), failure)
             .fuse()
             .boxed())
     }
 
-    /// Notes that an instrument gives numbers of a quantity. Some calibrations apply only if it gives no others.
+    /// Notes that an instrument reports numeric readings of a quantity. Some calibrations apply only if the
+    /// instrument reports no other quantity.
     pub(super) fn note(&mut self, instrument: &str, quantity: &str) {
         self.quantities.entry(instrument.to_owned()).or_default().insert(quantity.to_owned());
     }
@@ -89,14 +91,15 @@ impl Sheet {
     }
 }
 
-/// Spreadsheets read a text that begins with one of these characters as a formula, even if it is quoted, and a formula can
-/// send the rest of the table elsewhere. A leading apostrophe marks it as text.
+/// Puts an apostrophe before a cell that a spreadsheet would treat as a formula, which marks the cell as
+/// text. Spreadsheets evaluate text that begins with one of these characters even if it is quoted, and a
+/// formula can leak the rest of the table.
 fn no_formula(cell: String) -> String {
     let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r']) && cell.parse::<f64>().is_err();
     if is_formula { format!("'{cell}") } else { cell }
 }
 
-/// Everything but numbers is quoted, so that a text stays a text.
+/// Returns a writer that quotes everything except numbers, so that text is always read as text.
 fn csv_writer() -> csv::Writer<Vec<u8>> {
     csv::WriterBuilder::new()
         .quote_style(csv::QuoteStyle::NonNumeric)

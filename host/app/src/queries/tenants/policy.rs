@@ -16,7 +16,8 @@ use serde_json::json;
 
 use crate::error::{Mistake, Result};
 
-/// A field with a unit: its place in the policy, its parser, its formatter, and the message if its text is wrong.
+/// A field with a unit: its JSON Pointer in the policy, its parser, its formatter, and the error message for
+/// invalid text.
 type Quantity = (&'static str, fn(&str) -> Option<u64>, fn(u64) -> String, &'static str);
 
 /// The fields that are text with a unit here, and numbers in the stored policy.

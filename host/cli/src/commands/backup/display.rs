@@ -32,6 +32,6 @@ pub(super) fn of(manifest: &BackupManifest) -> String {
         count(manifest.ledger.size, "ledger entry", "ledger entries"),
         manifest.ledger.root
     );
-    // A backup may come from a stranger.
+    // Escape the text, because a backup may come from an untrusted source.
     inquisitor_report::printable(&text).into_owned()
 }

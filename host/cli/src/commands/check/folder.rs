@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, bail};
 use inquisitor_report::printable;
 
-/// The most files of one check. More are probably a wrong folder.
+/// The most files in one check. A larger number probably means that the user named the wrong folder.
 const MAX_FILES: usize = 10_000;
 
-/// These paths, with the files of each folder and its subfolders in place of the folder. Hidden files are left out.
+/// Returns these paths, with each folder replaced by the files in it and in its subfolders. Hidden files are
+/// left out.
 pub(super) fn expand(paths: &[PathBuf]) -> anyhow::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for path in paths {
@@ -21,7 +22,8 @@ pub(super) fn expand(paths: &[PathBuf]) -> anyhow::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// `above` holds the folders that lead to `path`, so that a link to one of them is not followed for ever.
+/// Adds the file at `path`, or all files below it. `above` holds the ancestors of `path`, so that a symbolic
+/// link to one of them does not cause endless recursion.
 fn add(path: &Path, above: &mut Vec<PathBuf>, files: &mut Vec<PathBuf>) -> anyhow::Result<()> {
     if !path.is_dir() {
         files.push(path.to_owned());
@@ -38,7 +40,7 @@ fn add(path: &Path, above: &mut Vec<PathBuf>, files: &mut Vec<PathBuf>) -> anyho
     }
     let entries = path.read_dir().with_context(unreadable)?.map(|entry| Ok(entry?.file_name()));
     let mut names = entries.collect::<std::io::Result<Vec<_>>>().with_context(unreadable)?;
-    // A spreadsheet keeps a lock file beside an open workbook.
+    // Skip hidden files, and the `~$` lock file that a spreadsheet program keeps beside an open workbook.
     names.retain(|name| !matches!(name.as_encoded_bytes(), [b'.', ..] | [b'~', b'$', ..]));
     names.sort();
     above.push(real);

@@ -8,7 +8,7 @@ use inquisitor_report::printable;
 
 use crate::args::check::Check;
 
-/// Where the results go. Checked first, so that a long check does not fail at its end.
+/// The output paths. They are validated first, so that a long check does not fail at its end.
 pub(super) struct Outputs {
     /// The report's file, and its `format` in the manifest.
     pub(super) report: Option<(PathBuf, &'static str)>,
@@ -32,7 +32,8 @@ impl Outputs {
             let real = |path: &Path| std::fs::canonicalize(path).ok();
             let is_input = real(path)
                 .is_some_and(|output| args.files.iter().any(|input| real(input).as_ref() == Some(&output)));
-            // An earlier report is not read if other files are.
+            // An earlier report may be overwritten if there are other files, because it is then not read as
+            // an input.
             if is_input && (files.len() == 1 || !is_report(path)) {
                 bail!("{option} {} would overwrite one of the files to check", path.display());
             }
@@ -50,7 +51,8 @@ impl Outputs {
         Ok(Self { report, folder: folder_of(args.save.as_deref().unwrap_or(Path::new("manifest")))? })
     }
 
-    /// An export, whose path in the manifest is relative if it lies in or below the manifest's folder.
+    /// Returns the input for an export. Its path in the manifest is relative if the file is in or below the
+    /// manifest's folder.
     pub(super) fn input(&self, file: &Path) -> anyhow::Result<Input> {
         let Some(name) = file.to_str() else {
             bail!("{}: the name is not UTF-8; rename the file", printable(&file.to_string_lossy()));

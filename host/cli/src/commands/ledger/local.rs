@@ -52,7 +52,8 @@ pub(super) fn verify(global: &Global, file: &Path, noted: Option<&Checkpoint>) -
 /// The next line without its newline; `None` at the end.
 fn line(reader: &mut dyn BufRead) -> std::io::Result<Option<Vec<u8>>> {
     let mut line = Vec::new();
-    // One byte more than an entry and its newline may have, so that the verifier sees and refuses a longer one.
+    // Read up to one byte more than the largest entry and its newline, so that the verifier sees an oversized
+    // entry and refuses it.
     let bound = inquisitor_ledger::MAX_ENTRY_BYTES as u64 + 2;
     if reader.take(bound).read_until(b'\n', &mut line)? == 0 {
         return Ok(None);

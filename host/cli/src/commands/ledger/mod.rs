@@ -97,7 +97,7 @@ fn verify(global: &Global, args: &Verify) -> anyhow::Result<ExitCode> {
     }
 }
 
-/// Reads a checkpoint in either form.
+/// Parses a signed or an unsigned checkpoint.
 fn checkpoint(text: &str, signer: Option<&VerifierKey>) -> anyhow::Result<Checkpoint> {
     let Ok(signed) = text.parse::<SignedCheckpoint>() else {
         return text.parse().context("it is not a checkpoint");

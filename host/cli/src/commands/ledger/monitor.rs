@@ -1,4 +1,5 @@
-//! `inquisitor ledger monitor`: proves each checkpoint of a host from the one before.
+//! `inquisitor ledger monitor`: verifies that each new checkpoint of a host is consistent with the previous
+//! one.
 
 use std::io::ErrorKind;
 use std::path::Path;
@@ -29,7 +30,8 @@ pub(super) async fn run(global: &Global, client: &Client, args: &Monitor) -> any
             }
             Ok((_, None)) => {}
             Ok((latest, Some(why))) => return alarm(global, &args.state, &latest, &why),
-            // A wrong address or key shows at once. Later, the host may only be restarting.
+            // Fail on the first check, which reveals a wrong address or key. A later error may only mean that
+            // the host is restarting.
             Err(error) if is_first => return Err(error),
             Err(error) => print::note(&format!("warning: the ledger was not checked this time: {error:#}")),
         }
@@ -41,7 +43,8 @@ pub(super) async fn run(global: &Global, client: &Client, args: &Monitor) -> any
     }
 }
 
-/// The host's latest checkpoint, and why it does not follow from the kept one.
+/// Fetches the host's latest checkpoint. If it is badly signed or inconsistent with the saved checkpoint,
+/// also returns the reason.
 async fn check(
     client: &Client,
     args: &Monitor,
@@ -87,7 +90,8 @@ fn tell(global: &Global, kept: Option<&SignedCheckpoint>, latest: &SignedCheckpo
     }))
 }
 
-/// The kept checkpoint stays, so the next run fails too. The two signed notes together are the evidence.
+/// Reports a conflict and writes the host's checkpoint to a separate file. The saved checkpoint is not
+/// replaced, so the next run fails too. The two signed checkpoints together are the evidence.
 fn alarm(global: &Global, state: &Path, latest: &SignedCheckpoint, why: &str) -> anyhow::Result<ExitCode> {
     print::note(&printable(&format!("error: {why}")));
     if global.output != Output::Text {

@@ -160,7 +160,8 @@ mod tests {
         frontier.checkpoint()
     }
 
-    /// Proof of entry 1 in a ledger of three: its sibling, then the third leaf, which has none.
+    /// Returns the proof of entry 1 in a ledger of three entries. The path is the entry's sibling, then the
+    /// third leaf, which has no sibling.
     fn proof() -> Value {
         let root = ledger(3).root;
         assert_eq!(root, node_hash(&node_hash(&leaf(0), &leaf(1)), &leaf(2)));

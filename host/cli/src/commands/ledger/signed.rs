@@ -28,7 +28,7 @@ pub(super) async fn keys(global: &Global, source: Source<'_>) -> anyhow::Result<
     Ok(ExitCode::SUCCESS)
 }
 
-/// Each local run has an origin of its own, so there is none here.
+/// Prints the verifier keys for local runs. No origin is printed, because each local run has its own.
 pub(super) fn local_keys(global: &Global, settings: &Settings) -> anyhow::Result<ExitCode> {
     let keys: Vec<String> = ledger_key::local(settings, None)?
         .context(ledger_key::NO_KEY)?

@@ -16,7 +16,8 @@ pub(crate) enum Source<'a> {
 }
 
 impl<'a> Source<'a> {
-    /// The host if one is named, else the data directory if one is named, else the host of the current context.
+    /// Selects the source. An explicitly named host comes first, then a configured data directory, then the
+    /// host of the current context.
     pub(crate) fn of(
         source: &'a LedgerSource,
         remote: &Remote,

@@ -27,7 +27,8 @@ pub(crate) fn run(global: &Global, args: &PluginBuild) -> anyhow::Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
-/// The component of a project, freshly built. Any other path stays as it is.
+/// If `path` is a project folder, builds the project and returns the component's path. Returns any other path
+/// unchanged.
 pub(super) fn if_project(path: &Path) -> anyhow::Result<PathBuf> {
     if path.is_dir() { Ok(Project::find(path)?.build(None)?.0) } else { Ok(path.to_owned()) }
 }
@@ -42,7 +43,7 @@ struct ProjectFile {
 #[derive(Deserialize)]
 struct Package {
     name: String,
-    /// A crate may take it from its workspace.
+    /// The version. It may not be a string, because a crate can inherit it from its workspace.
     #[serde(default)]
     version: serde_json::Value,
 }
@@ -52,7 +53,7 @@ struct Package {
 pub(super) struct Project {
     dir: PathBuf,
     pub(super) language: Language,
-    /// The file that names it.
+    /// The project file: `Cargo.toml`, `pyproject.toml` or `package.json`.
     file: PathBuf,
     pub(super) target: PathBuf,
 }
@@ -82,7 +83,7 @@ impl Project {
         }
     }
 
-    /// The component's file and its bytes.
+    /// Builds the component, and returns its path and its bytes.
     pub(super) fn build(&self, out: Option<PathBuf>) -> anyhow::Result<(PathBuf, Vec<u8>)> {
         let Package { name, version } =
             self.package().with_context(|| format!("cannot use {}", self.file.display()))?;
@@ -91,7 +92,8 @@ impl Project {
         let unlabelled = work.join(format!("{name}.wasm"));
         std::fs::create_dir_all(&work).with_context(|| format!("cannot make {}", work.display()))?;
         match self.language {
-            // A crate gets no label, because its code decides the name. A host compiles it in a moment.
+            // A Rust component gets no label with its name and version. Its code defines the name, and a host
+            // compiles it quickly.
             Language::Rust => {
                 let bytes = inquisitor_component_build::build_to_file(
                     &self.dir,

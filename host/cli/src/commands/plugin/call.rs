@@ -31,7 +31,8 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall)
         (Some(file), _) => {
             let [parameters, step] = given;
             let (outcome, mut readings) = Expected::all(&report);
-            // A time within the call is the host's, and differs in each replay.
+            // Drop timestamps that fall within the call. They come from the host's clock and would differ in
+            // each replay.
             readings.iter_mut().for_each(|one| {
                 one.time = one.time.filter(|time| {
                     !(began.as_secs()..=Timestamp::now().as_secs()).contains(&time.as_second())

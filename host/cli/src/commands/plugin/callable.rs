@@ -35,7 +35,7 @@ const PYTHON: &str = "python";
 
 pub(super) struct Callable {
     plugin: Plugin,
-    /// Those of its parameters, and of a step's.
+    /// The JSON Schemas of the instrument's parameters and of a step's parameters.
     pub(super) schemas: [Value; 2],
     /// The file of its component; `None` for a staged project.
     pub(super) file: Option<PathBuf>,
@@ -48,7 +48,8 @@ pub(super) struct Callable {
 #[derive(Deserialize)]
 struct Staged {
     schemas: [Value; 2],
-    /// A compiled module can only be linked into a component.
+    /// Whether the project must be built, because a compiled module can only be used by linking it into a
+    /// component.
     needs_build: bool,
 }
 
@@ -180,7 +181,8 @@ impl Callable {
     }
 }
 
-/// Listens to the broker that the plugin's parameters name, and calls the plugin with the messages. The log shows their losses.
+/// Listens to the broker that the plugin's parameters name, and calls the plugin with the received messages.
+/// Lost messages are reported in the call's log.
 async fn run_on_messages(
     plugin: &Plugin,
     broker: &str,
@@ -216,7 +218,8 @@ const MANIFEST_ID: &str = "plugin-call";
 const INSTRUMENT: &str = "instrument";
 const STEP: &str = "call";
 
-/// The call as an inquiry of one step. So its options are checked, and work, as in a manifest.
+/// Builds a manifest with one step for the call, so that the options are validated and applied exactly as in
+/// any manifest.
 fn manifest(
     args: &CallOptions,
     digest: &str,
@@ -299,7 +302,8 @@ fn plan(manifest: &serde_json::Value, catalogue: &Catalogue) -> anyhow::Result<P
     }
 }
 
-/// The option behind a field of that manifest, with the rest of the path.
+/// Translates a field path of the generated manifest to the command-line option that it came from, followed
+/// by the rest of the path.
 fn option_of(path: &str) -> String {
     let origins = [
         ("protocol.phases[0].steps[0].parameters", "--step"),

@@ -17,7 +17,7 @@ use crate::args::remote::Remote;
 use crate::settings::Settings;
 use crate::{host, print};
 
-/// Looking at the files also works on shared folders, which send no events.
+/// How often files are checked for changes. Polling also works on shared folders, which send no file events.
 const POLL: Duration = Duration::from_millis(100);
 
 pub(crate) async fn run(
@@ -46,7 +46,8 @@ pub(crate) async fn run(
             }
         }
     };
-    // A component in Python takes a minute, so calls go on meanwhile. The saves of that time lead to one more upload.
+    // Building a Python component takes a minute, so calls continue during the upload. All saves in that time
+    // trigger one more upload.
     let replacing = async {
         loop {
             latest.changed().await?;
@@ -62,7 +63,7 @@ pub(crate) async fn run(
     }
 }
 
-/// When each source and each file of the options was last written.
+/// Returns the modification time of each source file, and of each input file that the options name.
 fn changes(PluginDev { dir, options }: &PluginDev) -> Vec<(Option<SystemTime>, PathBuf)> {
     let inputs =
         [options.params.strip_prefix('@'), options.step.strip_prefix('@'), options.substrate.as_deref()];
@@ -73,7 +74,8 @@ fn changes(PluginDev { dir, options }: &PluginDev) -> Vec<(Option<SystemTime>, P
     files.map(|file| (file.metadata().and_then(|about| about.modified()).ok(), file)).collect()
 }
 
-/// Returns the component's file, if the call needed one.
+/// Calls the project once and shows the outcome. Returns the component's path, if the call needed a
+/// component.
 async fn call(
     global: &Global,
     runtime: &Runtime,

@@ -12,7 +12,7 @@ use crate::args::Global;
 use crate::args::plugin::{Language, PluginNew, Template};
 use crate::print;
 
-/// Longest name of an instrument, as the contract has it.
+/// The longest instrument name that the plugin contract allows.
 const MAX_NAME: usize = 64;
 
 pub(crate) fn run(global: &Global, args: &PluginNew) -> anyhow::Result<ExitCode> {
@@ -108,7 +108,8 @@ fn checked_sdk(folder: &Path) -> anyhow::Result<String> {
     Ok(folder.to_string_lossy().into_owned())
 }
 
-/// The SDK's Cargo.toml for use outside of this repository: values from the workspace are written out.
+/// Returns the SDK's Cargo.toml for use outside this repository, with the values that it inherits from the
+/// workspace inlined.
 fn sdk_manifest() -> anyhow::Result<String> {
     const SDK: &str = include_str!("../../../../../sdk/rust/Cargo.toml");
     const WORKSPACE: &str = include_str!("../../../../../Cargo.toml");

@@ -1,4 +1,4 @@
-//! Shows what one call of a plugin has brought.
+//! Prints the outcome of one call of a plugin.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -44,11 +44,12 @@ pub(super) fn show(global: &Global, report: &Report) -> anyhow::Result<()> {
     print::result(global.output, &document, || text(report))
 }
 
-/// A failure in words. A refusal names the flag that grants it, where a host would name the line of a manifest.
+/// Formats a failure. For a denied capability, the text names the flag that grants it, whereas a host would
+/// point to a line of the manifest.
 pub(super) fn with_flag(failure: &Failure) -> String {
     let Failure::CapabilityDenied { asked } = failure else { return failure.to_string() };
     let flag = match asked {
-        // The SDKs take an address without a port for a serial port, and give it the number 1.
+        // The SDKs treat an address without a port as a serial port, and give it port number 1.
         Denial::Tcp(address) if address.ends_with(":1") => {
             return format!(
                 "capability denied: {asked}; the address lacks its port, so write it as HOST:PORT"

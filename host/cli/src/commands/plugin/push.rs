@@ -38,8 +38,8 @@ pub(crate) async fn push(
     }
     let reference = registry::reference(&args.file)?;
     query.extend(reference.iter().map(|reference| ("from", reference.to_string())));
-    // A host that still loads its plugins refuses uploads, which cannot be retried. So first retry this request until
-    // it is ready.
+    // A host refuses uploads while it loads its plugins, and an upload cannot be retried. So first send a
+    // harmless request, which is retried until the host is ready.
     client.answer(&client.request(Method::GET, &["v1", "plugins"], &[("limit", "1".to_owned())])?).await?;
     let mut request = client.request(Method::POST, &["v1", "plugins"], &query)?;
     if args.in_background {

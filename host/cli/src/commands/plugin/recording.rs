@@ -1,4 +1,4 @@
-//! The file of a recorded call: what the plugin was given, what it said to its devices, and what it read.
+//! The file format of a recorded call: the plugin's input, its traffic with devices, and its readings.
 
 use std::fmt;
 use std::path::Path;
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use crate::print;
 
-/// Two languages may round the same formula differently, by about this share.
+/// The relative tolerance for comparing values, because two languages may round the same formula differently.
 const ROUNDING: f64 = 1e-14;
 
 #[derive(Serialize, Deserialize)]
@@ -44,7 +44,7 @@ impl Recording {
         serde_saphyr::from_str(&text).with_context(|| format!("{} is not a recording", file.display()))
     }
 
-    /// A recording replaces only another recording.
+    /// Fails if writing to `file` would overwrite anything other than a recording or an empty file.
     pub(super) fn check_place(file: &Path) -> anyhow::Result<()> {
         let is_free = file
             .metadata()
@@ -68,7 +68,7 @@ impl Recording {
             .chain(self.step.values_mut())
             .chain(values)
             .for_each(|value| secrets.hide(value));
-        // In quotes, each end of a line can be seen.
+        // Use quoted strings rather than block scalars, so that line endings are visible.
         let yaml = serde_saphyr::to_string_with_options(
             &self,
             serde_saphyr::ser_options! { prefer_block_scalars: false },
@@ -96,10 +96,10 @@ pub(super) struct Expected {
     unit: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     uncertainty: Option<f64>,
-    /// `None` stands for 1.
+    /// The confidence. `None` means 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     confidence: Option<f64>,
-    /// `None` fits any time.
+    /// The time. `None` matches any time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) time: Option<jiff::Timestamp>,
 }

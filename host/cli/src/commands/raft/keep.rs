@@ -12,17 +12,18 @@ use crate::client::{Client, ClientError};
 use crate::print;
 use crate::quantity::Period;
 
-/// The pause before the cluster is looked at again.
+/// The pause between two polls of the cluster's status.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// The next move towards a cluster of the members that stay.
+/// The next action towards a cluster that has only the members to keep.
 #[derive(Debug, PartialEq, Eq)]
 enum Next<'a> {
     Done,
-    /// Only the leader knows which members answer, so the member that is asked must lead.
+    /// Transfer the leadership. The member that this command talks to must lead, because only the leader
+    /// knows which members respond.
     Transfer(&'a str),
     Remove(&'a str),
-    /// The text says what may still change.
+    /// Wait and poll again. The text describes the obstacle, which may still go away.
     Wait(String),
     Refuse(String),
 }
@@ -68,7 +69,8 @@ pub(super) async fn run(
     }
 }
 
-/// Why a change was not made, if another try may help.
+/// Returns the reason why a change failed if a retry may help, or `None` if the change succeeded. Other
+/// errors are passed on.
 fn obstacle<T>(outcome: anyhow::Result<T>) -> anyhow::Result<Option<String>> {
     let Err(error) = outcome else { return Ok(None) };
     match error.downcast_ref() {
@@ -84,7 +86,7 @@ fn leaving<'a>(raft: &'a Raft, names: &[String]) -> impl Iterator<Item = &'a Mem
 }
 
 fn next<'a>(raft: &'a Raft, names: &'a [String]) -> Next<'a> {
-    // Members that do not answer go first, so that the others stay a majority.
+    // Remove unresponsive members first, so that the responsive ones remain a majority.
     let Some(first) = leaving(raft, names).min_by_key(|member| member.problem.is_none()) else {
         return match raft.members.is_empty() {
             true => Next::Wait(format!("{} knows no members yet", raft.name)),

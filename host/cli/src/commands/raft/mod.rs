@@ -17,7 +17,7 @@ use crate::quantity::Period;
 use crate::settings::Settings;
 use crate::table::{Table, fields};
 
-/// Time between two looks at a joining member.
+/// The pause between two polls of a joining member's status.
 const POLL: Duration = Duration::from_millis(500);
 
 pub(crate) async fn run(
@@ -68,10 +68,10 @@ pub(crate) async fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-/// How far a member is with joining.
+/// The progress of a member that is joining.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum JoinState {
-    /// A voter at its address.
+    /// The member is a voter, at the expected address.
     In,
     /// Still joining; the text says how far it is.
     Joining(String),
@@ -105,7 +105,7 @@ fn join_state(raft: &Raft, wanted: &Address) -> JoinState {
     JoinState::Joining(how)
 }
 
-/// The list of members, including the joining one.
+/// Returns the value for `RAFT_PEERS`: all members, including the joining one.
 fn peers(raft: &Raft, wanted: &Address) -> String {
     let others =
         raft.members.iter().filter(|member| member.name != wanted.name && !member.address.is_empty());

@@ -17,10 +17,11 @@ use crate::settings::Settings;
 const MIN_ELECTION_TIMEOUT: Duration = Duration::from_millis(100);
 const MAX_ELECTION_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The configuration of the conductor: alone, or as a member of the cluster that the peers name.
+/// Builds the conductor's configuration, either for a single host or for a member of the cluster that the
+/// peers define.
 ///
 /// # Errors
-/// If the list of peers is invalid, or if members have no way, or two ways, to authenticate each other.
+/// If the list of peers is invalid, or if the members do not have exactly one way to authenticate each other.
 pub(super) async fn conductor(effective: &Settings) -> anyhow::Result<ConductorConfig> {
     let data_dir = effective.data_dir.clone().context("there is no data directory")?;
     let mut config = ConductorConfig::new(data_dir, effective.raft_node_id.clone().unwrap_or_default());
@@ -84,8 +85,8 @@ async fn member_credentials(effective: &Settings) -> anyhow::Result<Credentials>
     Ok(Credentials::from_secrets(bytes(&secret), previous.map(bytes))?)
 }
 
-/// The credentials of workers; `None` if there is no secret for them. A secret in a file is read only here, and put into the
-/// settings, because that file may be standard input.
+/// Returns the workers' credentials, or `None` if no worker secret is set. A secret file may be standard
+/// input, so it is read only once, here, and its content is stored in the settings.
 ///
 /// # Errors
 /// If the secret cannot be read, or is too short.

@@ -79,7 +79,7 @@ pub(super) fn effective(
     let raft_listen = either(&args.raft_listen, &settings.raft_listen).or_else(|| {
         (raft_peers.is_some() && !is_worker).then_some((Ipv4Addr::UNSPECIFIED, RAFT_PORT).into())
     });
-    // The members behind a worker always ask for a key.
+    // A worker always counts as protected by a key, because the members that it forwards to require one.
     let has_key = api_key.is_some() || api_key_file.is_some() || is_worker;
     let ip = if has_key { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
     let pod_name = either(&args.pod_name, &settings.pod_name);
@@ -171,7 +171,8 @@ pub(super) fn effective(
     })
 }
 
-/// A secret and its file are two ways to say the same. The source with the higher priority counts.
+/// Chooses between a secret and its file, which are two ways to give the same setting. Options and
+/// environment take precedence over the configuration file.
 fn secret_or_file(
     name: &str,
     given: (&Option<Secret>, &Option<PathBuf>),
@@ -264,7 +265,7 @@ mod tests {
     use super::*;
     use crate::args::{Cli, Command};
 
-    /// Uses options only, because parallel tests share one environment.
+    /// Parses a `serve` command line. Tests use only options, because parallel tests share one environment.
     fn serve(options: &[&str]) -> (Global, Serve) {
         let command = ["inquisitor", "serve"].iter().chain(options);
         let Cli { global, command, .. } = Cli::try_parse_from(command).unwrap();

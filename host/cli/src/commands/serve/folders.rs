@@ -37,7 +37,8 @@ pub(super) fn grantable(settings: &Settings) -> anyhow::Result<Vec<FileGrant>> {
         .collect()
 }
 
-/// Everything that the host depends on: its state, its keys and its plugins.
+/// Returns the paths that plugins must not reach: the host's state, keys and plugins, and the system's
+/// folders.
 fn own(settings: &Settings) -> Vec<PathBuf> {
     let named = [
         &settings.data_dir,

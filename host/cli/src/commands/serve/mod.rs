@@ -38,7 +38,7 @@ use crate::{exit, host, print};
 
 /// Pause before a host starts again after its consensus has failed.
 const RESTART_AFTER: Duration = Duration::from_secs(2);
-/// Shorter keys are easy to guess.
+/// A key with fewer characters than this is easy to guess, and causes a warning.
 const SHORT_KEY: usize = 16;
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> anyhow::Result<ExitCode> {
@@ -59,7 +59,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
         .collect::<Result<_, _>>()?;
     let mut server =
         ServerConfig { pulled_plugins, worker_credentials, is_data_ephemeral, ..config::server(&effective)? };
-    // The ports outlive a restart within this process, so that they are not opened twice.
+    // Create the serial ports outside the restart loop, so that they are not opened twice.
     let serial_ports = Ports::new(effective.serial_port.iter().cloned())?;
     if !is_worker {
         say_who_may_ask(&effective, server.api_key.as_deref());
@@ -104,7 +104,8 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
         has_served |=
             matches!(&served, Err(error) if matches!(error.downcast_ref(), Some(ServerError::Stopped(_))));
         match served {
-            // The cause, such as a full disk, may go away. Everything that was acknowledged is on the disk.
+            // Restart, because the cause, such as a full disk, may go away. All acknowledged data are on the
+            // disk.
             Err(error) if has_served && !*stopping.borrow() => {
                 tracing::error!(error = %format!("{error:#}"), "this host starts again in {RESTART_AFTER:?}");
                 tokio::time::sleep(RESTART_AFTER).await;
@@ -119,7 +120,8 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
     Ok(ExitCode::SUCCESS)
 }
 
-/// Puts the directory that a member uses into the settings. Returns whether it is lost with the container.
+/// Chooses a member's data directory and stores it in the settings. Returns whether the directory would be
+/// lost with the container.
 fn place_data(effective: &mut Settings) -> anyhow::Result<bool> {
     let place =
         volumes::data_place(effective, Path::new(volumes::IMAGE_DATA_DIR), &Mounts::of_this_process())?;
@@ -145,8 +147,8 @@ async fn member_parts(
         .signer()
         .verifier_keys()
         .for_each(|key| tracing::info!(%key, "the ledger is signed with this key"));
-    // Uploaded rows pass through temporary files, and `/tmp` is memory on many systems. Fails after a restart, when
-    // the folder is already set.
+    // Keep temporary files in the data directory, because uploaded rows pass through them and `/tmp` is in
+    // memory on many systems. The call fails harmlessly after a restart, when the folder is already set.
     let _ = tempfile::env::override_temp_dir(&data_dir.join(INCOMING));
     Ok(Parts {
         plugins,
@@ -185,7 +187,7 @@ fn executor(args: &Serve, effective: &Settings, serial_ports: &Ports) -> anyhow:
     Ok(config)
 }
 
-/// Notes the host's address, and writes it to the address file.
+/// Returns the callback that remembers the host's address and writes it to the address file.
 fn on_listening(
     effective: &Settings,
     listening: Arc<OnceLock<SocketAddr>>,
@@ -202,7 +204,8 @@ fn on_listening(
     })
 }
 
-/// Where the plugins are. They are loaded only after the host listens, so obvious mistakes are reported here.
+/// Returns the locations of the plugins. Plugins are loaded only after the host starts listening, so obvious
+/// mistakes are checked here.
 fn plugins(sources: &PluginSources, effective: &Settings) -> anyhow::Result<PluginFiles> {
     let mut plugins = host::plugin_files(sources, effective);
     plugins.files.retain(|file| matches!(crate::registry::reference(file), Ok(None)));

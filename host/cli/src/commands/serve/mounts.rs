@@ -4,14 +4,14 @@ use std::path::{Path, PathBuf};
 
 /// The mount points of this process.
 pub(super) struct Mounts {
-    /// All but the root.
+    /// All mount points except the root.
     points: Vec<PathBuf>,
     /// Whether the root is the file system of a container.
     pub(super) is_container: bool,
 }
 
 impl Mounts {
-    /// Without `/proc`, no mounts are known.
+    /// Reads the mounts of this process. Without `/proc`, the list is empty.
     pub(super) fn of_this_process() -> Self {
         let mut mounts = Self::parse(&std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default());
         mounts.is_container |= std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();

@@ -1,4 +1,5 @@
-//! What a member keeps on the artifacts volume if its deployment gives it no better place: its data, and the cluster's secret.
+//! Keeps a member's data and the cluster's secret on the artifacts volume, if the deployment provides no
+//! better location.
 
 use std::io::{ErrorKind, Write as _};
 use std::os::unix::fs::DirBuilderExt as _;
@@ -16,22 +17,23 @@ pub(super) const IMAGE_DATA_DIR: &str = "/app/data";
 /// The host's own folder among the artifacts. The other folders there are named after tenants, whose names cannot begin with a dot.
 const OWN: &str = ".inquisitor";
 
-/// The folder of a host that has no lasting name.
+/// The folder name for a host that has no stable name.
 const SINGLE: &str = "single";
 
-/// Where a member's data lie.
+/// The location of a member's data.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct DataPlace {
     pub(super) dir: PathBuf,
-    /// Whether they are lost with the container.
+    /// Whether the data are lost with the container.
     pub(super) is_ephemeral: bool,
 }
 
-/// Chooses the data directory. It is the one of the settings, unless that is the image's default, is on no volume and holds no data.
-/// Then it is a folder of this member on the artifacts volume, if there is such a volume.
+/// Chooses the data directory. This is normally the configured one. The exception is the image's default
+/// directory when it is on no volume and holds no data. In that case the member uses its own folder on the
+/// artifacts volume, if there is such a volume.
 ///
 /// # Errors
-/// If the member's data may be in another of these folders than the chosen one.
+/// If the member's earlier data may be in a different folder than the chosen one.
 pub(super) fn data_place(
     effective: &Settings,
     image_default: &Path,
@@ -66,8 +68,8 @@ fn holds_data(dir: &Path) -> bool {
         .is_ok_and(|entries| entries.flatten().any(|entry| entry.file_name() != "lost+found"))
 }
 
-/// A member of a cluster and a pod of a StatefulSet keep their names. Other containers get a new name whenever they are created, so
-/// that name must not decide where their data are.
+/// Returns the name of the member's folder. A cluster member or a StatefulSet pod has a stable name, which is
+/// used. Other containers get a new name each time they are created, so they use a fixed folder name.
 fn folder_name(effective: &Settings) -> String {
     let ordinal = effective.pod_name.as_deref().and_then(|pod| pod.rsplit('-').next()?.parse::<u8>().ok());
     let has_lasting_name = effective.raft_peers.is_some() || ordinal.is_some();
@@ -75,10 +77,11 @@ fn folder_name(effective: &Settings) -> String {
     name.replace(|character: char| !character.is_ascii_alphanumeric() && character != '-', "_")
 }
 
-/// The cluster's secret on the artifacts volume. The first member that looks for it draws it. `None` if there is no such volume.
+/// Returns the cluster's secret from the artifacts volume, or `None` if there is no such volume. The first
+/// member that looks for the secret generates it.
 ///
 /// # Errors
-/// If it can be neither read nor written.
+/// If the secret can be neither read nor written.
 pub(super) fn shared_secret(effective: &Settings) -> anyhow::Result<Option<Secret>> {
     let mounts = Mounts::of_this_process();
     let may_be_shared = |artifacts: &&Path| !mounts.is_container || mounts.is_on_volume(artifacts);
@@ -114,7 +117,8 @@ fn draw_secret(folder: &Path, file: &Path) -> std::io::Result<()> {
     }
 }
 
-/// Tenants read files beneath the substrate folder and the manifest folder, so neither may contain the artifacts.
+/// Checks that tenants cannot read the artifacts folder. They can read files beneath the substrate folder and
+/// the manifest folder, so neither may contain it.
 fn check_hidden(effective: &Settings, artifacts: &Path) -> anyhow::Result<()> {
     let mut readable = effective.substrate_dir.iter().chain(&effective.manifest_dir);
     match readable.find(|folder| real(artifacts).starts_with(real(folder))) {

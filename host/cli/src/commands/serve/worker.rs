@@ -11,10 +11,10 @@ use inquisitor_server::WorkerParts;
 
 use crate::settings::Settings;
 
-/// The parts of a worker.
+/// Creates the parts of a worker.
 ///
 /// # Errors
-/// If it has no members or no secret.
+/// If the settings name no members or no worker secret.
 pub(super) fn parts(
     effective: &Settings,
     server: &ServerConfig,
@@ -40,7 +40,7 @@ pub(super) fn parts(
             "only members use these settings; remove them from this worker"
         );
     }
-    // The markers of the crash guard outlast a restart of the container, as the cache does.
+    // Keep the crash guard's markers in the cache folder, which survives a restart of the container.
     let running_dir = effective.cache_dir.as_ref().map(|cache| cache.join("running").join(&executor.name));
     Ok(WorkerParts {
         name: executor.name.parse().context("RAFT_NODE_ID")?,

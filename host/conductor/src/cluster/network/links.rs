@@ -1,4 +1,4 @@
-//! Connections to other members: sends them requests and notes who answers.
+//! Connections to other members. This module sends them requests and records which members answer.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -64,12 +64,12 @@ impl Links {
         Self { local, contacts: Contacts::default(), config, claims, peers, endpoint }
     }
 
-    /// Who this member is to others, and how it proves it.
+    /// Returns this member's identity and credentials for connections to peers.
     pub(crate) fn endpoint(&self) -> Endpoint {
         self.endpoint.clone()
     }
 
-    /// This member's address, as others are told.
+    /// Returns the address that this member advertises to others.
     pub(crate) fn address(&self) -> String {
         self.config.peers.address(self.local.name()).map(ToString::to_string).unwrap_or_default()
     }
@@ -90,7 +90,8 @@ impl Links {
         self.contacts.of(id).heard.is_some_and(|heard| heard.elapsed() <= 2 * self.config.election_timeout)
     }
 
-    /// Whether this member and the listed ones whose names resolve are a majority of the list.
+    /// Returns whether a majority of the listed members have addresses that resolve. This member counts as
+    /// resolved.
     pub(crate) async fn majority_resolves(&self) -> bool {
         let others = self.config.peers.iter().filter(|(name, _)| *name != self.local.name());
         let lookups = others
@@ -135,7 +136,8 @@ impl Links {
         wire::message(&answer).map_err(malformed)
     }
 
-    /// How a member introduces itself now. The request is one that every release answers, and that changes nothing.
+    /// Contacts a member and returns the identity that it currently presents. The request has no effect, and
+    /// every release answers it.
     pub(crate) async fn reach(
         &self,
         from: u64,

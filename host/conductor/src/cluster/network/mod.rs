@@ -31,20 +31,22 @@ use crate::log::Shared;
 use crate::raft::{LogId, Member, Snapshot, SnapshotData, StorageError, TypeConfig, Vote};
 use crate::storage::pieces::Pieces;
 
-/// Entries of this size or more may take longer to send than openraft waits for an answer.
+/// Appends of this many bytes or more may take longer to send than openraft waits for an answer.
 const LARGE_APPEND_BYTES: usize = 256 << 10;
 /// How long sending large entries may take. A dead member is noticed long before.
 const LARGE_APPEND_DEADLINE: Duration = Duration::from_secs(60);
 /// How long a piece of a snapshot may take.
 const PIECE_DEADLINE: Duration = Duration::from_secs(60);
-/// How long a member may take to install a snapshot. Giving up would only begin it again, and the connection shows a death.
+/// How long a member may take to install a snapshot. The limit is very long, because a timeout would only
+/// restart the installation, and a dead member is detected by its broken connection.
 const INSTALL_DEADLINE: Duration = Duration::from_secs(24 * 3600);
 /// The longest pause after a snapshot that did not arrive.
 const MAX_SNAPSHOT_PAUSE: Duration = Duration::from_secs(5);
-/// How long an unreachable member is left alone. Well below an election timeout, so that a member that is back hears its
-/// leader before it stands for election.
+/// How long to wait before retrying an unreachable member. This is well below an election timeout, so that a
+/// returning member hears from its leader before it stands for election.
 const BACKOFF: Duration = Duration::from_millis(150);
-/// Requests in a row without an answer after which a member counts as away: a busy one misses some.
+/// The number of consecutive unanswered requests after which a member counts as down. A busy member may miss
+/// a few.
 const AWAY_AFTER: u32 = 10;
 
 type RpcError = RPCError<u64, Member, RaftError<u64>>;
@@ -64,12 +66,13 @@ pub(crate) struct Peer {
     /// This member's own log.
     log: Arc<Shared>,
     transfer: Option<Transfer>,
-    /// Requests in a row that it did not answer.
+    /// The number of consecutive requests that the peer did not answer.
     unanswered: u32,
 }
 
-/// Large entries that are being sent. openraft gives an append up after one heartbeat interval and sends it again. The
-/// transfer must go on meanwhile, or large entries would never get through a slow network.
+/// A transfer of large entries that is in progress. openraft abandons an append after one heartbeat interval
+/// and sends it again. The transfer must continue meanwhile, or large entries would never get through a slow
+/// network.
 struct Transfer {
     vote: Vote,
     prev: Option<LogId>,
@@ -120,7 +123,7 @@ impl Peer {
             return Err(ReplicationClosed::new("only the state's own rows are sent").into());
         };
         let mut piece = SnapshotPiece { vote, meta, offset: 0, done: false };
-        // The first piece is empty, so that nothing is read for a member that is away.
+        // Send an empty piece first, so that no rows are read for a member that is down.
         let mut theirs = self.send_piece(&links, &piece, &[]).await?;
         let mut rows = Pieces::of(write);
         while !piece.done && theirs <= vote {
@@ -160,7 +163,8 @@ impl Peer {
         };
         let under_way =
             self.transfer.take().filter(|transfer| (transfer.vote, transfer.prev) == (vote, prev));
-        // It stays in `self`: openraft drops this call after `ttl`, and the transfer must go on.
+        // Keep the transfer in `self`, because openraft drops this call after `ttl` and the transfer must
+        // continue.
         let transfer = self.transfer.insert(under_way.unwrap_or_else(|| {
             let last = rpc.entries.last().map(|entry| entry.log_id);
             let (links, from, to) = (links.clone(), self.from, self.to.clone());
@@ -193,7 +197,8 @@ impl Peer {
     }
 }
 
-/// The error for openraft: after `Unreachable` it leaves the peer alone for [`BACKOFF`].
+/// Converts an error for openraft. After `Unreachable`, openraft waits for [`BACKOFF`] before it contacts the
+/// peer again.
 fn failure(error: &AskError) -> RpcError {
     match error {
         AskError::Peer(peer) if !peer.certainly_not_processed() => NetworkError::new(error).into(),
@@ -212,7 +217,7 @@ impl Peer {
                 }
                 self.unanswered = 0;
             }
-            // Large entries are under way.
+            // This timeout only means that large entries are still being sent.
             Err(RpcError::Timeout(_)) => {}
             Err(error) => {
                 self.unanswered = self.unanswered.saturating_add(1);
@@ -254,7 +259,8 @@ impl Peer {
             AppendEntriesResponse::Conflict | AppendEntriesResponse::HigherVote(_) => None,
         };
         if let Some(upto) = acknowledged {
-            // openraft assumes that this member has stored the entries itself.
+            // Wait for the local write, because openraft assumes that this member has already stored the
+            // entries.
             let durable = self.log.durable(upto.index).await;
             durable.map_err(|problem| NetworkError::new(&NotDurable(problem)))?;
         }
@@ -284,7 +290,8 @@ impl RaftNetwork<TypeConfig> for Peer {
             let began = tokio::time::Instant::now();
             let sent = self.send_snapshot(vote, snapshot).await;
             if sent.is_err() {
-                // A member that fails each time, as with a full disk, must not keep its leader busy.
+                // Back off, so that a member that fails every time, for example with a full disk, does not
+                // keep its leader busy.
                 tokio::time::sleep((began.elapsed() * 3).min(MAX_SNAPSHOT_PAUSE)).await;
             }
             sent

@@ -1,9 +1,9 @@
 //! The protocol between members: paths, messages and their limits.
 //!
-//! A body is an [`Envelope`] and a message, both in postcard, and then large data as raw bytes. Requests about blobs have the
-//! digest in the path and no head, since a blob is checked by its digest, whoever sends it. A new message gets a new path,
-//! which an older member refuses as unknown. A change to an existing message needs a new data format, which
-//! raises the version in [`protocol`].
+//! A body is an [`Envelope`] and a message, both in postcard, and then large data as raw bytes. Requests
+//! about blobs have the digest in the path and no envelope, since a blob is checked by its digest, whoever
+//! sends it. A new message gets a new path, which an older member refuses as unknown. A change to an existing
+//! message needs a new data format, which raises the version in [`protocol`].
 
 use bytes::Bytes;
 use inquisitor_journal::Applied;
@@ -31,7 +31,7 @@ pub(crate) const APPEND: &str = "/raft/append";
 pub(crate) const VOTE: &str = "/raft/vote";
 pub(crate) const PRE_VOTE: &str = "/raft/pre-vote";
 pub(crate) const SNAPSHOT: &str = "/raft/snapshot";
-/// Commands for the leader, each answered by itself.
+/// The path for forwarding a batch of commands to the leader. Each command gets its own reply.
 pub(crate) const PROPOSE: &str = "/log/propose-all";
 pub(crate) const READ_INDEX: &str = "/log/read-index";
 pub(crate) const CHANGE_MEMBERS: &str = "/cluster/change";
@@ -42,7 +42,8 @@ pub(crate) const STEP_RUN: &str = "/step/run";
 pub(crate) const STEP_OFFER: &str = "/step/offer";
 /// Answered by the names of the member's serial ports. Releases that read only data format 4 refuse it.
 pub(crate) const STEP_PORTS: &str = "/step/ports";
-/// Asks a member to fetch the blobs that it lacks, and how many are still missing. Releases that read only data format 5 refuse it.
+/// Asks a member to fetch the blobs that it lacks. The reply says how many are still missing. Releases that
+/// read only data format 5 refuse this request.
 pub(crate) const BACKFILL: &str = "/cluster/backfill";
 /// Followed by the digest.
 pub(crate) const BLOB_HOLD: &str = "/blob/hold/";
@@ -53,13 +54,16 @@ pub(crate) const BLOB_PULL: &str = "/blob/pull/";
 /// Followed by the digest, `/`, and the offset.
 pub(crate) const BLOB_GET: &str = "/blob/get/";
 
-/// Bytes of a blob in one message. A blob up to this size is sent unasked; the receiver fetches a larger one piece by piece.
+/// The most bytes of a blob in one message. A blob up to this size is pushed to the receiver. The receiver
+/// pulls a larger blob piece by piece.
 pub(crate) const BLOB_CHUNK_BYTES: usize = 1 << 20;
-/// Bytes of the commands that are handed to the leader together; one command may be larger.
+/// The most bytes of commands that are forwarded to the leader in one request. A single command may be
+/// larger.
 pub(crate) const MAX_PROPOSE_BYTES: usize = 1 << 20;
 /// Bytes of a request without its payload.
 const FRAME_BYTES: u64 = 64 << 10;
-/// An entry is a batch of 4 MiB and at most one command more, of any size. Twice the largest command is enough.
+/// The largest append request. An entry holds a batch of 4 MiB plus at most one more command, so twice the
+/// largest command is enough.
 const MAX_APPEND_BYTES: u64 = 2 * MAX_COMMAND_BYTES as u64 + FRAME_BYTES;
 
 /// How large a request may be, by path. `None` if the path is unknown.
@@ -69,7 +73,7 @@ pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
         | STEP_OFFER | STEP_PORTS | BACKFILL => Some(FRAME_BYTES),
         APPEND => Some(MAX_APPEND_BYTES),
         PROPOSE => Some((MAX_PROPOSE_BYTES + MAX_COMMAND_BYTES) as u64 + FRAME_BYTES),
-        // The metadata name every member.
+        // Leave room for the snapshot's metadata, which list every member.
         SNAPSHOT => Some(PIECE_BYTES as u64 + (1 << 20)),
         _ if path.starts_with(BLOB_PUT) => Some(BLOB_CHUNK_BYTES as u64),
         _ if [BLOB_HOLD, BLOB_PULL, BLOB_GET].iter().any(|blob| path.starts_with(blob)) => Some(0),
@@ -107,7 +111,7 @@ impl Target {
 /// A new disk introduces itself.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Hello {
-    /// The normal form of its list of members.
+    /// The sender's peer list in its normalized form.
     pub(crate) list: String,
 }
 
@@ -115,7 +119,7 @@ pub(crate) struct Hello {
 pub(crate) struct HelloReply {
     /// The incarnation that owns the asking member's name. `None` if the lists differ and no owner is recorded.
     pub(crate) owner: Option<Uuid>,
-    /// The normal form of the answering member's list.
+    /// The answering member's peer list in its normalized form.
     pub(crate) list: String,
     /// The cluster that the answering member belongs to.
     pub(crate) established: Option<Established>,
@@ -124,7 +128,7 @@ pub(crate) struct HelloReply {
 /// A cluster as one of its members knows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Established {
-    /// `None` until its first leader has committed one.
+    /// The cluster's id. `None` until its first leader has committed one.
     pub(crate) cluster: Option<Uuid>,
     pub(crate) members: Vec<Target>,
 }
@@ -142,9 +146,9 @@ pub(crate) struct Join {
 pub(crate) enum JoinReply {
     /// The member belongs to the cluster, and becomes a voter once it has caught up.
     Welcome { cluster: Uuid },
-    /// Ask this member, the leader as far as known.
+    /// The receiver is not the leader. The value is the leader to ask instead, if one is known.
     NotLeader(Option<Target>),
-    /// Not now, or not ever, and why.
+    /// The request is refused, temporarily or permanently, for this reason.
     Refused(String),
 }
 
@@ -197,9 +201,9 @@ pub(crate) enum SnapshotReply {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum ProposeReply {
-    /// `applied` is JSON, as refusals have no form in postcard.
+    /// The command is committed. `applied` is JSON, because postcard cannot encode refusals.
     Committed { index: u64, applied: Vec<u8> },
-    /// Try again. The command may still be committed if the leader lost its office while committing it.
+    /// Try again. The command may still be committed, if the leader lost its leadership while committing it.
     NotNow(String),
     /// The leader cannot read the command, or its checks refuse it.
     Invalid(String),
@@ -225,12 +229,12 @@ pub(crate) enum SwitchError {
     NotNow(String),
 }
 
-/// A state that is applied up to this index is new enough for the read. `None` if the log is empty. The error says why there
-/// is no index.
+/// The log index that a member must have applied before it serves a read, or `None` if the log is empty. The
+/// error says why there is no index.
 pub(crate) type ReadIndexReply = Result<Option<u64>, String>;
 
-/// The leader leases an attempt to the asked member. The rest of what the attempt needs is in the state, under the inquiry's
-/// id, once the log is applied up to this index.
+/// The leader's request to run an attempt on the receiving member. That member finds the rest of the
+/// attempt's input in its state, under the inquiry's id, once it has applied the log up to `applied`.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct StepOrder {
     pub(crate) assignment: Assignment,
@@ -240,10 +244,10 @@ pub(crate) struct StepOrder {
     pub(crate) predecessor: Option<InquiryId>,
 }
 
-/// How many attempts a member takes, or why none now.
+/// How many attempts a member accepts, or the reason why it accepts none at present.
 pub(crate) type OfferReply = Result<Offer, String>;
 
-/// Encodes a head, a message and the payload that follows.
+/// Encodes an envelope, a message and the payload that follows.
 pub(crate) fn encode(
     head: &Envelope,
     message: &impl Serialize,
@@ -255,7 +259,7 @@ pub(crate) fn encode(
     Ok(bytes.into())
 }
 
-/// Splits a body into its head and the rest.
+/// Splits a body into its envelope and the rest.
 pub(crate) fn head(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
     postcard::take_from_bytes(bytes).map_err(|error| format!("its head cannot be read: {error}"))
 }

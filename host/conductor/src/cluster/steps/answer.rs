@@ -50,7 +50,7 @@ pub(crate) fn begin(
     Ok(frames)
 }
 
-/// Runs the attempt until it ends or its leader no longer leads.
+/// Runs the attempt until it ends, or until the member that leased it loses its leadership.
 async fn attempt(
     node: Arc<Node>,
     worker: Arc<dyn Worker>,
@@ -72,7 +72,8 @@ async fn attempt(
     }
 }
 
-/// Waits until the inquiry is applied here. What an attempt needs of it never changes, so once it is there it is new enough.
+/// Waits until the inquiry exists in this member's state. The parts of an inquiry that an attempt needs never
+/// change, so any version of it is recent enough.
 async fn until_known(node: &Node, inquiry: &InquiryId, applied: Option<u64>) -> Result<(), Lost> {
     let is_known = async || {
         let (state, inquiry) = (node.state.clone(), inquiry.to_owned());
@@ -101,7 +102,7 @@ fn is_led(running: &Running, leader: u64, term: u64) -> bool {
 async fn no_longer_led(node: &Node, leader: u64, term: u64) {
     let Some(running) = node.running() else { return };
     let mut metrics = running.raft.server_metrics();
-    // An error says that Raft has stopped, and with it this member.
+    // An error means that Raft has stopped, and so has this member.
     let _ = metrics
         .wait_for(|metrics| {
             metrics.current_leader != Some(leader) || metrics.vote.leader_id().get_term() != term

@@ -19,12 +19,14 @@ use crate::cluster::node::{Node, Running};
 
 /// How often each member is asked how many attempts it takes.
 const ASK_EVERY: Duration = Duration::from_secs(1);
-/// The same while some members take none: they do not all hear of a new leader at once.
+/// The polling interval while some members accept no attempts. It is shorter because members do not all learn
+/// of a new leader at once.
 const ASK_SOON: Duration = Duration::from_millis(250);
 /// How long a member may take to answer.
 const OFFER_DEADLINE: Duration = Duration::from_secs(1);
 
-/// Keeps the pool filled with the other voters that take attempts. Never ends; when it is dropped, it removes them.
+/// Keeps the pool up to date with the other voters that accept attempts. Never returns. Dropping the future
+/// removes those voters from the pool.
 pub(crate) async fn follow(node: &Arc<Node>, pool: &dyn Executors) {
     let (Some(links), Some(_)) = (node.links.clone(), node.running()) else {
         return std::future::pending().await;
@@ -117,8 +119,8 @@ impl Executor for Member {
 }
 
 impl Member {
-    /// The member has put the blobs of its record on a majority of the voters, as before any command. So the command that
-    /// names them need not ask again.
+    /// Records the record's blobs as held by a majority. The member that ran the attempt has already
+    /// replicated them, so the command that refers to them need not check again.
     fn confirm(&self, record: &StepRecord) {
         for digest in record.blobs().filter_map(|digest| digest.parse::<Hash>().ok()) {
             self.node.transfers.confirmed.note(digest);

@@ -91,7 +91,7 @@ fn first_missing(rows: &impl ReadRows, inquiry: &InquiryId) -> Result<u32> {
     let mut expected = 0;
     for (key, value) in rows.starting_with(Table::Steps, &inquiry_prefix(inquiry), usize::MAX)? {
         let there: StepRow = decode("a step", &value)?;
-        // A step in a later round has recorded its first one.
+        // A step that is in a later round already has the record of its first round.
         let is_recorded = there.round > 0 || there.final_attempt.is_some();
         if key != step_key(inquiry, expected) || !is_recorded {
             break;

@@ -21,10 +21,11 @@ use crate::state::table::Table;
 /// Most old entries that are removed when one is added. More than one, so that the surplus of a large tree is removed too.
 const REMOVED_AT_ONCE: u64 = 2;
 
-/// Most entries that one ledger entry stands for, so that a proof of it can hold them all.
+/// The most gathered entries that one ledger entry covers, so that a proof can include them all.
 const MOST_IN_ONE: u64 = 10_000;
 
-/// Nanoseconds between two verdicts that get ledger entries of their own: a verdict may change with each reading.
+/// The minimum time between two verdicts that get their own ledger entries. Without it, a verdict that
+/// changes with each reading would fill the ledger.
 const BETWEEN_VERDICTS: TimeSpan = TimeSpan::MINUTE;
 
 /// Where a change is recorded.
@@ -33,7 +34,7 @@ pub(super) enum Place {
     Ledger,
     /// Among the gathered entries.
     Gathered,
-    /// With the record of the round.
+    /// Not separately, because the entry for the round's record covers it.
     Record,
 }
 
@@ -78,7 +79,7 @@ pub(super) fn add(
     rows.put(Table::Gathered, &numbered_key(&[inquiry], gathered.next), &bytes)?;
     gathered.next += 1;
     gathered.peaks = tree.peaks().iter().map(|hash| hash.0).collect();
-    // The entries behind the latest ledger entry stay, so that it can be proved.
+    // Keep the entries that the latest ledger entry covers, so that it can still be proved.
     let kept = gathered.next.saturating_sub(most(rows, inquiry)?).min(gathered.before);
     for number in gathered.oldest..kept.min(gathered.oldest + REMOVED_AT_ONCE) {
         rows.delete(Table::Gathered, &numbered_key(&[inquiry], number))?;
@@ -88,7 +89,7 @@ pub(super) fn add(
     Ok((bytes, tree.size() < MOST_IN_ONE))
 }
 
-/// Closes the tree, and returns what the ledger says of it; `None` if the tree is empty.
+/// Closes the tree, and returns its summary for the ledger. Returns `None` if the tree is empty.
 pub(super) fn close(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Option<Note>> {
     let mut gathered = row(rows, inquiry)?;
     if gathered.next == gathered.first {
@@ -103,7 +104,8 @@ pub(super) fn close(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Option<
     Ok(Some(note))
 }
 
-/// For an entry that has more to say than the root.
+/// Like `close`, but returns a summary of an empty tree too. This is for a ledger entry that carries other
+/// data besides the root.
 pub(super) fn close_even_if_empty(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Note> {
     let empty = Note::Gathered { first: row(rows, inquiry)?.next, count: 0, root: Frontier::new().root() };
     Ok(close(rows, inquiry)?.unwrap_or(empty))

@@ -29,7 +29,8 @@ pub(super) fn create_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Resul
     if tenant_use(rows, &tenant.name)?.is_some() {
         return refused(Refusal::TenantExists { tenant: tenant.name.clone() });
     }
-    // The inquiries and ledger entries of the removed tenant still have this name. No other tenant may get to see them.
+    // Refuse the name of a removed tenant. Its inquiries and ledger entries still carry the name, and a new
+    // tenant must not see them.
     if rows.has(Table::RemovedTenants, tenant.name.as_bytes())? {
         return refused(Refusal::TenantRemoved { tenant: tenant.name.clone() });
     }
@@ -157,7 +158,7 @@ pub(super) fn install_plugin(
     {
         return no_such_tenant(tenant);
     }
-    // Pulling the same component again brings the signatures that were added since.
+    // Pulling the same component again updates its signatures, because some may have been added since.
     let key = plugin_key(plugin.tenant.as_deref(), &plugin.digest);
     if let Some(there) = rows
         .row::<PluginRow>(Table::Plugins, &key)?
@@ -166,12 +167,14 @@ pub(super) fn install_plugin(
         rows.put_row(Table::Plugins, &key, &PluginRow { pulled, ..there })?;
         return done();
     }
-    // A tenant sees its own plugins and those for everybody. A plugin for everybody is only compared with the latter.
+    // Check for conflicts with the plugins that the owner can see. A tenant sees its own plugins and the
+    // global ones. A global plugin is compared only with other global plugins.
     let seen = match plugin.tenant.as_deref() {
         None => vec![None],
         own => vec![own, None],
     };
-    // A tenant keeps its own signatures, also of a plugin that everybody has.
+    // A pulled plugin is compared only with the tenant's own plugins. So the tenant keeps its own signatures
+    // even if the same plugin is installed globally.
     for tenant in seen.iter().take(if pulled.is_some() { 1 } else { 2 }) {
         if rows.has(Table::Plugins, &plugin_key(*tenant, &plugin.digest))? {
             return already_done();
@@ -202,7 +205,7 @@ fn version_key(tenant: Option<&str>, plugin: &PluginRecord) -> Vec<u8> {
 }
 
 pub(super) fn remove_plugin(rows: &mut RowWriter, digest_text: &str, tenant: Option<&str>) -> Result<Effect> {
-    // Without this, an empty name would stand for everybody.
+    // Without this check, an empty tenant name would select the global plugins.
     if let Some(tenant) = tenant
         && tenant_use(rows, tenant)?.is_none()
     {
@@ -212,7 +215,8 @@ pub(super) fn remove_plugin(rows: &mut RowWriter, digest_text: &str, tenant: Opt
     let Some(plugin) = rows.row::<PluginRecord>(Table::Plugins, &key)? else {
         return refused(Refusal::NoSuchPlugin { plugin: digest_text.to_owned() });
     };
-    // A tenant's own plugin can only be in use by that tenant's inquiries, a plugin for everybody by any inquiry.
+    // A tenant's plugin can be in use only by that tenant's inquiries. A global plugin can be in use by any
+    // inquiry.
     let users = plugin_use_prefix(&digest(digest_text)?, tenant);
     if let Some((_, inquiry)) = rows.starting_with(Table::PluginUse, &users, 1)?.pop() {
         let inquiry = InquiryId::new(String::from_utf8_lossy(&inquiry));

@@ -1,7 +1,8 @@
-//! Commands that may arrive twice and must take effect once: keeps their answers by request id.
+//! Deduplicates commands that may arrive twice, by keeping their answers under the request id.
 //!
-//! A member that got no answer sends the same bytes again, and gets the first answer. Only the last [`MAX_REMEMBERED`]
-//! answers are kept; a proposer gives up long before so many others have passed.
+//! A member that got no answer sends the same bytes again, and then gets the first answer. Only the last
+//! [`MAX_REMEMBERED`] answers are kept. A proposer gives up long before that many other commands have been
+//! applied.
 
 use inquisitor_journal::Applied;
 
@@ -16,7 +17,7 @@ pub(super) const MAX_REMEMBERED: u64 = 65_536;
 
 /// The answer that the request got, if it was applied before.
 pub(super) fn answered(rows: &RowWriter, request: &RequestId) -> Result<Option<Applied>> {
-    // JSON, as refusals have no form in postcard.
+    // The answer is stored as JSON, because postcard cannot encode refusals.
     let answer = rows.get(Table::Requests, request)?;
     answer.map(|answer| decode_json("an answer", &answer)).transpose()
 }

@@ -4,17 +4,17 @@ use bytes::Bytes;
 use inquisitor_ledger::Frontier;
 use inquisitor_values::InquiryId;
 
-/// What applying carries from one command to the next.
+/// The state that is carried from one applied command to the next.
 #[derive(Debug, Clone)]
 pub(crate) struct Progress {
-    /// The ledger's edge, at which entries are appended.
+    /// The frontier of the ledger's Merkle tree, at which entries are appended.
     pub(crate) ledger: Frontier,
     /// Sequence number of the next inquiry.
     pub(crate) next_sequence: u64,
 
     /// Term of the log entry.
     pub(crate) term: u64,
-    /// Format of the log entry. An old entry must have the effect that it had when it was new.
+    /// The format of the log entry. An old entry must have the same effect as when it was first applied.
     pub(crate) format: u16,
     /// Entries that were gathered since this was last emptied, for subscribers.
     pub(crate) gathered: Vec<Gathered>,

@@ -1,12 +1,13 @@
-//! Rows that were pushed to an inquiry, until its instruments have read them.
+//! Stores the rows that were pushed to an inquiry until its instruments have read them.
 //!
-//! Rows are numbered in the order of their commits. The lease of a round says up to which row its step reads, so every
-//! attempt sees all rows that were acknowledged before it began. Once the round brings readings, the step has read these
-//! rows. Rows that all steps have read are removed.
+//! Rows are numbered in commit order. The lease of a round fixes the last row that its step reads, so every
+//! attempt sees all rows that were acknowledged before it began. The rows count as read once the round
+//! produces readings. Rows that all steps have read are removed.
 //!
-//! A round may fail because its rows are too many. So after a failed round the next one reads only the first half of them.
-//! Each part that works is followed by one that is half as large again, until the step has caught up. If a part is a single
-//! push and the instrument rejects it, the step gives it up. Otherwise that push would hide every violation in later rows.
+//! A round may fail because it has too many rows. So after a failed round, the next round reads only the
+//! first half of them. After each successful part, the next part is 50 % larger, until the step has caught
+//! up. If a part is a single push and the instrument rejects it, the step skips that push. Otherwise the push
+//! would hide every violation in later rows.
 
 use std::collections::BTreeMap;
 
@@ -52,7 +53,8 @@ pub(super) fn push(rows: &mut RowWriter, inquiry: &InquiryId, pushed: &[u8], for
     done()
 }
 
-/// Called when a round of a step is leased: it reads all rows that are there by now, or the next part of its backlog.
+/// Fixes the rows that a round reads, when the round is leased. These are all rows pushed so far, or the next
+/// part of the step's backlog.
 pub(super) fn leased(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
     let next = reading.next;
@@ -67,7 +69,8 @@ pub(super) fn leased(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Re
     put_reading(rows, inquiry, &reading)
 }
 
-/// Called when a round of a step has failed or was skipped. `is_rejected`: another attempt would end in the same way.
+/// Updates the step's backlog after a round has failed or was skipped. `is_rejected` means that another
+/// attempt would fail in the same way.
 pub(super) fn not_read(
     rows: &mut RowWriter,
     inquiry: &InquiryId,

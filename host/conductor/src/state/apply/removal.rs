@@ -1,5 +1,5 @@
-//! Removes the data of ended inquiries. Their ledger entries stay, so that every proof still verifies, and a small row says
-//! whose inquiry it was.
+//! Removes the data of ended inquiries. Their ledger entries stay, so that every proof still verifies. A
+//! small row records which tenant each inquiry belonged to.
 
 use inquisitor_journal::Refusal;
 use inquisitor_values::{InquiryId, Timestamp};

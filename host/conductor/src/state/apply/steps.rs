@@ -25,7 +25,7 @@ pub(super) struct Lease {
     pub(super) attempt: u32,
     /// Term of the log entry.
     pub(super) term: u64,
-    /// Nanoseconds since the Unix epoch.
+    /// When it happened.
     pub(super) at: Timestamp,
 }
 
@@ -80,8 +80,8 @@ pub(super) fn lease(
     Ok(Applied::Leased(Token { term: asked.term, attempt: asked.attempt }).into())
 }
 
-/// Leases the attempt of a record whose token is from the `current` term. If no lease results, [`record`] refuses the record or
-/// finds that it has it already.
+/// Leases the attempt of a record whose token is from the `current` term. If the lease is not granted,
+/// [`record`] then refuses the record or finds that it is already stored.
 pub(super) fn renew(
     rows: &mut RowWriter,
     record: &Change,
@@ -126,11 +126,12 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
     if round > leased.round {
         return refused(Refusal::RoundOutOfOrder { asked: round, last: leased.round });
     }
-    // An earlier round has its final record, or the last one would not have begun.
+    // An earlier round must already have its final record, because otherwise the latest round would not have
+    // begun.
     if round < leased.round || leased.final_attempt.is_some() {
         return refused(Refusal::StepDone);
     }
-    // A token is good for one record: an attempt that was recorded is over.
+    // A token is valid for only one record, because a recorded attempt is over.
     if (leased.term, leased.attempt) != (record.term, attempt) || there.is_some() {
         return refused(Refusal::LeaseLost);
     }
@@ -149,7 +150,7 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
     leased.kept += 1;
     let note = prune(rows, inquiry, step, &mut leased, row.rounds.as_ref())?;
     rows.put_row(Table::Steps, &step_key, &leased)?;
-    // Only the first round counts: later ones begin once it is recorded.
+    // Count the step as recorded only for its first round. Later rounds begin after that one is recorded.
     if round == 0 {
         row.recorded += 1;
         put_inquiry(rows, inquiry, &row)?;
@@ -188,7 +189,7 @@ fn prune(
     Ok(Note::Pruned(round))
 }
 
-/// Who holds the last lease of a step.
+/// Returns the executor that holds the last lease of a step.
 pub(super) fn executor(rows: &impl ReadRows, inquiry: &InquiryId, step: u32) -> Result<String> {
     let row: Option<StepRow> = rows.row(Table::Steps, &step_key(inquiry, step))?;
     Ok(row.map(|row| row.executor).unwrap_or_default())

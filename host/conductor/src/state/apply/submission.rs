@@ -42,7 +42,7 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
         return Err(ConductorError::damaged("a command in the log", "it is no submission"));
     };
     if let Some(there) = inquiry_row(rows, id)? {
-        // A repeated submission may have a later time, which does not count.
+        // Compare only the content hash, because a repeated submission may have a later time.
         return if there.content == facts.content { already_done() } else { refused(Refusal::IdTaken) };
     }
     let Some(mut tenant) = tenant_use(rows, &facts.tenant)? else {
@@ -59,12 +59,13 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     }
     let manifest_prefix = text_key(&[&facts.tenant, &facts.manifest_id]);
     let manifest_end = prefix_end(&manifest_prefix);
-    // The newest is enough: it was checked against the one before it.
+    // Checking the newest running inquiry is enough, because it was itself checked against the one before it.
     if let Some((_, running)) =
         rows.range(Table::ManifestUse, &manifest_prefix, &manifest_end, 1, true)?.pop()
     {
         let running: MadeRow = decode("a manifest that is in use", &running)?;
-        // The same manifest may run several times at once, another one with the same id may not.
+        // The same manifest may run several times at once. A different manifest with the same id may not,
+        // unless it takes over.
         if running.manifest_digest != facts.manifest_digest && predecessor != Some(&running.inquiry) {
             let id = facts.manifest_id.clone();
             return refused(Refusal::ManifestIdInUse { id, inquiry: running.inquiry });
@@ -174,7 +175,8 @@ fn made_before(rows: &impl ReadRows, facts: &PlanFacts) -> Result<Option<Effect>
     refused(Refusal::IdempotencyKeyReused { inquiry: made.inquiry }).map(Some)
 }
 
-/// Releases the manifest id, the plugins and the tenant's place that an inquiry holds until it ends.
+/// Releases the resources that an inquiry holds until it ends: the manifest id, the plugins, and its slot in
+/// the tenant's limit.
 pub(super) fn release(rows: &mut RowWriter, row: &InquiryRow) -> Result<()> {
     let sequence = row.sequence.to_be_bytes();
     let unfinished: UnfinishedRow = rows

@@ -1,4 +1,4 @@
-//! A cluster that is backed up from a member that lacks blobs, and restored as another one.
+//! Tests that back up a cluster, also from a member that lacks blobs, and restore it as a new cluster.
 
 use std::time::Duration;
 
@@ -80,7 +80,8 @@ async fn a_restored_member_and_those_of_the_old_cluster_refuse_each_other() {
     let disk = tempfile::tempdir().unwrap();
     let restored = restore(bytes.as_slice(), &disk.path().join("data"), None).unwrap();
     cluster.give_disk("a", disk);
-    // In the place of the old one, with the same list and secret, while the others run.
+    // Start the restored member in place of the old one, with the same list and secret, while the others
+    // still run.
     cluster.start("a").await;
     until("it leads its own cluster", async || cluster.status("a").await.role == "leader").await;
     cluster.submit("a", "new").await;

@@ -31,7 +31,7 @@ async fn a_manifest_that_goes_with_its_submission_can_be_read_on_every_member_an
         assert_eq!(cluster.member(name).blob(&Digest::from_hex(&digest)).await.unwrap(), text.as_bytes());
         assert_eq!(cluster.member(name).sizes().await.unwrap().blobs, 0);
     }
-    // Also after a start, from the file.
+    // The text can also be read from the state file after a restart.
     cluster.shutdown(&follower).await;
     cluster.start(&follower).await;
     assert_eq!(cluster.member(&follower).blob(&Digest::from_hex(&digest)).await.unwrap(), text.as_bytes());

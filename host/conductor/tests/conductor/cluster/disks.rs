@@ -1,4 +1,4 @@
-//! Disks that are lost, foreign, or in two places.
+//! Tests of disks that are lost, belong to another member, or share a member's name.
 
 use super::harness::*;
 
@@ -30,7 +30,7 @@ async fn a_lost_disk_is_replaced_by_a_new_one_under_an_id_of_its_own() {
         assert!(summary.blobs >= 1);
     }
     assert_eq!(cluster.status("b").await.members.len(), 3);
-    // The member that came back counts for a majority, so another may go.
+    // The replaced member counts towards a majority, so another member may fail.
     cluster.kill("b");
     cluster.submit("c", "without b").await;
 }
@@ -42,7 +42,7 @@ async fn a_new_disk_is_refused_while_a_member_of_its_name_answers() {
     let disk = cluster.take_disk(&follower);
     let first = cluster.members.remove(&follower).unwrap();
     cluster.start(&follower).await;
-    // Both live; others reach the first one.
+    // Both members with this name are running, and the others reach the first one.
     cluster.net.listens(&follower, first.peer_address().unwrap());
     let second = cluster.member(&follower);
     until("it is told", async || {
@@ -96,7 +96,7 @@ async fn a_directory_of_a_cluster_does_not_open_without_its_list() {
         error.contains("belongs to a member of a cluster of") && error.contains("a") && error.contains("c"),
         "{error}"
     );
-    // Nor under another member's name.
+    // The disk cannot be used under another member's name either.
     let disk = cluster.take_disk("a");
     cluster.kill("b");
     cluster.lose_disk("b");

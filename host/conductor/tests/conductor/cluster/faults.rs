@@ -1,5 +1,5 @@
-//! Crashes and cuts: nothing acknowledged is lost, nothing is done twice, and a member that was away does not disturb the
-//! others.
+//! Tests of crashes and network partitions: nothing acknowledged is lost, nothing is done twice, and a member
+//! that was away does not disturb the others.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -154,7 +154,8 @@ async fn a_member_that_comes_back_does_not_disturb_the_leader() {
     let term = cluster.status(&leader).await.term;
     cluster.net.isolate(&away, &THREE, true);
     until("it notices", async || !cluster.status(&away).await.has_leader).await;
-    // Long enough to stand for election several times, if the others would vote for it.
+    // This takes long enough for the isolated member to stand for election several times, if the others would
+    // vote for it.
     for number in 0..40 {
         cluster.submit(&leader, &format!("q{number}")).await;
     }
@@ -202,11 +203,11 @@ async fn a_leader_that_was_replaced_amid_a_command_can_lead_again() {
         .await;
     });
     assert!(matches!(lost, Err(JournalError::Unavailable(_))), "{lost:?}");
-    // A snapshot replaces what it had appended, so nobody ever says what became of that.
+    // A snapshot replaces the entries that the old leader had appended, so it never gets an answer for them.
     cluster.net.isolate(&old, &THREE, false);
     cluster.formed().await;
     cluster.agree().await;
-    // Its connections may not all be back.
+    // Retry, because the old leader's connections may not all be restored yet.
     until("it leads again", async || cluster.member(&other).transfer_leader(Some(&old)).await.is_ok()).await;
     cluster.submit(&old, "again").await;
 }
@@ -219,7 +220,7 @@ async fn a_command_larger_than_a_heartbeat_carries_is_replicated() {
     let manifest = member.put_blob(b"manifest".to_vec()).await.unwrap();
     let mut large = plan("large", 1);
     large.tags = (0..64).map(|number| format!("{number}").repeat(64 << 10)).collect();
-    // What the ledger says of it is small; the plan has some megabytes.
+    // The plan has several megabytes, but its ledger entry is small.
     accepted(member, submit("large", &manifest, large)).await;
     cluster.agree().await;
 }
@@ -237,7 +238,8 @@ async fn members_that_were_all_killed_elect_anew_and_have_what_was_acknowledged(
         cluster.start(name).await;
     }
     cluster.formed().await;
-    // Others may have entries of the old term that its leader has lost, so it must not go on in that term.
+    // Followers may have entries of the old term that its leader has lost, so the cluster must move to a new
+    // term.
     let leader = cluster.leader().await;
     assert!(cluster.status(&leader).await.term > term);
     cluster.submit(&leader, "after").await;
@@ -264,7 +266,8 @@ async fn the_log_waits_for_a_member_that_is_away_and_a_new_disk_gets_a_state_of_
     cluster.kill(&away);
     let term = cluster.status(&leader).await.term;
     let without = write(&cluster, 0..56).await;
-    // Only a leader knows who is behind, and a busy machine may elect another.
+    // Only a leader knows which members lag, so check only if the term is unchanged. A busy machine may cause
+    // a new election.
     assert!(without.term != term || without.purged_index < Some(10), "{without:?}");
 
     cluster.start(&away).await;

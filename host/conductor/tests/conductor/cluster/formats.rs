@@ -18,7 +18,7 @@ fn marker(dir: &Path) -> u16 {
     text.trim_end().rsplit(' ').next().unwrap().parse().unwrap()
 }
 
-/// The formats of a backup and of the snapshot in it, and the backup.
+/// Makes a backup. Returns its format version, the format version of the snapshot in it, and its bytes.
 async fn backup(member: &Conductor) -> ((u32, u8), Vec<u8>) {
     let (mut backup, mut bytes) = (member.backup(Timestamp::from_nanos(1)).await.unwrap(), Vec::new());
     while let Some(piece) = backup.next().await.unwrap() {

@@ -19,7 +19,8 @@ use crate::support::*;
 const SECRET: &[u8] = b"a secret of the tests, drawn by nobody";
 pub(crate) const THREE: [&str; 3] = ["a", "b", "c"];
 
-/// Twice the default. A follower must store entries within one heartbeat, which takes longer on a busy machine.
+/// Twice the default. A follower must store entries within one heartbeat, and storing takes longer on a busy
+/// machine.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Waits for something that must happen, for as long as it may take on a busy machine.
@@ -39,8 +40,9 @@ pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut holds: impl 
     .await;
 }
 
-/// Commits a command as a client of a cluster must. `Unavailable` leaves the outcome open, and any election may cause it. So the
-/// client sends the command again, and may learn that it was done the first time.
+/// Commits a command with retries, as a client of a cluster must. Any election may cause `Unavailable`, which
+/// leaves the outcome unknown. So the client sends the command again, and may learn that the first attempt
+/// succeeded.
 pub(crate) async fn accepted(member: &Conductor, command: Command) {
     until("a command is committed", async || match member.propose(command.clone()).await {
         Ok(Applied::Done | Applied::AlreadyDone) => true,
@@ -227,7 +229,8 @@ impl Cluster {
         self.members.keys().filter(|other| *other != name).cloned().collect()
     }
 
-    /// Waits until all running members have applied the same, and checks that their ledgers are equal.
+    /// Waits until all running members have applied the same log entries, and checks that their ledgers are
+    /// equal.
     pub(crate) async fn agree(&self) {
         until("all have applied the same", || async {
             let mut seen = Vec::new();

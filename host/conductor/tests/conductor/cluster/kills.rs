@@ -1,8 +1,10 @@
-//! A member that is killed at any step of its work on the disk comes back with the state of the others: while it installs or
-//! makes a snapshot, while its log is purged, and while it starts after an earlier kill.
+//! Tests that a member recovers the cluster's state after being killed at any step of its disk work. It is
+//! killed while it installs or makes a snapshot, while its log is purged, and while it starts after an
+//! earlier kill.
 //!
-//! The member is a process that is killed after some time. `strace` delays each system call that changes the disk for good.
-//! So these steps take most of the time, and each is as likely to be the last one. The product needs no code for this.
+//! The member is a process that is killed after a chosen time. `strace` delays each system call that changes
+//! the disk durably. So these calls take most of the time, and each is equally likely to be the last one. The
+//! product needs no test hooks for this.
 
 use std::collections::HashMap;
 use std::io::{BufRead as _, BufReader, Error};
@@ -24,7 +26,7 @@ const MEMBER: &str = "INQUISITOR_TEST_MEMBER";
 const KILLS: &str = "INQUISITOR_KILLS";
 const NAME: &str = "c";
 
-/// System calls after which something is on the disk for good, or gone from it.
+/// The system calls that durably write something to the disk, or remove something from it.
 const STEPS: &str = "fdatasync,fsync,rename,renameat,renameat2,unlink,unlinkat,ftruncate,fallocate";
 /// How long each of them is delayed.
 const STEP: Duration = Duration::from_millis(5);
@@ -66,7 +68,8 @@ async fn member() {
     }
 }
 
-/// Entries of the log after which there is a snapshot. More come while the member is away, so that it gets one.
+/// The number of log entries between snapshots. More than this are appended while the member is away, so that
+/// it needs a snapshot.
 const SNAPSHOT_EVERY: u64 = 10;
 
 fn state(status: &RaftStatus) -> String {
@@ -104,7 +107,7 @@ impl Process {
             for line in out.lines().map_while(Result::ok) {
                 let _ = said.send(line);
             }
-            // The channel closes once the process has ended, so that its files are free.
+            // The channel closes only after the process has ended, so its files are free by then.
             let _ = child.wait();
         });
         let mut process = Self { lines, id: None };
@@ -173,7 +176,7 @@ async fn a_member_that_is_killed_at_any_step_comes_back() {
     for number in 0..kills {
         process.kill().await;
         let had = cluster.status("a").await.applied_index;
-        // A snapshot is only begun when another entry comes.
+        // Keep submitting, because a snapshot is started only when another entry arrives.
         soon("what it lacks is purged", async {
             for inquiry in 0.. {
                 let others = ["a", "b"].map(|name| cluster.status(name));

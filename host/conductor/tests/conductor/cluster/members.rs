@@ -46,7 +46,7 @@ async fn among_five_leadership_is_handed_over_as_well_even_while_clients_read() 
         () = reads => unreachable!(),
     }
     assert_eq!(cluster.leader().await, new);
-    // Two of five may go.
+    // The cluster survives the loss of two of its five members.
     for name in cluster.others(&new).into_iter().take(2) {
         cluster.kill(&name);
     }

@@ -10,7 +10,8 @@ use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-/// Whether a way is open, and how often its connections were broken off.
+/// The state of the route from one member to another: whether it is open, and how often its connections were
+/// broken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Way {
     is_open: bool,
@@ -21,7 +22,8 @@ struct Way {
 struct State {
     /// Where members really listen.
     members: HashMap<String, SocketAddr>,
-    /// Proxies and their ways, by the member that uses them and the member behind them.
+    /// The address and route state of each proxy, keyed by the member that connects and the member that it
+    /// leads to.
     proxies: HashMap<(String, String), (SocketAddr, watch::Sender<Way>)>,
 }
 
@@ -93,7 +95,7 @@ impl Net {
     }
 }
 
-/// Carries bytes until either side or the way closes.
+/// Copies bytes in both directions until either side closes or the route's state changes.
 async fn carry(mut from: TcpStream, member: SocketAddr, mut way: watch::Receiver<Way>) {
     let begun = *way.borrow_and_update();
     let Ok(mut to) = TcpStream::connect(member).await else { return };

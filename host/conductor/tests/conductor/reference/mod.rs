@@ -1,4 +1,5 @@
-//! The journal as the trait's documentation describes it, in memory and without a thought for speed.
+//! A reference model of the journal. It follows the trait's documentation, keeps everything in memory, and
+//! ignores performance.
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used)]
 
 use std::collections::{BTreeMap, BTreeSet};

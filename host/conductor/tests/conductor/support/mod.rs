@@ -93,8 +93,8 @@ pub fn submit_as(tenant: &str, inquiry: &str, manifest: &str, plan: Plan, key: O
     }
 }
 
-/// A plan whose first step observes a component at an interval and keeps this many rounds; the second step is of the
-/// analysis.
+/// Returns a plan whose first step observes a component at an interval and keeps `history` rounds. The second
+/// step is an analysis step.
 pub fn continuous(history: u32, component: &str) -> Plan {
     let mut plan = plan("watch", 2);
     plan.execution.history = history;

@@ -77,7 +77,7 @@ pub enum Refusal {
         /// Intervals that must share a point.
         needed: usize,
     },
-    /// The arithmetic left the range of numbers.
+    /// The result is not a finite number.
     OutOfRange,
 }
 

@@ -27,7 +27,7 @@ pub(crate) fn write_table(page: &str, name: &str, table: &str) {
     }
 }
 
-/// Writes the table like [`write_table`], then fails if the page has another one.
+/// Writes the table like [`write_table`], then fails if the page's table differs.
 pub(crate) fn assert_table(page: &str, name: &str, table: &str) {
     write_table(page, name, table);
     let Table { text, range, .. } = find(page, name);

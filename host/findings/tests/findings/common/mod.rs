@@ -87,7 +87,7 @@ pub fn over_a_file(ids: &[&str]) -> Plan {
     plan
 }
 
-/// What an instrument gave at the time of its last reading.
+/// An observation of an instrument, dated at the time of its last reading.
 pub fn observed(instrument: &str, observation: Observation) -> Observed {
     let times = observation.series.iter().flat_map(|series| series.times.iter().copied());
     Observed {

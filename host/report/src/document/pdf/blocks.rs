@@ -15,12 +15,12 @@ pub(super) const SMALL: Style = Style::new(8.0, Ink::Muted);
 const GUTTER: f64 = 10.0;
 const FIGURES_IN_ROW: usize = 4;
 
-/// A block as strips of the page's width. A page may end between two strips.
+/// A block, cut into horizontal strips as wide as the page. A page break may fall between two strips.
 #[derive(Default)]
 pub(super) struct Strips {
     /// Space above the block.
     pub(super) margin: f64,
-    /// Stands above the first strip on every page.
+    /// The header, which is repeated above the block's first strip on every page.
     pub(super) header: Vec<Drawing>,
     pub(super) strips: Vec<Drawing>,
 }
@@ -142,13 +142,14 @@ fn cell_style(cell: &Cell) -> Style {
     if cell.tone.is_some() { CELL.bold().with_ink(ink(cell.tone, Ink::Text)) } else { CELL }
 }
 
-/// Widths that fill the page. If the cells do not fit on one line each, the widest columns give way first, and words stay whole
-/// as long as they can.
+/// Returns column widths that fill the page. If the cells do not fit on one line each, the widest columns
+/// shrink first. Words are broken only as a last resort.
 fn column_widths(table: &Table) -> Vec<f64> {
     let room = WIDTH - GUTTER * (table.header.len() - 1) as f64;
     let longest_word =
         |style: Style, text: &str| words(text).iter().map(|word| style.width(word)).fold(0.0, f64::max);
-    // For each column: its longest word, its longest cell, and that or its name.
+    // Three widths for each column: its longest word, its longest cell, and the larger of its longest cell
+    // and its name.
     let needs = table.header.iter().enumerate().map(|(column, (name, _))| {
         let own = longest_word(SMALL.bold(), name);
         let cells = table.rows.iter().map(|row| (cell_style(&row[column]), row[column].text.as_str()));

@@ -1,4 +1,4 @@
-//! Sets text in columns. Paragraphs, lists, table rows and boxes are all made of these.
+//! Lays out text in columns. Paragraphs, lists, table rows and boxes are all made of columns.
 
 use crate::drawing::{Anchor, Drawing, Style};
 use crate::text::printable;
@@ -7,7 +7,8 @@ use crate::text::printable;
 pub(super) const WIDTH: f64 = 495.0;
 /// Distance of two lines, in units of the font's size.
 const LEADING: f64 = 1.38;
-/// Lines that stay together. Longer text is cut into parts, which may go on different pages.
+/// The maximum number of lines that stay together. Longer text is cut into parts, which may go on different
+/// pages.
 const MAX_LINES: usize = 16;
 
 /// Wrapped text between two horizontal positions.
@@ -59,7 +60,8 @@ pub(super) fn set(columns: &[Column], padding: f64, background: impl Fn(&mut Dra
     (0..longest).step_by(MAX_LINES).map(part).collect()
 }
 
-/// The parts of a text between which a line may break. A number keeps a short word after it, such as its unit.
+/// Splits a text into the parts between which a line may break. A number stays together with a short word
+/// after it, such as its unit.
 pub(super) fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for word in printable(text).split(' ').filter(|word| !word.is_empty()) {

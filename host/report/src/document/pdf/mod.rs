@@ -24,7 +24,7 @@ use crate::times::Times;
 /// What a viewer shows about the file.
 pub(crate) struct Properties<'a> {
     pub(crate) author: Option<&'a str>,
-    /// Nanoseconds since the Unix epoch.
+    /// When the document was created.
     pub(crate) created: Timestamp,
     /// In the order of their names.
     pub(crate) attachments: &'a [Attachment],

@@ -30,7 +30,8 @@ impl<'a> Pages<'a> {
         let mut pages = Self { pages: Vec::new(), bookmarks: Vec::new(), top: TOP };
         pages.begin_page();
         pages.add(&blocks::title(document), None);
-        // A heading stays with what it announces, and signatures stay with what they confirm.
+        // A heading stays on the same page as the block after it, and signatures stay with the block before
+        // them.
         let together =
             |a: &Block, b: &Block| matches!(a, Block::Heading(..)) || matches!(b, Block::Signatures(_));
         for group in document.blocks.chunk_by(together) {

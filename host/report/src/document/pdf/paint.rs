@@ -80,7 +80,8 @@ impl Painter {
             let new = || Subset { font, numbers: GlyphRemapper::new(), letters: BTreeMap::new() };
             let subset = self.fonts.entry(&font.name).or_insert_with(new);
             content.set_font(Name(font.name.as_bytes()), rounded(style.size));
-            // A viewer moves on by the width of each glyph, so only the others need a place of their own.
+            // A viewer advances by each glyph's own width, so only glyphs with a different advance or offset
+            // need an explicit position.
             for part in glyphs.chunk_by(|a, b| a.offset == b.offset && a.advance == font.advance(a.id)) {
                 let (x, y) = (along + style.size * part[0].offset.0, style.size * part[0].offset.1);
                 let mut encoded = Vec::with_capacity(2 * part.len());
@@ -172,7 +173,8 @@ impl Subset {
         Ok(font)
     }
 
-    /// Six capitals that tell this subset from others, for programs that merge PDF files.
+    /// Returns six capital letters that distinguish this subset from others, for programs that merge PDF
+    /// files.
     fn tag(&self) -> String {
         let digest = inquisitor_manifest::digest(self.letters.values().collect::<String>().as_bytes());
         digest.bytes().take(6).map(|digit| char::from(b'A' + digit % 26)).collect()
@@ -180,7 +182,8 @@ impl Subset {
 }
 
 fn path<'c>(content: &'c mut Content, parts: &[Vec<Point>]) -> &'c mut Content {
-    // A tenth of a point is finer than a printer's dot, and the lines of charts are much of a file.
+    // Round to a tenth of a point, which is finer than a printer's dot. The lines of charts make up much of a
+    // file's size.
     let rounded = |value: f64| rounded((10.0 * value).round() / 10.0);
     for part in parts {
         let Some((x, y)) = part.first() else { continue };
@@ -202,7 +205,8 @@ fn rgb(ink: Ink) -> [f32; 3] {
     [red, green, blue].map(|part| rounded(f64::from(part) / 255.0))
 }
 
-/// More digits would only make the file larger. A PDF has no way to write a number that is not finite.
+/// Rounds a number to three decimal places, because more digits would only make the file larger. A number
+/// that is not finite becomes 0, because a PDF cannot represent it.
 pub(super) fn rounded(value: f64) -> f32 {
     if value.is_finite() { ((1000.0 * value.clamp(-1e5, 1e5)).round() / 1000.0) as f32 } else { 0.0 }
 }

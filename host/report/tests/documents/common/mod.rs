@@ -1,4 +1,4 @@
-//! Inquiries that the tests of this crate render. The engine itself draws their findings.
+//! The inquiries that the tests of this crate render. Their findings are computed by the real engine.
 #![allow(dead_code, clippy::unwrap_used, clippy::cast_precision_loss)]
 
 use std::collections::BTreeMap;
@@ -39,7 +39,8 @@ pub(crate) struct Case {
 }
 
 impl Case {
-    /// What the engine makes of the observations; steps without any have failed.
+    /// Computes the finding from the observations, as the engine does. Steps without an observation count as
+    /// failed.
     fn new(plan: Plan, observed: Vec<Observed>) -> Self {
         const MESSAGE: &str = "memory limit: 65536 bytes allowed, 131072 needed";
         let mut failures = Vec::new();
@@ -73,7 +74,7 @@ impl Case {
         Self { plan, finding, steps, observed }
     }
 
-    /// The readings as charts are drawn from them.
+    /// Returns the readings in the form that charts are drawn from.
     pub(crate) fn numbers(&self) -> Numbers<'_> {
         static NEVER: AtomicBool = AtomicBool::new(false);
         Numbers::new(&self.plan, &self.observed, &NEVER)
@@ -171,7 +172,7 @@ pub(crate) fn reading(quantity: &str, value: Value, unit: &str, uncertainty: Opt
     }
 }
 
-/// What an instrument gave at the time of its last reading.
+/// Returns an instrument's observation, timed at its last reading.
 fn observed(instrument: &str, readings: Vec<Reading>, series: Vec<Series>) -> Observed {
     let times = series.iter().flat_map(|series| series.times.iter().copied());
     Observed {
@@ -182,7 +183,7 @@ fn observed(instrument: &str, readings: Vec<Reading>, series: Vec<Series>) -> Ob
     }
 }
 
-/// An echo answered; there is nothing to estimate.
+/// A case with one text reading from an echo, so there is nothing to estimate.
 pub(crate) fn hello_world() -> Case {
     let message = reading("message", Value::Text("Hello, World!".into()), "1", None);
     Case::new(
@@ -284,7 +285,7 @@ fn shipment_with(change: impl Fn(usize, &mut Vec<Timestamp>, &mut Vec<f64>), pla
     Case::new(plan, observed.collect())
 }
 
-/// A shipment that stayed cold. One logger had a broken moment.
+/// A shipment that stayed cold. One logger has a single faulty reading.
 pub(crate) fn good() -> Case {
     shipment_with(
         |logger, _, values| {
@@ -320,7 +321,7 @@ pub(crate) fn violated() -> Case {
     )
 }
 
-/// The same shipment; one logger was silent for half a day, and another has lost what it saw.
+/// The same shipment. One logger was silent for half a day, and another lost its readings.
 pub(crate) fn undecided() -> Case {
     let mut case = shipment_with(
         |logger, times, values| {
@@ -414,7 +415,7 @@ pub(crate) fn interrupted() -> Case {
     logger(&values, Zone::AsWritten, |plan| plan.requirements[0].from = Some(START - DAY))
 }
 
-/// The state was asked for, and no requirement made.
+/// A case with a belief about the state, and no requirement.
 pub(crate) fn believed() -> Case {
     let mut plan = shipment_plan();
     plan.requirements.clear();
@@ -468,7 +469,7 @@ pub(crate) fn measured() -> Case {
     Case::new(plan, all)
 }
 
-/// A room that is watched: one of two loggers has said nothing for hours.
+/// A monitored room in which one of two loggers has been silent for hours.
 pub(crate) fn silent() -> Case {
     const INTERVAL: TimeSpan = TimeSpan::from_mins(30);
     let mut case = shipment_with(
@@ -489,13 +490,13 @@ pub(crate) fn silent() -> Case {
     case
 }
 
-/// What a plugin and a manifest would write to break out of a report.
+/// A text with which a plugin or a manifest might try to inject markup into a report.
 pub(crate) const HOSTILE: &str =
     "</title><script>alert('x')</script> | `a` **b** [c](javascript:d) \u{1b}[2J\u{202e}&amp;";
 
 /// A case in which every text is hostile.
 pub(crate) fn hostile(case: &Case) -> Case {
-    // Every text of the finding and of the plan, whatever its field, through JSON.
+    // Go through JSON to replace every text of the finding and of the plan, in any field.
     let finding: Finding =
         serde_json::from_value(poisoned(serde_json::to_value(&case.finding).unwrap())).unwrap();
     let mut plan = case.plan.clone();

@@ -1,4 +1,5 @@
-//! What the tests of the sandbox share: a runtime that compiles in a child of the test program, the guests, requests.
+//! Shared helpers of the sandbox tests: the guests, requests, and a runtime that compiles in a child process
+//! of the test program.
 
 #![allow(dead_code, missing_docs, clippy::unwrap_used)] // Each test program uses a part of it.
 
@@ -19,7 +20,8 @@ use inquisitor_values::{Failure, InquiryId, Timestamp};
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
-/// The compiling child, when the test program is started as one.
+/// The entry point of the compiler process. It does nothing unless the test program was started as that
+/// process.
 #[test]
 fn compile_child() {
     compile_child_if_requested();
@@ -36,8 +38,9 @@ pub(crate) fn config(folder: &std::path::Path) -> RuntimeConfig {
     config
 }
 
-/// One runtime for all tests of a program: what it says of one guest must not depend on another. Its compiled code outlasts the
-/// process, so tests that each have a process of their own compile a guest only once.
+/// Returns the runtime that all tests of a program share, because its results for one guest must not depend
+/// on other guests. Its compiled code outlasts the process, so a guest is compiled only once even if each
+/// test has its own process.
 pub(crate) fn runtime() -> Runtime {
     static SHARED: LazyLock<Runtime> = LazyLock::new(|| {
         Runtime::new(config(&PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("sandbox-cache"))).unwrap()
@@ -54,8 +57,9 @@ pub(crate) fn guest(name: &str) -> Vec<u8> {
         .unwrap_or_else(|error| panic!("run `cargo xtask plugins` first: {}: {error}", path.display()))
 }
 
-/// The component with one more core module, which is instantiated with it. For guests that can only be written as
-/// WebAssembly text. (A component is a sequence of sections; two more at its end are a module and an instance of it.)
+/// Returns the component with an additional core module, which is instantiated with it. This is for guests
+/// that can only be written as WebAssembly text. A component is a sequence of sections, so this appends two:
+/// the module and an instance of it.
 pub(crate) fn with_core_module(component: &[u8], module: &str) -> Vec<u8> {
     fn number(bytes: &mut Vec<u8>, mut value: usize) {
         loop {
@@ -105,7 +109,7 @@ pub(crate) fn parameters(value: serde_json::Value) -> Parameters {
     }
 }
 
-/// Nothing granted, the default limits, and more time than a busy machine needs.
+/// Returns a request with no grants, the default limits, and more time than a busy machine needs.
 pub(crate) fn request() -> SessionRequest {
     SessionRequest {
         parameters: Parameters::new(),
@@ -128,7 +132,7 @@ pub(crate) fn request() -> SessionRequest {
     }
 }
 
-/// A step of the hostile guest, and after it one of the plain guest, which must still work.
+/// Runs a step of the hostile guest, and then checks that a step of the plain guest still works.
 pub(crate) async fn misbehave(request: SessionRequest, step: serde_json::Value) -> Report {
     let report = hostile().await.run(request, &parameters(step)).await;
     assert_well().await;
@@ -202,7 +206,7 @@ impl Rows for NumberRows {
     }
 }
 
-/// Keeps what a session says while it runs.
+/// Collects the log lines and progress reports of a session.
 #[derive(Default)]
 pub(crate) struct Recorder {
     pub(crate) lines: Mutex<Vec<String>>,

@@ -42,7 +42,7 @@ use super::extract::Query;
 use super::problems::OfSomething;
 use crate::problem::{HttpError, Result};
 
-/// Ledger entries of an inquiry that are read at once.
+/// The number of an inquiry's ledger entries that are read in one batch.
 const SLICE: usize = 200;
 /// An event has at most this many values.
 const MAX_VALUES: usize = 20;
@@ -145,7 +145,7 @@ fn names(plan: &Plan) -> Arc<Names> {
 struct Follower {
     app: Arc<App>,
     principal: Principal,
-    /// Tells when keys may have been revoked.
+    /// Signals that keys may have been revoked.
     registry: watch::Receiver<u64>,
     id: InquiryId,
     watcher: Watcher,
@@ -154,7 +154,7 @@ struct Follower {
     next: u64,
     /// Whether to wait for further entries.
     follow: bool,
-    /// Events to be sent; at most a slice of the ledger.
+    /// Events that wait to be sent: at most one batch of ledger entries.
     pending: VecDeque<SseEvent>,
     state: FollowerState,
 }
@@ -196,7 +196,8 @@ impl Follower {
         if !self.app.gate.still_holds(&self.principal) {
             return self.lose_key();
         }
-        // Read the summary before the entries. If it says that the inquiry has ended, they include the last one.
+        // Read the summary before the entries. If the summary shows that the inquiry has ended, its final
+        // entry is then already in the ledger.
         let summary = self.app.conductor.summary(&self.id).await;
         let entries = self.app.conductor.inquiry_entries(&self.id, self.next, SLICE).await;
         let (summary, entries) = match (summary, entries) {
@@ -218,7 +219,7 @@ impl Follower {
         }
         match (summary.status, is_whole) {
             (_, false) => {}
-            // It ended between the two reads: look again.
+            // The inquiry ended between the two reads, so read again.
             (InquiryStatus::Running, true) if has_ended => {}
             (InquiryStatus::Running, true) if !self.follow => self.state = FollowerState::Ending,
             (InquiryStatus::Running, true) => self.state = FollowerState::Following,
@@ -242,8 +243,9 @@ impl Follower {
             },
             () = lapse(expires) => self.lose_key(),
             entry = self.watcher.entries.recv() => match entry {
-                // The client has this entry, or claims to. Even after a `Last-Event-ID` beyond the ledger it must see the
-                // end.
+                // The client already has this entry, or claims to have it. Still check whether the entry ends
+                // the inquiry: the client must see the end even if its `Last-Event-ID` is beyond the end of
+                // the ledger.
                 Ok(entry) if entry.index < self.next => {
                     if parse(entry.index, &entry.bytes).is_some_and(|parsed| parsed.is_end()) {
                         self.state = FollowerState::Reading;
@@ -262,7 +264,7 @@ impl Follower {
                 let event = match live.map(|live| live.what) {
                     Ok(LiveEvent::Said(event)) => live_event(&event),
                     Ok(LiveEvent::Round(bytes)) => parse(0, &bytes).and_then(|parsed| self.event(parsed, None)),
-                    // Some live events are lost. The next one will come.
+                    // Some live events were lost. Continue with the next event.
                     Err(_) => None,
                 };
                 self.pending.extend(event);
@@ -280,7 +282,8 @@ impl Follower {
         is_end
     }
 
-    /// The event for an entry. `index` is `None` for a live one, which has no position in the ledger.
+    /// Builds the event for an entry. `index` is `None` for a live event, which has no position in the
+    /// ledger.
     fn event(&self, parsed: Entry, index: Option<u64>) -> Option<SseEvent> {
         let event = match index {
             Some(index) => SseEvent::default().id(index.to_string()),

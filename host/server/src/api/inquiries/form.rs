@@ -28,7 +28,7 @@ pub(super) struct SubmissionForm {
     file: Option<Vec<u8>>,
 }
 
-/// Split a form into its parts. A body that is no form is the manifest itself.
+/// Splits a form into its parts. If the body is not a form, the whole body is the manifest.
 pub(super) async fn read(headers: &HeaderMap, body: Bytes) -> Result<Draft> {
     let content_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let Some(content_type) = content_type.filter(|given| given.to_ascii_lowercase().starts_with(FORM)) else {

@@ -36,7 +36,8 @@ pub(super) async fn remove(
 ) -> Result<StatusCode> {
     let narrowed = query.tenant.is_some();
     let sees = scope(&app, &principal, query.tenant.as_deref())?;
-    // Search the records and not the loaded plugins, so that one that cannot be loaded can be removed too.
+    // Search the records rather than the loaded plugins, so that a plugin that fails to load can be removed
+    // too.
     let records: Vec<PluginRecord> = app
         .conductor
         .registry()
@@ -50,7 +51,8 @@ pub(super) async fn remove(
         [] => {
             let shown = shortened(&reference);
             app.gate.permit(&principal, Action::PluginRemove, &shown, principal.sees()).await.map(drop)?;
-            // It is no upload. If it ships with the host, say so instead of 404.
+            // The reference matches no uploaded plugin. If the plugin ships with the host, report that
+            // instead of a 404.
             let shipped = find(&app, &reference, sees.as_deref())?;
             return Err(HttpError::conflict(format!(
                 "{} {} comes with this host; remove its file and start the host again",
@@ -59,7 +61,7 @@ pub(super) async fn remove(
             )));
         }
         [one] => one,
-        // If a tenant is given, its own plugin comes before one that all tenants have.
+        // If a tenant is given, its own plugin takes precedence over a plugin that all tenants share.
         several => match several.iter().filter(own).collect::<Vec<_>>().as_slice() {
             [one] if narrowed || sees.is_some() => *one,
             _ => {
@@ -70,7 +72,7 @@ pub(super) async fn remove(
             }
         },
     };
-    // Removing a plugin that all tenants have takes a key above tenants.
+    // Removing a plugin that all tenants share requires a key above tenants.
     let permit =
         app.gate.permit(&principal, Action::PluginRemove, &record.digest, record.tenant.as_deref()).await?;
     uninstall(&app, permit, record).await?;

@@ -1,4 +1,4 @@
-//! Decodes a request and commits its rows, together with the markers of what could not be read.
+//! Decodes a request and commits its rows, together with markers for the data that could not be read.
 
 use axum::body::Body;
 use bytes::Bytes;
@@ -42,7 +42,7 @@ pub(super) enum Precision {
     S = 1_000_000_000,
 }
 
-/// The body of a request, and what the request says about it.
+/// The body of a request, with the format and the time precision that the request declares.
 #[derive(Clone)]
 pub(super) struct Sent {
     pub(super) body: Bytes,
@@ -72,7 +72,8 @@ pub(super) async fn body(
     Ok(body)
 }
 
-/// Gives the rows to a running inquiry. Whatever could be read is committed before a problem with the rest is returned.
+/// Passes the rows to a running inquiry. The readable rows are committed first, even if a problem with the
+/// other rows is then returned.
 pub(super) async fn keep(
     app: &App,
     principal: &Principal,

@@ -87,8 +87,8 @@ async fn write(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Middleware: turns problems of this endpoint into InfluxDB's format. It is outside the gate, so that refusals are turned
-/// too.
+/// Middleware that converts this endpoint's problems to InfluxDB's error format. It runs outside the gate, so
+/// that the gate's refusals are converted too.
 pub(crate) async fn errors(request: Request, next: Next) -> Response {
     let is_influx = request.extensions().get::<MatchedPath>().is_some_and(|path| path.as_str() == PATH);
     let mut response = next.run(request).await;

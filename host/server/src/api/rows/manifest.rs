@@ -1,4 +1,5 @@
-//! Gives rows to whichever inquiry of a manifest is running, so that a sender's address survives each edit.
+//! Passes rows to whichever inquiry of a manifest is running, so that the sender's URL stays valid when the
+//! manifest is edited.
 
 use inquisitor_api_types::rows::Pushed;
 use inquisitor_app::error::{AppError, shortened};
@@ -9,12 +10,13 @@ use inquisitor_journal::{AttemptStore as _, Outline};
 use super::commit::{Sent, is_conflict, keep};
 use crate::problem::{HttpError, Result};
 
-/// Recent inquiries that are searched for one of the manifest.
+/// The number of recent inquiries that are searched for an inquiry of the manifest.
 const LOOKED_AT: usize = 100;
-/// Seconds until the manifest may have a running inquiry again.
+/// The `Retry-After` value, in seconds, when the manifest has no running inquiry.
 const RETRY_AFTER: u64 = 10;
 
-/// `sent` is awaited only if the principal may push to the manifest and somebody takes the rows.
+/// Pushes rows to the running inquiry of a manifest. `sent` is awaited only if the principal may push to the
+/// manifest, and either an inquiry is running or a sensor that is being added awaits messages.
 pub(super) async fn push(
     app: &App,
     principal: &Principal,
@@ -31,7 +33,7 @@ pub(super) async fn push(
     let body = sent.body.clone();
     let pushed = give(app, principal, permit, (&tenant, manifest), async { Ok(sent) }).await;
     let shown = samples::keep_message(&app.conductor, &tenant, &channel, None, body).await;
-    // Gateways turn a webhook off if it fails.
+    // Do not fail just because no inquiry takes the rows yet: gateways disable a webhook that fails.
     if pushed
         .as_ref()
         .is_err_and(|error| is_conflict(error) || matches!(error, HttpError::App(AppError::NotFound(_))))
@@ -61,7 +63,8 @@ async fn give(
         if !kept.as_ref().is_err_and(is_conflict) {
             return kept;
         }
-        // A successor may have taken over in the meantime. A gateway does not send its rows again.
+        // A successor may have taken over in the meantime. Retry with the successor here, because a gateway
+        // does not resend its rows.
         app.conductor.linearize().await?;
         running = app.conductor.running_of(tenant, manifest)?.filter(|newest| *newest != inquiry);
         if running.is_none() && !app.conductor.outline(&inquiry).await?.is_some_and(is_ending) {
@@ -72,7 +75,8 @@ async fn give(
     Err(not_running(app, tenant, manifest).await?)
 }
 
-/// Clients drop rows after a 404 and send them again after a 503, so only an unknown manifest is a 404.
+/// Returns the problem for a manifest without a running inquiry. Clients drop their rows after a 404 but
+/// resend them after a 503, so only an unknown manifest gets a 404.
 async fn not_running(app: &App, tenant: &str, manifest: &str) -> Result<HttpError> {
     let recent = app.conductor.recent(tenant, LOOKED_AT).await?;
     let name = shortened(manifest);

@@ -1,6 +1,6 @@
-//! Rows that are pushed to inquiries whose substrate takes them.
+//! Routes that push rows to inquiries whose substrate accepts pushes.
 //!
-//! Three routes lead to [`commit::keep`]: one by the inquiry's id, one by the manifest's id, and InfluxDB's.
+//! Three routes lead to [`commit::keep`]: by inquiry id, by manifest id, and InfluxDB's write endpoint.
 
 mod commit;
 mod influx;

@@ -1,8 +1,13 @@
-//! Notices when a broker's queue may have overflowed although the host is connected. No protocol reports that.
+//! Detects when a broker's queue may have overflowed while the host is connected. No protocol reports such an
+//! overflow.
 //!
-//! A queue overflows only if it is full, and the broker later delivers everything that was in it. So nothing was dropped as long as
-//! fewer messages than the queue holds arrive between two moments at which it was empty. A ping finds such moments: a broker queues
-//! messages only while the most that it allows are unacknowledged, and all unacknowledged ones arrive between the ping and its answer.
+//! A queue overflows only when it is full, and the broker later delivers everything that was in it. So if
+//! fewer messages than the queue holds arrive between two moments at which the queue was empty, nothing was
+//! dropped.
+//!
+//! A ping finds such moments. A broker queues messages only while its limit of unacknowledged messages is
+//! reached, and all unacknowledged messages arrive between the ping and its answer. If fewer than that limit
+//! arrive, the queue was empty.
 
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_values::Timestamp;
@@ -30,10 +35,11 @@ impl Backlog {
         Self { max_queued, max_in_flight, most_in_flight: 0, in_flight: 0, count: 0, since: Timestamp::EPOCH }
     }
 
-    /// Counts a message that arrived at `now`. Returns a loss for the first one that the queue could not have held.
+    /// Counts a message that arrived at `now`. Returns a loss when the count first exceeds the queue's size.
     pub(super) fn message(&mut self, delivery: Delivery, now: Timestamp) -> Option<Loss> {
         self.in_flight += u64::from(delivery.is_durable);
-        // A subscription to a large tree begins with thousands of retained messages, and none of them is news.
+        // Do not count retained messages. A subscription to a large tree begins with thousands of them, and
+        // none of them is new.
         if delivery.is_retained {
             return None;
         }
@@ -52,7 +58,7 @@ impl Backlog {
         self.in_flight = 0;
     }
 
-    /// Takes the answer to a ping. Returns the loss so far while the queue may be overflowing.
+    /// Handles the answer to a ping. While the queue may be overflowing, returns the loss up to now.
     pub(super) fn answered(&mut self, now: Timestamp) -> Option<Loss> {
         let loss = (self.count > self.max_queued).then(|| self.loss(now));
         if self.in_flight < self.most_in_flight.max(1) {
@@ -71,7 +77,8 @@ impl Backlog {
 mod tests {
     use super::*;
 
-    /// The span of the last loss, if so many messages arrive between each ping and its answer. A ping takes one unit of time.
+    /// Returns the span of the last loss. `pings` gives the number of messages that arrive between each ping
+    /// and its answer. A ping takes one unit of time.
     fn loss(max_in_flight: u64, delivery: Delivery, pings: &[u64]) -> Option<(i64, i64)> {
         let (mut backlog, mut losses) = (Backlog::new(100, max_in_flight), Vec::new());
         for (now, messages) in (0..).zip(pings) {

@@ -1,4 +1,4 @@
-//! From messages to rows, and what a step remembers about the messages that gave none.
+//! Converts messages to rows, and tracks why messages gave no rows.
 
 use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::ParameterProblem;
@@ -51,7 +51,7 @@ pub(super) fn of_source(mut parameters: Parameters) -> Result<Decoder, Vec<Param
 
 impl Decode for Decoder {
     fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem> {
-        // Nobody knows how old a retained message is.
+        // Skip retained messages, because their age is unknown.
         if message.delivery.is_retained {
             return Ok(Rows::default());
         }
@@ -71,15 +71,16 @@ impl Decode for Decoder {
     }
 }
 
-/// Whether a subscription has ever given a row. Until then, the messages without one probably show a mistake in the manifest. Later
-/// they are events of another kind.
+/// Tracks whether a subscription has ever produced a row. Before the first row, messages without a row
+/// probably indicate a mistake in the manifest. After it, they are treated as events of another kind.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) enum RowsSoFar {
     #[default]
     Silence,
-    /// Only retained messages came, and this is why they gave no row. A new message may still give one.
+    /// Only retained messages have arrived. The text explains why they gave no row. A new message may still
+    /// give one.
     Retained(String),
-    /// New messages came, and this is why the last one gave no row.
+    /// New messages have arrived. The text explains why the last one gave no row.
     Unused(String),
     Rows,
 }

@@ -1,4 +1,5 @@
-//! The way to a broker. A client may need several connections, so it gets this and not one of them.
+//! The information that is needed to connect to a broker. A client gets this instead of a connection, because
+//! it may need several connections.
 
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use inquisitor_values::Failure;
 
 #[derive(Clone)]
 pub(crate) struct Endpoint {
-    /// The broker's address for messages. It holds no secret.
+    /// The broker's address as shown in error messages. It contains no secret.
     pub(crate) url: String,
     /// `host:port`.
     pub(crate) authority: String,

@@ -11,23 +11,25 @@ use super::decode::RowsSoFar;
 use super::message::Delivery;
 use super::subscription::Heard;
 
-/// KiB that each tenant can always have for its messages.
+/// The KiB of message memory that each tenant is guaranteed.
 pub(crate) const MIN_MESSAGE_KIB: usize = 4 << 10;
-/// KiB for the rows of a round that a listener has from its start, whatever others take later.
+/// The KiB that a listener reserves at its start for the rows of one round, regardless of what other
+/// listeners take later.
 pub(super) const RESERVED: usize = 128;
 
 #[derive(Default)]
 pub(super) struct Inbox {
-    /// Rows that no round has asked for.
+    /// Rows that no round has taken yet.
     fresh: Batch,
-    /// Rows that a round has asked for. They stay until one is done with them.
+    /// Rows that a round has taken. They are kept until a round acknowledges them.
     given: Vec<Arc<Batch>>,
-    /// The same two stages for losses.
+    /// Losses, in the same two stages as `fresh` and `given`.
     losses: Vec<Loss>,
     given_losses: Vec<Loss>,
-    /// The loss so far, while nobody listens or the kept messages are arriving. It is recoverable if the broker should be keeping the messages.
+    /// The ongoing loss while the host is not listening, or while the messages that the broker kept are still
+    /// arriving. It is recoverable if the broker is expected to keep the messages.
     outage: Option<Loss>,
-    /// How many more kept messages show that the broker's queue was full.
+    /// The number of further kept messages after which the broker's queue must be assumed to have been full.
     queue_left: u64,
     /// Whether every message so far was durable; `None` before the first.
     is_durable: Option<bool>,
@@ -44,15 +46,17 @@ pub(super) struct Batch {
 }
 
 impl Inbox {
-    /// The inbox of a step that an earlier driver has begun. That driver's unrecorded messages are lost, unless it has handed over.
+    /// Creates the inbox for a step that an earlier driver began. Messages that this driver did not record
+    /// count as lost, unless it handed over in an orderly way.
     pub(super) fn after(step: &StepState, submitted: Timestamp) -> Self {
         let outage = |record: &StepRecord| record.losses.iter().find(|loss| loss.is_recoverable).cloned();
         let earlier = step.history.iter().map(|(_, record)| record);
         let completed = earlier.chain(&step.record).rfind(|record| record.result.is_completed());
         let since =
             completed.map_or(submitted, |record| outage(record).map_or(record.started, |loss| loss.from));
-        // Only a leased round connects. So if no lease follows the mark of a handover, nobody has taken a message from the broker
-        // since. A longer outage proves nothing, because that driver may have been receiving the kept messages.
+        // A host connects only during a leased round. So if no lease follows the handover mark, no host has
+        // taken a message from the broker since then. Only a mark of zero length counts: during a longer
+        // outage, the earlier driver may have been receiving the kept messages.
         let last = step.record.as_ref().filter(|last| last.result.is_completed());
         let mark = last.and_then(outage).filter(|loss| loss.length() == TimeSpan::ZERO);
         let is_kept = mark.is_some();
@@ -70,7 +74,7 @@ impl Inbox {
         }
     }
 
-    /// Takes what arrived at `now`. `memory` counts in KiB.
+    /// Adds the rows and losses that arrived at `now`. `memory` counts in KiB.
     pub(super) fn push(&mut self, heard: Heard, now: Timestamp, memory: &Shares, tenant: &str) {
         self.so_far.note(&heard.rows, heard.delivery);
         if let Some(delivery) = heard.delivery.filter(|delivery| !delivery.is_retained) {
@@ -85,10 +89,10 @@ impl Inbox {
         }
     }
 
-    /// Notes what a message shows about the ones that the broker keeps during an outage.
+    /// Learns from a message whether, and for how long, the broker keeps messages during an outage.
     fn learn(&mut self, delivery: Delivery) {
         self.is_durable = Some(delivery.is_durable && self.is_durable != Some(false));
-        // A kept message shows only the time that it had left.
+        // During an outage, do not lower a known expiry: a kept message reports only its remaining lifetime.
         if self.outage.is_none() || self.expiry.is_none() {
             let expiry = delivery.expiry.map(|seconds| TimeSpan::from_secs(seconds.into()));
             self.expiry = self.expiry.into_iter().chain(expiry).min();
@@ -115,7 +119,8 @@ impl Inbox {
         true
     }
 
-    /// Notes that nobody listens from `since` on, unless that is known. `has_session` says whether the broker goes on collecting.
+    /// Starts an outage at `since`, unless one is already in progress. `has_session` tells whether the broker
+    /// keeps collecting messages in the meantime.
     pub(super) fn disconnected(&mut self, since: Timestamp, cause: Cause, has_session: bool) {
         let is_kept = has_session && self.is_durable == Some(true);
         let outage = self
@@ -124,7 +129,8 @@ impl Inbox {
         outage.is_recoverable &= is_kept;
     }
 
-    /// The mark of an orderly stop at `now`, if the broker keeps all later messages. [`Inbox::after`] looks for it.
+    /// Returns the mark of an orderly stop at `now`, provided that the broker will keep all later messages.
+    /// [`Inbox::after`] looks for this mark.
     pub(super) fn handover(&self, now: Timestamp) -> Option<Loss> {
         if self.outage.is_some() || self.is_durable != Some(true) {
             return None;
@@ -230,7 +236,7 @@ mod tests {
         }
     }
 
-    /// The rows, and the span of each loss with whether it is recoverable.
+    /// Returns the rows, and for each loss its span and whether it is recoverable.
     fn take(inbox: &mut Inbox, now: Timestamp) -> (String, Vec<(i64, i64, bool)>) {
         let (batches, losses) = inbox.take(now);
         let rows = batches.iter().flat_map(|batch| batch.rows.clone()).collect();

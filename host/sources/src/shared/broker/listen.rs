@@ -20,7 +20,8 @@ use crate::context::{Context, Leaving, Request, Wanted};
 use crate::failure::{ReadError, failed, invalid, problems, unavailable};
 use crate::shared::spool::Spool;
 
-/// Whether the host listens for a step between its rounds. With `rows`, a manifest asks for samples.
+/// Returns whether the host keeps listening for a step between its rounds. It does not if the manifest sets
+/// `rows`, which asks only for samples.
 pub fn keeps_listening(plan: &Plan, step: &PlannedStep) -> bool {
     matches!(plan.source_of_step(step), Some(Substrate::Stream { parameters, .. }) if !parameters.contains_key("rows"))
         && plan.probe_interval(step).is_some()
@@ -66,7 +67,7 @@ pub(crate) async fn listen_once<P: Protocol>(
 ) -> Result<(File, Vec<Loss>), ReadError> {
     match window::listen::<P>(endpoint, asked).await? {
         (file, RowsSoFar::Rows, losses) => Ok((file, losses)),
-        // After a loss there is no retry: a later window would say nothing about the lost messages.
+        // After a loss, fail without a retry, because a later window could not recover the lost messages.
         (_, so_far, losses) => Err(ReadError {
             failure: losses
                 .first()
@@ -110,10 +111,11 @@ async fn messages<P: Protocol>(
     let (rows, so_far, mut losses) = listener.take().await?;
     losses.extend(handover);
     match (rows, connected) {
-        // What came before the connection broke still counts.
+        // Rows that arrived before the connection broke still count.
         (Some(rows), _) => Ok((rows, losses)),
         (None, Err(failure)) => Err(ReadError { failure, losses }),
-        // Messages may be rarer than rounds. The finding says how long an instrument has been silent.
+        // An empty round is not a failure, because messages may be rarer than rounds. The finding reports how
+        // long an instrument has been silent.
         (None, Ok(())) if !is_first && !matches!(so_far, RowsSoFar::Unused(_)) => {
             Ok((Spool::new()?.finish().await?, losses))
         }

@@ -1,7 +1,8 @@
 //! Collects a broker's messages between the rounds of a continuous inquiry. Each round reads what arrived since the previous one.
 //!
-//! The host that drives the inquiry listens and runs these rounds itself, so it knows when a round is recorded. It connects only
-//! during a round. The round's lease proves that it still leads, so a deposed leader never takes the session from its successor.
+//! The host that drives the inquiry listens and runs these rounds itself, so it knows when a round is
+//! recorded. It connects only during a round. The round's lease proves that the host still leads, so a
+//! deposed leader never takes the session from its successor.
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -26,8 +27,8 @@ use crate::context::{CONNECT_TIMEOUT, Context, Leaving};
 use crate::failure::unavailable;
 use crate::shared::spool::{CHUNK, Spool};
 
-/// How often a resumed session gets more time for its kept messages, about a minute in all. On a busy topic, the end of those
-/// messages cannot be told from new ones.
+/// The number of times that a resumed session gets more time to deliver its kept messages, about a minute in
+/// total. A limit is needed because, on a busy topic, kept messages cannot be distinguished from new ones.
 const MORE_CATCHING_UP: usize = 20;
 
 /// The listeners of one source.
@@ -47,7 +48,7 @@ pub(super) struct Listener {
     session: String,
     inbox: Arc<Mutex<Inbox>>,
     link: Mutex<Link>,
-    /// Cancelled once the rows have arrived that end the first round's window early.
+    /// Cancelled once enough rows have arrived to end the first round's window early.
     pub(super) has_enough: CancellationToken,
     /// The inquiry that began to listen. A successor may have inherited the listener.
     pub(super) begun_by: InquiryId,
@@ -60,10 +61,10 @@ enum Link {
     Up {
         task: AbortOnDropHandle<Result<(), Failure>>,
         stop: CancellationToken,
-        /// Asks the task to read the retained messages again. It drops the guard when it has them.
+        /// Asks the task to read the retained messages again. The task drops the guard once it has read them.
         reread: mpsc::Sender<DropGuard>,
     },
-    /// The host has left.
+    /// The host has stopped listening for this step.
     Closed,
 }
 
@@ -91,14 +92,14 @@ impl Listeners {
         (own.steps.entry(step).or_insert_with(new).clone(), own.leaving)
     }
 
-    /// Forget the rows of a round whose record makes another attempt pointless.
+    /// Drops the rows of a round that is recorded and needs no further attempt.
     pub(crate) fn acknowledge(&self, inquiry: &InquiryId, step: usize) {
         if let Some(listener) = self.0.lock().get(inquiry).and_then(|own| own.steps.get(&step)) {
             listener.inbox.lock().acknowledge();
         }
     }
 
-    /// The steps of an inquiry that has ended whose last messages no round has read.
+    /// Returns the steps of an ended inquiry whose last messages have not been read by any round.
     pub(crate) fn behind(&self, inquiry: &InquiryId) -> Vec<usize> {
         let all = self.0.lock();
         let steps = all.get(inquiry).into_iter().flat_map(|own| &own.steps);
@@ -127,7 +128,8 @@ impl Listener {
         !matches!(*self.link.lock(), Link::Closed) || self.inbox.lock().is_behind()
     }
 
-    /// Subscribes, unless the subscription is working. A step that `is_last_round` at its first round needs no session.
+    /// Subscribes, unless the subscription is already working. If a step's first round is also its last
+    /// (`is_last_round`), no persistent session is needed.
     pub(super) async fn connect<P: Protocol>(
         &self,
         context: &Context<'_>,
@@ -149,7 +151,7 @@ impl Listener {
             return Ok(());
         }
         if self.stop_task().await.is_err_and(|failure| !failure.is_transient()) {
-            // The broker would send the packet again that could not be read.
+            // Delete the session, or the broker would resend the packet that could not be read.
             self.delete_session::<P>(endpoint, asked).await;
         }
         let began = Timestamp::now();
@@ -195,7 +197,8 @@ impl Listener {
             let collected: Result<(), Failure> = async {
                 let mut is_caught_up = !subscription.is_resumed || subscription.catch_up(&mut take).await?;
                 if is_caught_up {
-                    // The round that waits must not see an outage that has ended.
+                    // End the outage before waking the waiting round, so that the round does not see an
+                    // outage that is already over.
                     inbox.lock().end_outage(Timestamp::now());
                 }
                 drop(catching_up);
@@ -246,7 +249,8 @@ impl Listener {
         task.await.map_err(unavailable)?
     }
 
-    /// Stops listening. Returns a loss without length if the broker keeps all further messages for the next driver.
+    /// Stops listening. Returns a handover mark, which is a loss of zero length, if the broker keeps all
+    /// further messages for the next driver.
     pub(super) async fn close<P: Protocol>(
         &self,
         endpoint: &Endpoint,
@@ -256,7 +260,7 @@ impl Listener {
         if matches!(*self.link.lock(), Link::Closed) {
             return None;
         }
-        // The inbox has the failure as an outage.
+        // Ignore the failure, because the inbox has already recorded it as an outage.
         let _ = self.stop_task().await;
         *self.link.lock() = Link::Closed;
         match leaving {
@@ -283,7 +287,8 @@ impl Listener {
         }
     }
 
-    /// The rows that are not acknowledged, or `None` if there are none, what the subscription has given so far, and the losses.
+    /// Returns the unacknowledged rows (`None` if there are none), the subscription's outcome so far, and the
+    /// losses.
     pub(super) async fn take(&self) -> Result<(Option<File>, RowsSoFar, Vec<Loss>), Failure> {
         let ((batches, losses), so_far) = {
             let mut inbox = self.inbox.lock();

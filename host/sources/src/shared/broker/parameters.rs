@@ -1,4 +1,5 @@
-//! What a step listens to, and the parameters of a `stream` source that say so. `docs/reference/sources/stream.md` describes them.
+//! A step's subscription settings, and the parameters of a `stream` source that define them.
+//! `docs/reference/sources/stream.md` describes the parameters.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -25,11 +26,11 @@ const OWN: [&str; 10] = [
 ];
 const MAX_TOPICS: usize = 100;
 pub(crate) const MAX_ROWS: u64 = 10_000_000;
-/// Bytes of a message with its topic.
+/// The maximum size in bytes of a message, including its topic.
 pub(crate) const MAX_MESSAGE: usize = 1 << 20;
-/// `window` if the manifest does not say.
+/// The default for `window`.
 const WINDOW: Duration = Duration::from_secs(10);
-/// `max_queued_messages` if the manifest does not say. This is the default of Mosquitto, EMQX and HiveMQ.
+/// The default for `max_queued_messages`. It equals the default of Mosquitto, EMQX and HiveMQ.
 pub(crate) const MAX_QUEUED: u64 = 1000;
 /// The values that `keep_alive` may have, in seconds.
 const KEEP_ALIVES: RangeInclusive<u16> = 3..=3600;
@@ -50,7 +51,8 @@ pub(crate) struct Topics {
     pub(crate) topics: Vec<String>,
     /// How long to listen.
     pub(crate) window: Duration,
-    /// The window ends early once each of these numbers of rows has arrived. The decoder says which rows count for which.
+    /// The window ends early once all of these row counts are reached. The decoder decides which rows count
+    /// towards which entry.
     pub(crate) enough: Vec<u64>,
     pub(crate) decoder: Arc<dyn Decode>,
     /// Whether each round needs the retained messages again.
@@ -84,7 +86,7 @@ impl Topics {
     /// Read the parameters of a `stream` source.
     ///
     /// # Errors
-    /// All that is wrong with them.
+    /// All problems with the parameters.
     pub(super) fn of_source(parameters: &Parameters) -> Result<(Self, Tls), Vec<ParameterProblem>> {
         let own = only(parameters, &OWN);
         let mut reader = Reader::new(&own, "/parameters", &OWN);
@@ -145,7 +147,8 @@ impl Topics {
         self.keep_alive.as_ref().map_or(&USUAL_KEEP_ALIVES, std::slice::from_ref)
     }
 
-    /// A client id with some of these hexadecimal digits. A short one has 23 letters and digits (MQTT 3.1.1, 3.1.3.1).
+    /// Builds a client id from the first of these hexadecimal digits. A short id has 23 letters and digits
+    /// (MQTT 3.1.1, 3.1.3.1).
     pub(crate) fn client_id(&self, digits: &str) -> String {
         if self.has_short_id { format!("inquisitor{digits:.13}") } else { format!("inquisitor-{digits:.32}") }
     }

@@ -23,7 +23,8 @@ use crate::failure::{invalid, problems};
 /// Larger messages, in bytes, are not shown.
 const MAX_SHOWN: usize = 32 << 10;
 
-/// Gets the topic and the payload of each message. Messages are dropped while it is full.
+/// A channel that receives the topic and the payload of each message. Messages are dropped while the channel
+/// is full.
 pub(crate) type Viewer = mpsc::Sender<(String, Bytes)>;
 
 impl Decode for Viewer {

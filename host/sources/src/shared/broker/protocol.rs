@@ -11,20 +11,21 @@ use super::parameters::Topics;
 use crate::context::Context;
 use crate::failure::invalid;
 
-/// Messages that may come before a broker answers.
+/// The maximum number of messages that may arrive before the broker answers a request.
 pub(crate) const MAX_EARLY: usize = 10_000;
 
 /// A packet of a broker.
 pub(crate) enum Incoming {
     Message(Message),
-    /// A further copy of a message, for another filter that matches. It took a place in the broker's queue too.
+    /// An extra copy of a message, sent for another matching filter. The copy also took up a slot in the
+    /// broker's queue.
     Copy(Delivery),
     /// The answer to a ping.
     Pong,
     Other,
 }
 
-/// A client that has subscribed. `url` is the broker's address, for messages.
+/// A client that has subscribed. In its methods, `url` is the broker's address as shown in error messages.
 pub(crate) trait Protocol: Sized + Send + 'static {
     /// The schemes of the broker's URLs.
     const SCHEMES: &'static [&'static str];
@@ -37,13 +38,16 @@ pub(crate) trait Protocol: Sized + Send + 'static {
     /// When a connection with this scheme is encrypted.
     fn encryption(scheme: &str) -> Encryption;
 
-    /// What to listen to if an instrument's own parameters name the broker.
+    /// Returns the broker and the topics if they are named by an instrument's own parameters.
     fn of_instrument(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {
         Err(invalid(format!("the parameters of an instrument cannot name {}", context.url())))
     }
 
-    /// Connects and subscribes, with a persistent session if `session` names one. Also returns whether the broker had that session.
-    /// A failure is not transient if the broker may have begun a new, empty session: the next login would take it for the old one.
+    /// Connects and subscribes, with a persistent session if `session` names one. Also returns whether the
+    /// broker already had that session.
+    ///
+    /// If the broker may have created a new, empty session, the failure must not be transient. Otherwise the
+    /// next login would mistake that session for the old one.
     fn subscribe(
         endpoint: &Endpoint,
         asked: &Topics,
@@ -62,8 +66,8 @@ pub(crate) trait Protocol: Sized + Send + 'static {
     /// The time after which the broker may drop this connection if it is silent.
     fn keep_alive(&self) -> Duration;
 
-    /// The most durable messages that the broker can be trusted to send before it waits for acknowledgements. `None` if the broker
-    /// never drops messages while the connection stands.
+    /// The number of durable messages that the broker is certain to send before it waits for
+    /// acknowledgements. `None` if the broker never drops messages while the client is connected.
     fn max_in_flight(&self) -> Option<u64> {
         None
     }

@@ -15,12 +15,12 @@ use super::parameters::Topics;
 use super::protocol::{Incoming, Protocol};
 use crate::failure::unavailable;
 
-/// How long messages are read before others get the processor.
+/// How long messages are read before yielding to other tasks.
 const TURN: Duration = Duration::from_millis(1);
-/// The longest wait for the end of the messages that are still on their way.
+/// The maximum time spent waiting for messages that are still in transit.
 const CATCH_UP: Duration = Duration::from_secs(3);
 
-/// A broker that passes on messages from now on.
+/// An active subscription at a broker.
 pub(super) struct Subscription<P> {
     broker: P,
     url: String,
@@ -28,7 +28,7 @@ pub(super) struct Subscription<P> {
     backlog: Option<Backlog>,
     /// Whether the broker had the persistent session, with the messages that it kept for it.
     pub(super) is_resumed: bool,
-    /// When the last packet came, in nanoseconds since the Unix epoch.
+    /// When the last packet came.
     pub(super) alive_at: Timestamp,
     yielded: Instant,
     /// How often the broker is asked for a sign of life, and how long it may take to give one.
@@ -41,7 +41,7 @@ pub(super) struct Subscription<P> {
     silent_since: Option<Instant>,
 }
 
-/// What one packet of the broker has brought.
+/// The rows and losses that result from one packet of the broker.
 #[derive(Default)]
 pub(super) struct Heard {
     pub(super) rows: Rows,
@@ -89,7 +89,8 @@ impl<P: Protocol> Subscription<P> {
                 heard.losses.extend(backlog.and_then(|backlog| backlog.message(message.delivery, now)));
                 match self.decoder.decode(&message, now) {
                     Ok(rows) => heard.rows = rows,
-                    // It was published before the host listened, or it was lost when it was new.
+                    // An unreadable retained message is not a loss: either it was published before the host
+                    // listened, or it was already counted as lost when it was new.
                     Err(_) if message.delivery.is_retained => {}
                     Err(problem) => {
                         let cause = Cause::UnreadableMessage { topic: message.topic, problem };
@@ -109,11 +110,12 @@ impl<P: Protocol> Subscription<P> {
         Ok(heard)
     }
 
-    /// Reads the messages that the broker has by now, which also proves that the connection still works. Returns false if durable
-    /// messages were still arriving when the time was up.
+    /// Reads the messages that the broker currently has, which also proves that the connection still works.
+    /// Returns false if durable messages were still arriving when the time ran out.
     pub(super) async fn catch_up(&mut self, mut take: impl FnMut(Heard)) -> Result<bool, Failure> {
         let began = Instant::now();
-        // The answer to an earlier ping says nothing about the messages since then.
+        // If a ping is already pending, another one is needed: its answer does not cover the messages since
+        // it was sent.
         let mut needs_ping = self.is_pinging;
         let mut is_alive = false;
         if !self.is_pinging {
@@ -121,13 +123,15 @@ impl<P: Protocol> Subscription<P> {
         }
         loop {
             let end = began + if is_alive { CATCH_UP } else { self.ping_timeout };
-            // A broker that has always one more message would never let the time run out.
+            // Check the time explicitly, because the timeout never fires while the broker always has another
+            // message ready.
             if Instant::now() >= end {
                 break;
             }
             let Ok(heard) = timeout_at(end, self.next()).await else { break };
             let heard = heard?;
-            // A broker sends further durable messages only when it has the acknowledgements of these.
+            // Ping again after a durable message, because the broker sends further durable messages only
+            // after the earlier ones are acknowledged.
             let is_durable = heard.delivery.is_some_and(|delivery| delivery.is_durable);
             needs_ping |= is_durable;
             is_alive |= is_durable || !self.is_pinging;
@@ -154,7 +158,7 @@ impl<P: Protocol> Subscription<P> {
 
     async fn packet(&mut self) -> Result<Incoming, Failure> {
         loop {
-            // A broker may always have one more packet.
+            // Yield regularly, because the broker may always have another packet ready.
             if self.yielded.elapsed() >= TURN {
                 tokio::task::yield_now().await;
                 self.yielded = Instant::now();
@@ -177,7 +181,8 @@ impl<P: Protocol> Subscription<P> {
     async fn ping(&mut self) -> Result<(), Failure> {
         self.silent_since.get_or_insert_with(Instant::now);
         self.next_ping = Instant::now() + self.ping_every;
-        // The next answer belongs to the first ping that has none.
+        // The next answer belongs to the oldest unanswered ping, so only that ping restarts the backlog's
+        // count.
         if !std::mem::replace(&mut self.is_pinging, true) {
             self.backlog.iter_mut().for_each(Backlog::pinged);
         }

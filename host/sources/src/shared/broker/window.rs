@@ -111,7 +111,8 @@ impl Window {
             if self.has_enough {
                 break Ok(());
             }
-            // A broker that has always one more message would never let the time run out.
+            // Check the time explicitly, because the timeout never fires while the broker always has another
+            // message ready.
             let heard = if Instant::now() < self.end {
                 timeout_at(self.end, subscription.next()).await.ok()
             } else {

@@ -16,13 +16,15 @@ const OPEN_FILES: u64 = 3;
 const OPEN_FILES_OF_CLIENT: u64 = 16;
 /// Bytes that are written at once.
 const CHUNK: usize = 1 << 20;
-/// Bytes of address space that the program itself takes: its code, and what its allocator sets aside.
+/// The bytes of address space that the program itself needs: its code, and the space that its allocator
+/// reserves.
 const OF_PROGRAM: u64 = 256 << 20;
 /// Bytes of writable memory for the allocator's own tables. Its first arena alone has 64 MiB. At some addresses the tables
 /// must grow before that arena can be used.
 const OF_ALLOCATOR: u64 = 4 << 20;
 
-/// Sets the limits, and has `job` write the rows of the standard input to the standard output. Returns the exit code.
+/// Sets the limits, then runs `job`, which reads standard input and writes rows to standard output. Returns
+/// the exit code.
 pub(crate) fn serve(
     job: impl FnOnce(Option<&Table>, &mut Rows<BufWriter<Output>>) -> Result<(), Error>,
 ) -> ExitCode {
@@ -49,7 +51,7 @@ pub(crate) fn serve(
     ExitCode::from(code as u8)
 }
 
-/// Whether the disk of the output has more free than is kept for others.
+/// Returns whether the output's disk has more free space than the reserve that is kept for other uses.
 fn has_room() -> bool {
     inquisitor_folder::has_room(io::stdout(), None).unwrap_or(true)
 }
@@ -104,7 +106,8 @@ impl<W: std::io::Write> Rows<W> {
     }
 }
 
-/// A number for JSON. One that JSON does not have, as `NaN`, becomes text, which the manifest may declare as absent.
+/// Converts a number to JSON. A value that JSON cannot represent, such as `NaN`, becomes text, which the
+/// manifest may declare as absent.
 pub(crate) fn number(number: f64) -> Value {
     serde_json::Number::from_f64(number).map_or_else(|| number.to_string().into(), Value::Number)
 }

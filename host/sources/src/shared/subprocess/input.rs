@@ -1,4 +1,5 @@
-//! Reads the child's standard input, which is a file. Each reader keeps its own position, because other processes share the file's.
+//! Reads the child's standard input, which is a file. Each reader tracks its own position, because the file's
+//! offset is shared with other processes.
 
 use std::io::{self, Read, Seek, SeekFrom};
 
@@ -7,7 +8,7 @@ pub(crate) fn length() -> u64 {
     rustix::fs::fstat(io::stdin()).map_or(0, |stat| u64::try_from(stat.st_size).unwrap_or(0))
 }
 
-/// The file from this byte on.
+/// A reader of the file, starting at this byte.
 #[derive(Clone)]
 pub(crate) struct From(pub(crate) u64);
 

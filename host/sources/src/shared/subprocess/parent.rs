@@ -16,8 +16,9 @@ const MAX_ROWS_BYTES: u64 = 1 << 30;
 /// The most bytes of a child's message that are passed on.
 const MAX_MESSAGE: u64 = 1000;
 
-/// Has a child write rows into a temporary file. `input` is the file of `table`, or a MySQL query if that is `None`. The child may
-/// take `memory` MiB, and `timeout` limits its processor time. It is killed when this future is dropped.
+/// Runs a child that writes rows to a temporary file. `input` is the file of `table`, or a MySQL job if
+/// `table` is `None`. The child may use `memory` MiB, and `timeout` limits its processor time. The child is
+/// killed when this future is dropped.
 pub(crate) async fn run(
     input: File,
     table: Option<&Table>,
@@ -69,7 +70,7 @@ pub(crate) async fn run_into(
     Err(match status.code() {
         Some(REFUSED) => Error::Malformed(message),
         Some(LATER) => Error::Unavailable(message),
-        // The child's message is then only of use to its developers.
+        // The child crashed or hit a limit, so its own message would only be useful to developers.
         _ => Error::Malformed(format!(
             "reading it took more than {memory} MiB of memory, {} s or {MAX_ROWS_BYTES} bytes of rows, or its content is broken ({status})",
             task.cpu_seconds

@@ -18,7 +18,7 @@ pub(crate) const LATER: i32 = 75;
 /// Why there are no rows.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Error {
-    /// The content is not as it should be, or the query cannot be run. Says where and why.
+    /// The content is malformed, or the query cannot be run. The text says where and why.
     #[error("{0}")]
     Malformed(String),
     /// Another attempt may succeed.
@@ -43,10 +43,10 @@ impl From<Error> for ReadError {
 
 /// What the child has to do, and its limits.
 pub(crate) struct Task {
-    /// What to read of the file on the standard input. `None` if that is a query for a MySQL server.
+    /// The table to read from the file on standard input. `None` if the input is a query for a MySQL server.
     pub(crate) table: Option<Table>,
     pub(crate) cpu_seconds: u64,
-    /// What the host reserved for the child.
+    /// The memory that the host reserved for the child.
     pub(crate) memory_bytes: u64,
     pub(crate) output_bytes: u64,
 }

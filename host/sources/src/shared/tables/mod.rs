@@ -13,14 +13,15 @@ use inquisitor_substrate::table::{Format, Table};
 
 use super::subprocess::{self, Error, Rows, input};
 
-/// Bytes of a database, all of which the child has in memory.
+/// The maximum size of a database in bytes. The child holds all of it in memory.
 const MAX_DATABASE_BYTES: u64 = 256 << 20;
-/// MiB that the child may take beside a database.
+/// The MiB that the child may use in addition to the size of a database.
 const MEMORY_MIB: u64 = 128;
-/// The same for a workbook. All its texts are in memory, and so is a whole sheet unless the file is xlsx.
+/// The MiB that the child may use for a workbook. All of its strings are held in memory, and so is a whole
+/// sheet unless the file is xlsx.
 const WORKBOOK_MIB: usize = 192;
 
-/// MiB of memory that it takes to read such a file.
+/// Returns the MiB of memory that are needed to read this file.
 ///
 /// # Errors
 /// When the database is too large, or its size is not known.
@@ -46,7 +47,7 @@ pub(crate) async fn convert(file: File, table: &Table, timeout: Duration) -> Res
     subprocess::run(file, Some(table), memory, timeout).await
 }
 
-/// Writes the rows of the table on the standard input. This runs in the child.
+/// Reads the table from standard input, and writes its rows. This runs in the child.
 pub(crate) fn write(table: &Table, rows: &mut Rows<impl Write>) -> Result<(), Error> {
     match table.format {
         Format::Parquet => parquet::write(table, rows),

@@ -18,7 +18,7 @@ use serde_json::Value;
 use crate::shared::subprocess::input::{self, From};
 use crate::shared::subprocess::{Rows, number};
 
-/// So many significant digits tell all floating-point numbers of 16 bits apart.
+/// The number of significant digits that distinguishes all 16-bit floating-point numbers.
 const HALF_DIGITS: usize = 5;
 /// The most bytes of a decimal. The widest type of common writers has 32.
 const MAX_DECIMAL_BYTES: usize = 128;
@@ -40,7 +40,8 @@ pub(crate) fn write(table: &Table, rows: &mut Rows<impl Write>) -> Result<(), St
     for row in reader.get_row_iter(Some(wanted)).map_err(told)? {
         let row = row.map_err(told)?;
         rows.write(row.get_column_iter().zip(&kinds).map(|((name, field), kind)| {
-            // Nobody asked for this column, so its bytes are left out.
+            // Omit a binary value instead of failing, because the manifest did not ask for this column by
+            // name.
             if matches!(field, Field::Bytes(_)) && table.columns.is_none() {
                 return Ok((name.as_str(), Value::Null));
             }
@@ -95,11 +96,11 @@ fn cell(field: &Field, kind: Option<&LogicalType>) -> Result<Value, String> {
         Field::UShort(integer) => (*integer).into(),
         Field::UInt(integer) => (*integer).into(),
         Field::ULong(integer) => (*integer).into(),
-        // Converted by its digits, so that 8.1 stays 8.1.
+        // Convert through the decimal string, so that 8.1 stays 8.1.
         Field::Float(real) => number(real.to_string().parse().unwrap_or(f64::from(*real))),
         Field::Double(real) => number(*real),
         Field::Str(text) => text.as_str().into(),
-        // Older writers mark no zone, and mean UTC.
+        // Older writers do not mark the time zone, and their times are in UTC.
         Field::TimestampMillis(time) => moment(*time, &TimeUnit::MILLIS, true),
         Field::TimestampMicros(time) => moment(*time, &TimeUnit::MICROS, true),
         Field::Float16(real) => {
@@ -159,12 +160,13 @@ fn date(days: i32) -> Value {
     time.map_or_else(|_| out_of_range(days.into()), |time| time.date().to_string().into())
 }
 
-/// Stands for a time beyond the calendar. Like any text among times, it is an error only if an instrument reads the column.
+/// Returns the placeholder for a time outside the calendar's range. Like any text in a time column, it causes
+/// an error only if an instrument reads that column.
 fn out_of_range(count: i64) -> Value {
     format!("out of range ({count})").into()
 }
 
-/// A time as text. Without a `Z` if it is local time: the manifest then says of which zone.
+/// Formats a time as text. A local time gets no `Z`, and the manifest then specifies its time zone.
 fn moment(time: i64, unit: &TimeUnit, is_utc: bool) -> Value {
     let since = match unit {
         TimeUnit::MILLIS => SignedDuration::from_millis(time),

@@ -12,7 +12,7 @@ const TABLES: [&str; 4] = [".csv", ".tsv", ".txt", ".dat"];
 const MAX_DEPTH: usize = 6;
 const EXPORT: &str = "open the logger's software, and export the readings as CSV or as a workbook";
 
-/// Writes the choice of the attachment, and then its content.
+/// Writes which attachment was chosen, followed by its content.
 pub(crate) fn write(
     mut file: impl Read,
     wanted: Option<&str>,

@@ -11,7 +11,8 @@ use serde_json::Value;
 use crate::shared::subprocess::input::{self, From};
 use crate::shared::subprocess::{Rows, number};
 
-/// Bytes of a value and of a row: a line that is read may have no more.
+/// The maximum size in bytes of a value and of a row. It equals the longest line that the file reader
+/// accepts.
 const MAX_LENGTH: i32 = 1 << 20;
 /// Bytes of the header of a database.
 const HEAD: usize = 100;
@@ -24,7 +25,8 @@ pub(crate) fn write(table: &Table, rows: &mut Rows<impl Write>) -> Result<(), St
     if From(0).read_exact(&mut head).is_err() || !head.starts_with(b"SQLite format 3\0") {
         return Err("this is no SQLite database".to_owned());
     }
-    // A database in memory has no log. Whoever opened the file has checked that its log is empty.
+    // Mark the database as having no write-ahead log, which an in-memory database cannot have. The code that
+    // opened the file has checked that its log is empty.
     head[FORMAT_VERSIONS].fill(1);
     let length = usize::try_from(input::length()).map_err(|error| error.to_string())?;
     let content = head.chain(From(HEAD as u64));

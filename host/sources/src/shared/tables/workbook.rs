@@ -1,4 +1,5 @@
-//! One sheet of a workbook as CSV. Each row of the sheet is one line, so that a line's number in a message is the row's.
+//! Converts one sheet of a workbook to CSV. Each row becomes one line, so that the line numbers in messages
+//! equal the row numbers.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Seek, Write};
@@ -6,11 +7,12 @@ use std::io::{Read, Seek, Write};
 use calamine::{Data, ExcelDateTime, Reader as _, SheetType, Sheets, Style};
 use inquisitor_substrate::table::SheetChoice;
 
-/// The size of the largest sheet that a spreadsheet can have. A cell beyond it would only ask for a file of empty lines.
+/// The size of the largest sheet that a spreadsheet can have. A cell beyond these limits would only produce a
+/// huge file of empty lines.
 const MAX_ROWS: u32 = 1 << 20;
 const MAX_COLUMNS: u32 = 1 << 14;
 
-/// Writes the choice of the sheet, and then the sheet.
+/// Writes which sheet was chosen, followed by the sheet.
 pub(crate) fn write(
     file: impl Read + Seek + Clone,
     sheet: Option<&str>,
@@ -43,13 +45,13 @@ pub(crate) fn write(
 
 /// A sheet with more numbers than this is no summary.
 const SUMMARY_NUMBERS: u64 = 50;
-/// The cells at the top of a sheet among which its header is looked for.
+/// The number of cells at the top of a sheet that are searched for its header.
 const HEAD_CELLS: usize = 1000;
 
-/// What tells a sheet of readings from a summary.
+/// The features that distinguish a sheet of readings from a summary.
 struct Outline {
     numbers: u64,
-    /// The last row of several texts that stands above a row with a number.
+    /// The last row that consists of several texts and is above a row with a number.
     header: Option<Vec<String>>,
 }
 
@@ -75,14 +77,14 @@ impl Outline {
     }
 }
 
-/// The sheet that is named, else all but the summaries: small sheets with at most half as many numbers as the largest, and
-/// another header.
+/// Chooses the named sheet, or otherwise all sheets except the summaries. A summary is a small sheet that has
+/// at most half as many numbers as the largest sheet, and a different header.
 fn choose<F: Read + Seek>(workbook: &mut Sheets<F>, wanted: Option<&str>) -> Result<SheetChoice, String> {
     let sheets = workbook.sheets_metadata().iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
     let names: Vec<String> = sheets.map(|sheet| sheet.name.clone()).collect();
     let only = |name: &String| SheetChoice { chosen: vec![name.clone()], left_out: Vec::new() };
     if let Some(wanted) = wanted {
-        // A spreadsheet allows no two names that differ only in case.
+        // Ignoring case is safe, because a spreadsheet cannot have two sheet names that differ only in case.
         let found = names.iter().find(|name| name.trim().to_lowercase() == wanted.trim().to_lowercase());
         return found
             .map(|name| SheetChoice {

@@ -72,7 +72,7 @@ fn stated_zone(name: &str, column: usize, layout: Option<&Layout>) -> Option<(Na
     })
 }
 
-/// What the clock of a file's times is made from.
+/// The evidence from which the clock for a file's times is built.
 pub(super) struct Evidence<'a> {
     pub(super) times: &'a Times,
     /// The name of the column with the time of each row.
@@ -86,7 +86,7 @@ pub(super) struct Evidence<'a> {
 }
 
 impl Evidence<'_> {
-    /// Also writes the zone and the parameters into the description.
+    /// Builds the clock. Also writes the zone and the parameters into the description.
     pub(super) fn clock(
         &self,
         order: Option<DateOrder>,
@@ -144,7 +144,7 @@ impl Evidence<'_> {
             }
         });
         if matches!(clock.format, Format::Counted(_)) && !is_local {
-            // Counted times take no zone as a parameter.
+            // Times that are given as counts do not accept the parameter `time_zone`.
             description.parameters.remove("time_zone");
         }
         let order = order.filter(|_| clock.format == Format::Written).map(DateOrder::name);

@@ -31,12 +31,13 @@ use crate::roles::{self, Role, Sampled};
 use crate::units::{Conversion, spelled};
 use crate::words::words;
 
-/// Different units in one column that are told apart.
+/// The maximum number of distinct units that are tracked in one column.
 const MAX_UNITS: usize = 64;
-/// Rows in which an extreme is compared with the columns that it may belong to.
+/// The number of rows in which a minimum or maximum column is compared with the columns that it may belong
+/// to.
 const COMPARED_ROWS: usize = 100;
 
-/// The columns while they are found out.
+/// The state of the columns during detection.
 struct Table<'a> {
     options: &'a Options,
     origin: Origin,
@@ -99,7 +100,8 @@ pub(super) fn dialect(
     Ok(Dialect { syntax, columns, join, time_column, clock, numbers })
 }
 
-/// The columns that are neither times nor labels. If there are none, the labels are all that is measured.
+/// Returns the columns that are neither times nor labels. If there are none, the label columns are taken as
+/// the measured values.
 pub(in crate::file) fn values(columns: &[Column]) -> impl Iterator<Item = usize> {
     let is_value = |column: &Column| is_numeric(column) || column.info.kind == ColumnType::Boolean;
     let has_values = columns.iter().any(is_value);
@@ -137,7 +139,8 @@ fn column_names(layout: &Layout, options: &Options) -> Result<Vec<String>, Refus
     }
 }
 
-/// The name in a line of the preamble such as `Channel 1:`, `Temperature (°C)`. The channels are the last columns.
+/// Extracts the channel name from a preamble line such as `Channel 1:`, `Temperature (°C)`. The channels
+/// correspond to the last columns.
 fn channel(line: &Record) -> Option<String> {
     let is_key = |field: &usize| line.text(*field).ends_with(':') && words(&line.text(*field)) == ["channel"];
     let key = (0..line.filled().saturating_sub(1)).find(is_key)?;
@@ -216,7 +219,8 @@ impl Table<'_> {
             origin: *origin,
             has_joined: !self.join.is_empty(),
             is_nested: false,
-            // A message has a time of its own, so it is not searched for one as closely as a file is.
+            // A message already has its arrival time, so the search for a time column is stricter than in a
+            // file: the column needs a suitable name.
             needs_name: self.options.is_message,
         }
     }
@@ -267,7 +271,7 @@ impl Table<'_> {
 }]))
             }
             (None, None) if !self.join.is_empty() => {
-                // The parts were joined in vain.
+                // The joined column is not used as a time after all, so undo the join.
                 description.parameters.remove("join");
                 self.columns.pop();
                 self.join.clear();
@@ -306,7 +310,7 @@ impl Table<'_> {
         is_numeric(&self.columns[column]) && !is_index && !self.join.contains(&column)
     }
 
-    /// Adds the units that stand in a column or in the preamble.
+    /// Adds the units that are given in a unit column or in the preamble.
     fn find_units(&mut self, description: &mut Description) {
         self.columns
             .iter_mut()
@@ -316,7 +320,8 @@ impl Table<'_> {
         for (column, units) in
             units::unit_columns(&self.sample, &self.columns, |column| values.contains(&column))
         {
-            // What the first pushed rows look like must not change how later ones are read.
+            // Ignore the unit column for a declared column of live data. The first pushed rows must not
+            // change how later rows are read.
             let is_fixed = self.origin == Origin::Live && self.columns[column].is_declared;
             self.columns[column].unit_column = Some(units).filter(|_| !is_fixed);
         }
@@ -336,8 +341,9 @@ impl Table<'_> {
         }
     }
 
-    /// Settles what the first rows cannot, and reads on only as long as something is open: the order of dates, whether
-    /// whole numbers stay whole, and whether a column of units has units of one kind.
+    /// Answers the questions that the sampled rows leave open, and reads further rows only while a question
+    /// remains. The questions are the order of dates, whether integer columns stay integer, and whether all
+    /// units in a unit column are of one kind.
     fn survey(&mut self, times: Option<&Times>) -> Result<Votes, Refusal> {
         let is_whole = |column: &usize| {
             self.columns[*column].info.kind == ColumnType::Integer && !self.columns[*column].is_declared
@@ -347,7 +353,8 @@ impl Table<'_> {
         let has_units = |column: usize| Some((column, self.columns[column].unit_column?, Vec::new()));
         let mut with_units: Vec<(usize, usize, Vec<Vec<u8>>)> =
             (0..self.columns.len()).filter_map(has_units).collect();
-        // What the first rows of a round look like must not change how later ones are read.
+        // Do not detect the date order of a declared column of live data. The first rows of a round must not
+        // change how later rows are read.
         let is_open = |column: &&usize| {
             self.origin != Origin::Live || self.options.is_message || !self.columns[**column].is_declared
         };
@@ -380,7 +387,7 @@ impl Table<'_> {
         while reads_on && let Some(rest) = &mut self.sample.rest {
             reads_on = match rest.read(&mut record, &self.join) {
                 Ok(is_there) => is_there && see(&record, false),
-                // Reading says what is wrong, after the good rows.
+                // Stop here. The error is reported when the file is read, after the good rows.
                 Err(SourceError::Malformed(_)) => false,
                 Err(error) => return Err(error.into()),
             };
@@ -400,7 +407,8 @@ impl Table<'_> {
         Ok(votes)
     }
 
-    /// Declared units win over those that the header states. The unit limits the values that a column can have.
+    /// Applies the declared units, which override those in the header. Then sets each column's range of
+    /// possible values from its unit.
     fn declare_units(&mut self, description: &mut Description) {
         for (name, unit) in &self.options.units {
             if let Some(column) = self.position(name) {
@@ -419,7 +427,8 @@ impl Table<'_> {
         }
     }
 
-    /// Two spellings of a label at the same time are two sensors.
+    /// Makes a label column case-sensitive if two rows with the same time have labels that differ only in
+    /// case. Such labels must be two different sensors.
     fn find_case_sensitive_labels(&mut self, time: Option<usize>) {
         let Some(time) = time else { return };
         for (position, column) in
@@ -513,7 +522,8 @@ impl Table<'_> {
         for (position, Column { info, .. }) in self.columns.iter().enumerate() {
             match info.kind {
                 ColumnType::Timestamp => write("types", &info.name, "timestamp"),
-                // With a `time_zone`, it would become a second column of times.
+                // Declare this column as text. Otherwise, with `time_zone` set, it would be detected as a
+                // second time column.
                 ColumnType::Text if time_column.is_some() && search.has_local_times(position) => {
                     write("types", &info.name, "text");
                 }

@@ -11,10 +11,10 @@ const OTHER_FORMATS: &[(&[u8], &str)] = &[
     (b"\0\0\xfe\xff", "the text is in UTF-32; save it as UTF-8"),
 ];
 
-/// The encoding, and whether it is only the most likely one. `None` is UTF-8.
+/// Returns the encoding, and whether it is only a guess. `None` means UTF-8.
 ///
 /// # Errors
-/// What the file is, if it is not text.
+/// A message that says what the file is, if it is not text.
 pub(super) fn of(head: &[u8]) -> Result<Option<(&'static Encoding, bool)>, &'static str> {
     if let Some((_, what)) = OTHER_FORMATS.iter().find(|(magic, _)| head.starts_with(magic)) {
         return Err(what);
@@ -35,7 +35,7 @@ pub(super) fn of(head: &[u8]) -> Result<Option<(&'static Encoding, bool)>, &'sta
         return Err("the file is not text; export the readings as CSV");
     }
     let (mut valid, mut invalid) = (0, 0);
-    // The last bytes may be half of a letter.
+    // Ignore an incomplete last line, because it may end in the middle of a character.
     let lines = &head
         [..memchr::memrchr2(b'\n', b'\r', head).filter(|_| !head.ends_with(b"\n")).unwrap_or(head.len())];
     for chunk in lines.utf8_chunks() {
@@ -45,7 +45,7 @@ pub(super) fn of(head: &[u8]) -> Result<Option<(&'static Encoding, bool)>, &'sta
     let has = |celsius: &[u8]| memchr::memmem::find(head, celsius).is_some();
     Ok(match () {
         () if invalid <= valid => None,
-        // The sign ℃ tells the encodings of Japan and China from that of the West.
+        // The bytes of the ℃ sign distinguish the Japanese and Chinese encodings from the Western one.
         () if has(b"\x81\x8e") => Some((SHIFT_JIS, true)),
         () if has(b"\xa1\xe6") => Some((GBK, true)),
         () => Some((WINDOWS_1252, true)),

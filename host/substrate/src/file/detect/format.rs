@@ -7,7 +7,7 @@ use crate::file::options::{self, Options, TextFormat};
 use crate::file::origin::Origin;
 use crate::file::{json, points};
 
-/// The lines that decide whether a text is line protocol.
+/// The number of lines that are examined to decide whether a text is line protocol.
 const LOOKED_AT: usize = 100;
 
 fn without_mark(text: &[u8]) -> &[u8] {
@@ -23,7 +23,8 @@ pub(in crate::file) fn lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
 
 /// The format, if the text shows it. The first row may be damaged.
 pub(in crate::file) fn of_text(text: &[u8]) -> Option<TextFormat> {
-    // No table begins so, and what is left of a list on one line has no second line.
+    // Also accept a line that begins with `[` and ends with `}]`. No table begins like that, and a damaged
+    // JSON list on a single line has no second line to check.
     let begins_like_json =
         |line: &[u8]| json::begins(line) || (line.starts_with(b"[") && line.ends_with(b"}]"));
     if json::begins(without_mark(text)) || lines(text).take(2).any(begins_like_json) {
@@ -34,7 +35,8 @@ pub(in crate::file) fn of_text(text: &[u8]) -> Option<TextFormat> {
     (points > 0 && 2 * points >= rows().count()).then_some(TextFormat::LineProtocol)
 }
 
-/// The format of a file that begins with `start`. One that the options leave open is written into the parameters.
+/// Returns the format of a file that begins with `start`. If the format had to be detected, it is also
+/// written into the parameters.
 pub(super) fn of_file(
     start: &[u8],
     options: &Options,

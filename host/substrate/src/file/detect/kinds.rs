@@ -9,8 +9,9 @@ use crate::file::record::Delimiter;
 use crate::file::time::written::is_bare_clock;
 use crate::file::value::{Value, boolean, integer};
 
-/// The mark that most numbers have. `1,234` may also be a thousand, and counts only where that is out of the question:
-/// between semicolons, or as a temperature or a percentage.
+/// Returns the decimal mark that most numbers use. A value such as `1,234` could have a thousands separator,
+/// so it counts for the comma only where that is ruled out: in a semicolon-delimited file, or in a column of
+/// temperatures or percentages.
 pub(super) fn decimal_mark(sample: &Sample, delimiter: Delimiter, units: &[Option<&str>]) -> u8 {
     let (mut points, mut commas) = (0, 0);
     for (column, unit) in units.iter().enumerate() {
@@ -18,7 +19,7 @@ pub(super) fn decimal_mark(sample: &Sample, delimiter: Delimiter, units: &[Optio
         let is_clear = is_small || (delimiter == Delimiter::Byte(b';') && units.len() > 1);
         let has =
             |text: &[u8], mark| text.contains(&mark) && matches!(Value::of(text, mark), Value::Number(..));
-        // A few rows are enough, and a date is not tried as a number a thousand times.
+        // A sample of rows is enough, and avoids trying to parse a date column as numbers a thousand times.
         let cells = || sample.cells(column).take(200);
         if cells().all(is_bare_clock) {
             continue;
@@ -51,7 +52,7 @@ pub(super) struct Seen {
     varies_in_numbers: bool,
     /// Whether a whole number has leading zeros. That marks a code, which would lose them as a number.
     has_code: bool,
-    /// The first unit that stands in a cell.
+    /// The first unit that appears in a cell.
     pub(super) unit: Option<&'static str>,
 }
 
@@ -87,8 +88,10 @@ impl Seen {
         seen
     }
 
-    /// Cells of text do not make a column of measurements text, even if a sensor repeats its error code for most of the time. They
-    /// become losses when they are read. Whole numbers without a unit may be labels, so there the numbers must be the majority.
+    /// Returns the column's type. Text cells do not turn a column of measurements into a text column, even if
+    /// a sensor repeats its error code most of the time. Such cells become losses when they are read. Whole
+    /// numbers without a unit may be labels, so such a column is numeric only if the numbers are the
+    /// majority.
     pub(super) fn kind(&self, has_unit: bool) -> ColumnType {
         let numbers = self.numbers + self.other_marks;
         let texts = self.filled - numbers - self.overloads;

@@ -1,7 +1,8 @@
-//! Where the table lies in the first lines of a text, and what separates its fields.
+//! Finds the position of the table in the first lines of a text, and its delimiter.
 //!
-//! Each delimiter is tried. The table is the run of similar lines with the most numbers and times in it, extended upwards
-//! over everything that looks like one of its rows. The header is the best line of names just above.
+//! Each delimiter is tried. The table is the run of similar lines that contains the most numbers and times,
+//! extended upwards over all lines that look like its rows. The header is the best line of names just above
+//! the table.
 
 use std::ops::Range;
 
@@ -18,17 +19,19 @@ use crate::file::shape::{Look, Shape};
 use crate::parameters::position_of;
 use crate::units;
 
-/// Delimiters that are tried. Of equally good ones the last wins, because a comma may be a decimal mark.
+/// The delimiters that are tried. Among equally good ones, the last wins. The comma is first because it may
+/// be a decimal mark.
 const DELIMITERS: [u8; 4] = [b',', b'|', b';', b'\t'];
-/// Similar lines after which the search ends: no preamble has so many.
+/// The number of similar lines after which the search ends. No preamble has that many.
 const ENOUGH_ROWS: usize = 200;
-/// Lines that a quoted field may span while the table is searched. A preamble may have a stray quote.
+/// The maximum number of lines that a quoted field may span during the search for the table. A limit is
+/// needed because a preamble may contain a stray quote.
 const MAX_QUOTED_LINES: usize = 64;
 
 /// The first lines of a file, each with its number.
 pub(super) type Head = [(u64, Vec<u8>)];
 
-/// A record that is not blank, with the look of its fields.
+/// A record that is not blank, with the classification of each field.
 struct Line {
     record: Record,
     looks: Vec<Look>,
@@ -63,7 +66,7 @@ impl Line {
     }
 }
 
-/// The text as one delimiter splits it.
+/// The text as it is split by one candidate delimiter.
 struct Reading<'a> {
     options: &'a Options,
     delimiter: Delimiter,
@@ -127,7 +130,8 @@ fn best_reading<'a>(lines: &Head, options: &'a Options) -> Reading<'a> {
     let usual = options.usual_delimiter.unwrap_or(Delimiter::COMMA);
     let occurs = |byte: u8| lines.iter().any(|(_, line)| memchr::memchr(byte, line).is_some());
     let mut best = read(usual);
-    // A single column of numbers with decimal commas is read with a semicolon, although it has none.
+    // Also try a semicolon that does not occur, because that is how a single column of numbers with decimal
+    // commas is read.
     let may_be_single = occurs(b',') && best.header.is_none_or(|header| best.lines[header].looks.len() == 1);
     let others = DELIMITERS.into_iter().filter(|byte| occurs(*byte) || (*byte == b';' && may_be_single));
     let others = others
@@ -139,7 +143,7 @@ fn best_reading<'a>(lines: &Head, options: &'a Options) -> Reading<'a> {
             best = other;
         }
     }
-    // Spaces occur inside of fields, so they come last.
+    // Try whitespace last, because spaces also occur inside fields.
     if options.usual_delimiter.is_none() && best.shape.looks.len() <= 1 {
         let mut spaced = read(Delimiter::Whitespace);
         if !spaced.run.is_empty() && spaced.rank() > best.rank() {
@@ -176,7 +180,7 @@ fn split(lines: &Head, delimiter: Delimiter) -> (Record, usize) {
             .iter()
             .take(MAX_QUOTED_LINES)
             .position(|(_, line)| !longer.split_more(line, delimiter));
-        // A quote that closes a field stands at the field's end.
+        // Accept a multi-line field only if its closing quote is at the end of the field.
         let closes = |line: &[u8]| {
             let after = line.iter().position(|byte| *byte == b'"').and_then(|quote| line.get(quote + 1));
             after.is_none_or(|byte| *byte == b'"' || Delimiter::Byte(*byte) == delimiter)
@@ -228,7 +232,7 @@ impl<'a> Reading<'a> {
             let line = Line { record, looks, follows_blank: std::mem::take(&mut follows_blank) };
             let (position, values) = (self.lines.len(), line.values());
             current = match current {
-                // Only a line that may be a header ends a run.
+                // A line without values ends the run only if it could be a header.
                 _ if values == 0 => {
                     current.filter(|_| line.looks.iter().filter(|look| **look == Look::Text).count() < 2)
                 }
@@ -261,12 +265,13 @@ impl<'a> Reading<'a> {
         Shape::new((0..width).map(usual).collect())
     }
 
-    /// The columns of numbers and that of times.
+    /// Returns the numeric columns and the time column.
     fn valued(&self) -> impl Iterator<Item = usize> {
         self.shape.numeric().chain(self.shape.time)
     }
 
-    /// The first line that looks like a row. A broken line between two runs must not turn the first run into a preamble.
+    /// Returns the first line that looks like a row. The search also covers earlier runs, because a broken
+    /// line between two runs must not turn the first run into a preamble.
     fn first_row(&self) -> usize {
         let Some(model) = self.rows().next() else { return 0 };
         let is_timed_like = |line: &Line| self.shape.time.is_some() && line.signature() == model.signature();
@@ -277,7 +282,8 @@ impl<'a> Reading<'a> {
                 .into_iter()
                 .flat_map(|line| (0..line.record.filled()).map(|field| line.record.trimmed(field)))
         };
-        // An earlier table with fewer or more columns is no preamble either.
+        // An earlier table that shares column names is not a preamble either, even if it has a different
+        // number of columns.
         let shares_header = |row: usize| {
             names(row)
                 .filter(|name| !name.is_empty() && names(self.run.start).any(|own| own == *name))
@@ -314,7 +320,7 @@ impl<'a> Reading<'a> {
             .any(|column| line.look(column) == Look::Text && names::is_time(&line.record.text(column)))
     }
 
-    /// Sets `header`, and `first` to the line after it and its rows of units.
+    /// Sets `header`, and sets `first` to the line after the header and its rows of units.
     fn find_header(&mut self, first_row: usize) {
         let Options { has_header, skip_rows, unit_rows, columns, .. } = self.options;
         let is_timed = self.shape.time.is_some();
@@ -355,7 +361,8 @@ impl<'a> Reading<'a> {
         };
     }
 
-    /// The line of names above rows whose clock was not set yet. Those rows are as wide as the others, and have values.
+    /// Finds a header above rows that were logged before the logger's clock was set. Such rows have the same
+    /// width as the others, and contain values.
     fn header_above_untimed_rows(&self, first_row: usize) -> Option<usize> {
         let (time, width) = (self.shape.time?, self.lines.get(first_row)?.looks.len());
         let header = self.lines[..first_row]
@@ -366,7 +373,8 @@ impl<'a> Reading<'a> {
             .then_some(header)
     }
 
-    /// Whether the first line names columns although it has numbers, as `sensor,1,2`: small, whole and distinct ones.
+    /// Returns whether the first line is a header even though it contains numbers, as in `sensor,1,2`. The
+    /// numbers must be small, whole and distinct.
     fn is_numbered_header(&self) -> bool {
         let line = &self.lines[0];
         let is_name = |column| {
@@ -382,7 +390,7 @@ impl<'a> Reading<'a> {
         let texts =
             || self.shape.numeric().map(|column| line.record.text(column)).filter(|text| !text.is_empty());
         let is_unit = |text: &str| units::spelled(text).is_some() || text.starts_with('[');
-        // One letter may be a name.
+        // A single letter may be a name, so it counts as a unit only if all the texts are units.
         line.values() == 0
             && (texts().any(|text| is_unit(&text) && text.len() > 1)
                 || (texts().count() > 0 && texts().all(|text| is_unit(&text))))
@@ -414,14 +422,15 @@ impl<'a> Reading<'a> {
                 break;
             }
         }
-        // Channel numbers give way to a line of names below them.
+        // Prefer a line of names to a line of channel numbers above it.
         let has_names = |line: &Line| {
             self.shape.numeric().all(|column| line.look(column) == Look::Text) && !self.is_unit_row(line)
         };
         if candidates.first().is_some_and(|nearest| has_names(&self.lines[*nearest])) {
             candidates.retain(|position| !self.lines[*position].has(Look::Number, self.shape.numeric()));
         }
-        // Without times, little tells a preamble from broken rows. If all lines are equally wide, there is no preamble.
+        // Without times, a preamble is hard to distinguish from broken rows. If all lines have the same
+        // width, assume that there is no preamble.
         let width = self.lines[0].looks.len();
         let is_plain = self.shape.time.is_none()
             && self.lines[0].values() == 0
@@ -472,7 +481,8 @@ impl<'a> Reading<'a> {
         self.rows().map(|row| row.record.filled()).max().unwrap_or(0)
     }
 
-    /// Greater is better: a table at all, names that fit its rows, times, and the number of values.
+    /// Returns a rank for comparing delimiters, where greater is better. The criteria, in order: whether
+    /// there is a table, whether its header fits its rows, whether it has times, and its number of values.
     fn rank(&self) -> (u8, bool, usize) {
         let names = self.header.map(|header| self.lines[header].looks.len()).or(self
             .options
@@ -493,7 +503,8 @@ impl<'a> Reading<'a> {
         (fit, self.shape.time.is_some(), self.rows().map(Line::values).sum())
     }
 
-    /// Whether the rows are wider than the header just by the commas inside their numbers.
+    /// Returns whether the rows are wider than the header only because of decimal commas inside their
+    /// numbers.
     fn splits_numbers(&self) -> bool {
         let Some(header) = self.header.filter(|_| self.delimiter == Delimiter::COMMA) else { return false };
         let width = self.lines[header].looks.len();
@@ -548,7 +559,7 @@ impl<'a> Reading<'a> {
         let below_header = self.header.map_or(0..0, |header| header + 1..self.first);
         let mut lengths: Vec<usize> = self.rows().map(|row| row.looks.len().min(width)).collect();
         lengths.sort_unstable();
-        // Four of five rows are at least so long.
+        // At least four fifths of the rows have this many fields or more.
         let full = lengths.get((lengths.len() + 1) / 5).copied().filter(|_| !self.options.is_sheet);
         Ok(Layout {
             full: full.unwrap_or(0),

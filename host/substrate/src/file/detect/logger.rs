@@ -6,19 +6,20 @@ use crate::file::record::Record;
 use crate::file::shape::Look;
 use crate::words::words;
 
-/// The characters of a fact. A longer text is a remark.
+/// The maximum number of characters in a fact. A longer text is treated as a remark.
 const LONGEST: usize = 60;
 
 pub(super) fn find(preamble: &[Record], columns: &[&str], sample: &Sample) -> Logger {
     let mut logger = Logger::default();
     for line in preamble {
         let parts = parts(line);
-        // Further down, `device` may be the phone that read the logger out.
+        // Accept the key `device` only in the first line. Further down, it may name the phone that read out
+        // the logger.
         let is_meant = |pair: &&[String]| line.line == 1 || !pair[0].eq_ignore_ascii_case("device");
         parts.windows(2).filter(is_meant).for_each(|pair| note(&mut logger, &pair[0], &pair[1]));
     }
     for (column, name) in columns.iter().enumerate() {
-        // `Temp, °C (LGR S/N: 20024354, SEN S/N: 20024355)`
+        // Column names may contain facts, as in `Temp, °C (LGR S/N: 20024354, SEN S/N: 20024355)`.
         for (key, value) in name.split(['(', ')', ',']).filter_map(|part| part.split_once(':')) {
             note(&mut logger, key, value.trim());
         }
@@ -39,7 +40,7 @@ fn parts(line: &Record) -> Vec<String> {
     for field in 0..line.filled() {
         let text = line.text(field);
         for part in text.split("  ") {
-            // The colon of a time of day follows a digit.
+            // Do not split at a colon that follows a digit, because it belongs to a time of day.
             match part
                 .split_once([':', '='])
                 .filter(|(key, _)| !key.ends_with(|last: char| last.is_ascii_digit()))
@@ -71,11 +72,13 @@ fn field<'l>(logger: &'l mut Logger, key: &str) -> Option<(&'l mut Option<String
     let has = |starts: &[&str]| words.iter().any(|word| starts.iter().any(|start| word.starts_with(start)));
     let is = |keys: &[&str]| keys.contains(&words.join(" ").as_str());
     let is_date: Test = |text| Look::of(text.as_bytes()) == Look::Time;
-    // Loggers that share a default would pass for one.
+    // A serial number needs a digit other than 0. Loggers that all report the same default would otherwise be
+    // taken for one logger.
     let is_serial: Test =
         |text| text.contains(|digit| ('1'..='9').contains(&digit)) && Look::of(text.as_bytes()) != Look::Time;
     Some(match () {
-        // Several loggers may share these.
+        // Ignore keys that describe shared equipment, because several loggers may have the same value for
+        // them.
         () if words.len() > 6 || has(&["gateway", "base", "software", "port", "baud", "reference"]) => {
             return None;
         }

@@ -37,10 +37,11 @@ use super::options::{Options, TextFormat};
 use super::origin::Origin;
 use crate::description::Description;
 
-/// Lines and bytes in which the table has to begin, beside those that `skip_rows` skips.
+/// The number of lines and bytes within which the table must begin, not counting those that `skip_rows`
+/// skips.
 const HEAD_LINES: usize = 4096;
 const HEAD_BYTES: usize = 1 << 20;
-/// Lines that a description shows, and characters of each.
+/// The number of lines that a description shows, and the number of characters that it shows of each.
 const SHOWN_LINES: usize = 6;
 const SHOWN_CHARACTERS: usize = 240;
 
@@ -66,7 +67,8 @@ fn encoding(
     Ok(found.map(|(encoding, _)| encoding))
 }
 
-/// Also sets the encoding of the content, and its end if the last line is half written.
+/// Detects the dialect of a file. Also sets the content's encoding, and shortens the content if its last line
+/// is only half written.
 pub(super) fn dialect(
     content: &mut Content,
     options: &Options,
@@ -79,7 +81,9 @@ pub(super) fn dialect(
     input.take(BUFFER_BYTES as u64).read_to_end(&mut start).map_err(|error| unreadable(&error))?;
     description.first_lines = shown_lines(format::lines(&start));
     let format = format::of_file(&start, options, &mut description.parameters)?;
-    // A JSON object shows its own end. The line ends of UTF-16 have two bytes; a half line is rare there, and the next round reads it.
+    // Cut off a half-written last line, with two exceptions. A JSON object shows by itself whether it is
+    // complete. UTF-16 has two-byte line ends, but a half-written line is rare there, and the next round
+    // reads it.
     let is_growing = origin == Origin::Growing;
     let is_wide = content.encoding.is_some_and(|encoding| encoding.name().starts_with("UTF-16"));
     if is_growing && format != TextFormat::Json && !is_wide {

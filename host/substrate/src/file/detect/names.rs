@@ -1,4 +1,4 @@
-//! What the name of a column says: its unit, and whether it holds times or units.
+//! Extracts information from a column's name: its unit, and whether the column holds times or units.
 
 use inquisitor_units::{CELSIUS, FAHRENHEIT, Place, spellings};
 
@@ -14,14 +14,14 @@ const TIME_WORDS: &[&str] = &[
     "klokken", "klokkeslett", "klockslag", "tidspunkt", "tidpunkt", "godzina", "čas", "dátum", "idő", "tarih", "saat", "時刻", "時間",
     "日付", "yyyymmdd", "hhmm",
 ];
-/// Words that may stand beside those above in the name of the rows' own times.
+/// Words that may accompany `TIME_WORDS` in the name of the column with the rows' own times.
 #[rustfmt::skip]
 const QUALIFIERS: &[&str] = &[
     "utc", "gmt", "local", "stamp", "posix", "excel", "serial", "sample", "log", "record", "reading", "measurement", "relative",
     "rel", "in", "since", "start", "of", "mess",
 ];
 
-/// Whether a name speaks of a time, as `Start time` does.
+/// Returns whether a name mentions a time, as `Start time` does.
 pub(super) fn mentions_time(name: &str) -> bool {
     words(name).iter().any(|word| TIME_WORDS.contains(&word.as_str()) || word == "yyyy")
 }
@@ -36,13 +36,15 @@ pub(super) fn is_time(name: &str) -> bool {
         || matches!(words.join(" ").as_str(), "x value" | "seconds" | "millis" | "milliseconds")
 }
 
-/// How surely a text is the name of a column of times, from 0 to 2. `TS` may also stand in a row of units.
+/// Returns how likely it is that a text names a time column, from 0 to 2. `TS` scores only 1, because it may
+/// also appear in a row of units.
 pub(super) fn likeness_to_time(name: &str) -> u8 {
     let is_setting = words(name).iter().any(|word| word == "zone" || word == "interval");
     u8::from(is_time(name)) + u8::from(mentions_time(name) && !is_setting)
 }
 
-/// Whether a name may be that of epoch numbers. Their range is so narrow that a hint is enough, and so is the lack of a name.
+/// Returns whether a column with this name may hold Unix timestamps. Their range is so distinctive that a
+/// weak hint in the name is enough, and an unnamed column qualifies too.
 pub(super) fn may_be_epoch(name: &str) -> bool {
     is_time(name)
         || words(name) == ["column"]
@@ -109,14 +111,14 @@ pub(super) fn is_temperature(name: &str) -> bool {
 /// The UCUM code of the unit in a name, as in `Temp, °F (S/N 12)`, `RH [%]` or `temp_c`.
 pub fn unit(name: &str) -> Option<&'static str> {
     let is_bracketed = |text: &str| bracketed(name).any(|inside| inside == text);
-    // One letter may be anything: `Logger C`, `Phase (A)`.
+    // A single letter needs more evidence to count as a unit, as `Logger C` and `Phase (A)` show.
     let is_clear = |text: &str, code| match text.trim() {
         letter @ ("C" | "F") if is_bracketed(letter) => {
             !words(name).iter().any(|word| word.starts_with("capacit") || word == "charge")
         }
         "C" | "F" | "K" | "c" | "f" | "k" => is_temperature(name),
         "A" => words(name).iter().any(|word| word == "current"),
-        // A column may be called `min` or `h`.
+        // A whole name such as `min` or `h` is usually just the column's name, and not its unit.
         text => text != name.trim() || inquisitor_units::is_temperature(code) || code == "%",
     };
     let clear = |text| units::spelled(text).filter(|code| is_clear(text, *code));
@@ -140,7 +142,8 @@ pub(super) fn bracketed(name: &str) -> impl Iterator<Item = &str> {
     name.split(['(', ')', '[', ']']).skip(1).step_by(2).map(str::trim)
 }
 
-/// The part of a name that is written like a unit: with a degree sign, in square brackets, or as one or two letters in round ones.
+/// Returns the part of a name that looks like a unit: text with a degree sign, text in square brackets, or
+/// one or two letters in parentheses.
 pub(super) fn like_unit(name: &str) -> Option<&str> {
     let is_like = |inside: &&str| {
         let letters = inside.chars().filter(|letter| letter.is_alphabetic()).count();
@@ -155,7 +158,8 @@ pub(super) fn has_degrees(text: &str) -> bool {
         || words(text).iter().any(|word| word.starts_with("deg") || word == "grad")
 }
 
-/// The scale that a text names anywhere, if it names only one. `°C/min` is no temperature.
+/// Returns the temperature scale that a text mentions anywhere, if it mentions only one. `°C/min` does not
+/// count as a temperature.
 pub(super) fn temperature_in(text: &str) -> Option<&'static str> {
     let text =
         text.replace("° ", "°").replace(['º', '˚'], "°").replace('℃', "°C").replace('℉', "°F").to_lowercase();
@@ -173,7 +177,8 @@ pub(super) fn temperature_in(text: &str) -> Option<&'static str> {
     }
 }
 
-/// Whether the last letter of a name counts its columns, as in `temp_a`, `temp_b`, `temp_c`, and so is no unit.
+/// Returns whether the last letter of a name enumerates the columns, as in `temp_a`, `temp_b`, `temp_c`. Such
+/// a letter is not a unit.
 pub(super) fn is_lettered(name: &str, all: &[String]) -> bool {
     let mut own = words(name);
     let before = match own.pop().as_deref() {

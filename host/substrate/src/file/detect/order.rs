@@ -6,19 +6,19 @@ use inquisitor_values::Setting;
 use super::refusal::Refusal;
 use crate::file::time::written::{DAY, Date, DateOrder, Written};
 
-/// What the dates seen so far say about each of [`DateOrder::ALL`].
+/// The evidence from the dates seen so far for each order in [`DateOrder::ALL`].
 #[derive(Debug, Clone, Default)]
 pub(super) struct Votes {
     /// The orders under which some date does not exist.
     is_out: [bool; 3],
-    /// How often the date changed with less than a day between two rows.
+    /// For each order, how often the date changed between two rows that are less than a day apart.
     midnights: [u64; 3],
     has_several_a_day: bool,
     has_several_days: bool,
-    /// Whether the orders that are left ever gave different days.
+    /// For each pair of orders, whether they ever gave different days.
     differ: [[bool; 3]; 3],
     previous: Option<Written>,
-    /// The first date that does not show its order, as written, with its line.
+    /// The first date whose order is ambiguous, with its text and its line.
     first: Option<(Date, String, u64)>,
 }
 
@@ -30,7 +30,7 @@ impl Votes {
             return;
         };
         let days = DateOrder::ALL.map(|order| date.days(Some(order)));
-        // A date that fits none of the orders that are left is refused when it is read.
+        // Ignore a date that fits none of the remaining orders. It is refused later, when it is read.
         if self.left().all(|order| days[order].is_none()) {
             return;
         }
@@ -60,7 +60,8 @@ impl Votes {
         (0..3).filter(|order| !self.is_out[*order])
     }
 
-    /// The only order under which every date exists, else the one in which midnight leads to the next day.
+    /// Returns the only order under which every date exists. If several remain, returns the order in which
+    /// passing midnight leads to the next day.
     fn winner(&self) -> Option<usize> {
         let beats = |order: usize, other: usize| {
             self.has_several_a_day && self.midnights[order] > self.midnights[other]
@@ -73,7 +74,8 @@ impl Votes {
         self.first.is_some() && self.winner().is_none()
     }
 
-    /// `None` if every date shows its own order. `stated` is the order that the header gives.
+    /// Decides the order of the dates. Returns `None` if no date was ambiguous. `stated` is the order that
+    /// the header gives.
     pub(super) fn decide(
         &self,
         column: &str,

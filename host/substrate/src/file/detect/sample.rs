@@ -11,25 +11,28 @@ use crate::file::dialect::{RawRows, Syntax};
 use crate::file::limits::SAMPLE_ROWS;
 use crate::file::record::Record;
 
-/// Bytes of memory for the sample. It has fewer rows only if they are very long.
+/// The maximum memory for the sample, in bytes. This limit reduces the number of sampled rows only if the
+/// rows are very long.
 const SAMPLE_BYTES: usize = 32 << 20;
 
 /// The first rows of a table.
 pub(super) struct Sample {
     pub(super) rows: Vec<Record>,
-    /// The reader behind them, if the table has more.
+    /// The reader, positioned after the sampled rows, if the table has more rows.
     pub(super) rest: Option<RawRows>,
 }
 
 impl Sample {
-    /// If the rows name their values, the names in these rows become the columns. Rows with a fault are left out.
+    /// Reads the sample. If the rows name their values, the names in the sampled rows become the columns.
+    /// Rows with a fault are left out.
     pub(super) fn read(content: &Content, syntax: &mut Syntax) -> Result<Self, Refusal> {
         let mut reader = syntax.rows(content.open())?;
         let (mut rows, mut bytes, mut has_more, mut first_fault) = (Vec::new(), 0, true, None);
         let mut record = Record::default();
         while has_more && reader.count < SAMPLE_ROWS as u64 && bytes < SAMPLE_BYTES {
             has_more = match reader.read(&mut record, &[]) {
-                // The rows before a malformed one are good, and reading them leads to the error.
+                // End the sample here. The rows before the malformed one are good, and the error is reported
+                // when the file is read.
                 Err(SourceError::Malformed(_)) if !rows.is_empty() => false,
                 has_more => has_more?,
             };

@@ -20,7 +20,7 @@ use crate::file::value::{Value, number};
 use crate::parameters::shown;
 use crate::words::words;
 
-/// Cells of a column that are looked at for times.
+/// The number of a column's cells that are examined for times.
 const LOOKED_AT: usize = 100;
 /// The serial days of 2000 and 2100 in a spreadsheet.
 const SERIALS: Range<f64> = 36_526.0..73_051.0;
@@ -28,14 +28,14 @@ const SERIALS: Range<f64> = 36_526.0..73_051.0;
 /// The `timestamp_format` of `2018091500`.
 const DATED_HOUR: &str = "%Y%m%d%H";
 
-/// What most cells of a column are.
+/// The kind of value in most cells of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Holds {
     /// Dates and times with their offset.
     Moments,
     /// Dates and times without one.
     LocalTimes,
-    /// Dates alone, or each with its midnight.
+    /// Dates without a time, or with the time set to midnight.
     Dates,
     Clocks,
     Other,
@@ -56,9 +56,9 @@ pub(super) struct Search<'a> {
     pub(super) options: &'a TimeOptions,
     pub(super) numbers: &'a Numbers,
     pub(super) origin: Origin,
-    /// Whether the last column is made of others.
+    /// Whether the last column was joined from other columns.
     pub(super) has_joined: bool,
-    /// Whether the search is among the nested columns, and not among the others.
+    /// Whether to search the nested columns instead of the top-level ones.
     pub(super) is_nested: bool,
     /// Whether a column must be named like a time.
     pub(super) needs_name: bool,
@@ -92,7 +92,8 @@ impl Search<'_> {
             .filter(|text| self.numbers.value(text) != Value::Placeholder)
     }
 
-    /// Whether at least half of the cells are so. A few broken ones become losses when they are read.
+    /// Returns whether at least half of the cells satisfy `is`. A few broken cells are tolerated, and become
+    /// losses when they are read.
     fn mostly(&self, column: usize, is: impl Fn(&[u8]) -> bool) -> bool {
         let (all, fitting) = self
             .cells(column)
@@ -102,7 +103,8 @@ impl Search<'_> {
 
     fn scan(&self, column: usize, text: &[u8]) -> Option<Written> {
         let written = Written::scan_parts(text, self.has_joined && column + 1 == self.columns.len())?;
-        // `20260302` is a date only by its column's name. With a time of day, it is enough that the numbers rise.
+        // A plain number such as `20260302` counts as a date only if the column's name mentions a time. If
+        // the number includes a time of day, it is also enough that the values increase.
         let is_number = number(text).is_some();
         let is_date = || {
             matches!(text.len(), 8 | 12 | 14)
@@ -129,7 +131,8 @@ impl Search<'_> {
         }
     }
 
-    /// Whether a column has times of day such as `08.10`. It must follow the dates, and be named like a time or rise within each day.
+    /// Returns whether a column has times of day such as `08.10`. The column must directly follow a date
+    /// column, and must either be named like a time or increase within each day.
     fn has_bare_clocks(&self, column: usize) -> bool {
         let Some(dates) = column.checked_sub(1).filter(|_| self.mostly(column, is_bare_clock)) else {
             return false;
@@ -179,13 +182,13 @@ impl Search<'_> {
         self.mostly(column, |text| day(text).is_some_and(|day| SERIALS.contains(&day) && day.fract() == 0.0))
     }
 
-    /// The columns that together make the time, if no single one has it: a date and a time of day, or numbers from a year
-    /// downwards.
+    /// Returns the columns that together form the time, if no single column has it. They are either a date
+    /// and a time of day, or separate numbers from the year downwards.
     pub(super) fn parts(&self) -> Vec<usize> {
         if self.open().any(|column| self.holds(column) == Holds::Moments) {
             return Vec::new();
         }
-        // `Year` and `AM/PM` are not named like a time.
+        // Do not require a time-like name here, because parts such as `Year` and `AM/PM` have none.
         Self { needs_name: false, ..*self }.parts_of_local_time()
     }
 
@@ -193,7 +196,7 @@ impl Search<'_> {
         let holds: Vec<(usize, Holds)> = self.open().map(|column| (column, self.holds(column))).collect();
         let with =
             |wanted| holds.iter().filter(move |(_, holds)| *holds == wanted).map(|(column, _)| *column);
-        // `Time` beside a date belongs to it, whatever other times the row has.
+        // A column named like `Time` is joined with the date, even if the row has other times.
         let has_own_clock = with(Holds::Clocks).any(|column| names::is_time(self.name(column)));
         let is_whole = |column: usize| names::is_time(self.name(column)) || !has_own_clock;
         if self.declared().next().is_some()
@@ -265,7 +268,7 @@ impl Search<'_> {
                 if columns.is_empty() {
                     columns.extend(self.open().find(is_counter));
                 }
-                // With `since` alone, the name may still tell the unit.
+                // If only `since` is given, the column's name may still give the unit.
                 let unit = columns.first().and_then(|column| names::count(self.name(*column)));
                 counted = unit
                     .filter(|_| self.options.format.is_none() && self.declared().next().is_none())
@@ -273,7 +276,8 @@ impl Search<'_> {
                 columns.extend(with(Holds::Moments).filter(|column| !is_counter(column)));
             }
             None | Some(Format::Written) => {
-                // Rows that are pushed must all be read in one way, so what the first ones look like must not count.
+                // Guess a numeric time format only for a finished file. Pushed rows must all be read in the
+                // same way, so the first ones must not influence the format.
                 if let (Some(first), Origin::Finished, None) = (columns.first(), self.origin, &given)
                     && !self.has_times(*first)
                 {
@@ -313,8 +317,8 @@ impl Search<'_> {
         Ok(Some(Times { columns, format, is_elapsed: counted.is_some_and(|(_, is_elapsed)| is_elapsed) }))
     }
 
-    /// Adds times without an offset: all if `time_zone` places them, else the best one unless a column with offsets has
-    /// the same times.
+    /// Adds the columns of times without an offset. If `time_zone` is given, all of them are added. Otherwise
+    /// only the best one is added, unless a column with offsets has the same times.
     fn add_local(&self, columns: &mut Vec<usize>) {
         let local = self.open().filter(|column| self.has_local_times(*column));
         if self.options.zone.is_some() {
@@ -335,7 +339,8 @@ impl Search<'_> {
         }
     }
 
-    /// Whether a column has dates with times of day, and no offsets. Midnights beside a time of day are only its date.
+    /// Returns whether a column has dates with times of day and without offsets. If a separate time of day
+    /// was joined, a column of midnights counts as just the date part.
     pub(super) fn has_local_times(&self, column: usize) -> bool {
         let has_clock = |text: &[u8]| self.scan(column, text).is_some_and(|written| written.clock.is_some());
         let may_be_part = self.has_joined && column + 1 < self.columns.len();
@@ -346,7 +351,8 @@ impl Search<'_> {
         }
     }
 
-    /// One row that a device has just answered is of now, whatever times it mentions.
+    /// Returns whether the rows are a record over time. A single row that a device has just returned
+    /// describes the present, whatever times it contains.
     fn is_record(&self) -> bool {
         self.origin == Origin::Finished || self.sample.rows.len() > 1
     }
@@ -355,7 +361,8 @@ impl Search<'_> {
         words(self.name(column)).iter().any(|word| word == "utc")
     }
 
-    /// Lower is more likely the time of the row. `ColumnInfo::of_times` of the SDK chooses in the same order.
+    /// Ranks a column as a candidate for the row's time. Lower is more likely. The SDK's
+    /// `ColumnInfo::of_times` uses the same order.
     fn preference(&self, column: usize) -> u8 {
         let name = self.name(column);
         match () {
@@ -377,7 +384,8 @@ impl Search<'_> {
             .then(|| self.cells(column).filter_map(number).collect())
     }
 
-    /// The `timestamp_format` of numbers that are times by their range, and whether they count from a stated start.
+    /// Recognizes a numeric column as times by the range of its values. Returns the `timestamp_format`, and
+    /// whether the numbers count from a stated start.
     fn counting(
         &self,
         column: usize,
@@ -388,7 +396,8 @@ impl Search<'_> {
         let rises = self.rises(column);
         values.sort_by(f64::total_cmp);
         let middle = values[values.len() / 2];
-        // Without a name, a serial number may have the range of epochs, but it does not rise.
+        // A column without a meaningful name must also increase. A serial number may be in the range of Unix
+        // times, but it does not increase.
         if names::is_generic(name) && !rises {
             return None;
         }
@@ -440,8 +449,9 @@ impl Search<'_> {
         self.values(column).is_some_and(|values| values.is_sorted() && values.first() < values.last())
     }
 
-    /// Dates alone are times if there is one row a day for each label. Otherwise they are labels themselves, as the day on
-    /// which tablets were weighed.
+    /// Returns whether dates without a time of day are the rows' times, which is the case if each label has
+    /// one row per day. Otherwise the dates are labels themselves, such as the day on which a batch of
+    /// tablets was weighed.
     fn dates_are_times(&self, column: usize, assumptions: &mut Vec<Explanation>) -> bool {
         if !(names::is_time(self.name(column))
             || column == 0
@@ -459,7 +469,7 @@ impl Search<'_> {
                 .collect::<HashSet<_>>()
                 .len()
         };
-        // A few repeated dates are corrections; many are groups.
+        // Tolerate a few repeated dates as corrections. Many repetitions mean that the dates group the rows.
         let is_unique = |columns: &[usize]| 10 * distinct(columns) >= 9 * rows.len();
         let has_series = |label: usize| is_unique(&[column, label]) && 2 * distinct(&[label]) <= rows.len();
         let are_times =
@@ -476,7 +486,8 @@ impl Search<'_> {
         are_times
     }
 
-    /// The refusal of a column that looks like times and cannot be read: all rows would count as one moment.
+    /// Returns the refusal for a column that looks like times but cannot be read. Without the refusal, all
+    /// rows would count as one moment.
     fn unread_times(&self, holds: &[(usize, Holds)]) -> Option<Refusal> {
         if self.sample.rows.len() < 2
             || self.options.parameter.is_some_and(|name| name != "time_zone" && name != "date_order")
@@ -535,7 +546,8 @@ impl Search<'_> {
     }
 }
 
-/// Whether a text is mostly digits and has a time of day, as `20.10.2026 22:05`. Addresses of devices have more colons.
+/// Returns whether a text is mostly digits and contains a time of day, such as `20.10.2026 22:05`. Device
+/// addresses are excluded because they have more colons.
 fn shows_clock(text: &[u8]) -> bool {
     const LONGEST: usize = 40;
     let count = |of: fn(&u8) -> bool| text.iter().filter(|byte| of(byte)).count();

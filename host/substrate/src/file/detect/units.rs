@@ -23,7 +23,8 @@ pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option
         let of_name = || names::unit(name).filter(|_| !names::is_lettered(name, names));
         let in_row =
             |row: &Record| units::spelled(&row.text(column)).or_else(|| names::unit(&row.text(column)));
-        // Above the header, a letter is more often a label, and a value with a unit is a setting.
+        // Be stricter above the header, where a single letter is more often a label, and a value with a unit
+        // is a setting.
         let is_clear = |line: &&&Record| {
             let text = line.trimmed(column);
             (text.len() > 1 || is_of_units(line)) && !text.first().is_some_and(u8::is_ascii_digit)
@@ -35,13 +36,15 @@ pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option
     names.iter().enumerate().map(unit).collect()
 }
 
-/// Whether a line says that it has units. It does so above the date or the time of day.
+/// Returns whether a line is labelled as a line of units. The label is in the first or second field, above
+/// the date or the time of day.
 fn is_of_units(line: &Record) -> bool {
     (0..line.len().min(2)).any(|field| names::mentions_units(&line.text(field)))
 }
 
-/// Whether the header gives a column a unit that is not in the table, and that is clearly no temperature: a UCUM code, empty brackets,
-/// or any text without degrees in the row of units.
+/// Returns whether the header gives a column a unit that is missing from the table of known units and is
+/// clearly not a temperature. Such a unit is a UCUM code, empty brackets, or any text without degrees in the
+/// row of units.
 pub(super) fn is_foreign(column: usize, name: &str, layout: Option<&Layout>) -> bool {
     let is_code = |text: &str| {
         let code = text.replace(['µ', 'μ'], "u").replace('^', "");
@@ -55,9 +58,10 @@ pub(super) fn is_foreign(column: usize, name: &str, layout: Option<&Layout>) -> 
         || below.is_some_and(|text| text.len() > 1 && !names::has_degrees(&text))
 }
 
-/// What the header has for a column in place of a unit that is understood.
+/// Returns the text that the header has where a column's unit would be, for a column whose unit was not
+/// recognized.
 pub(super) fn strange(column: usize, names: &[&str], layout: Option<&Layout>) -> Option<String> {
-    // `Logger (A)`, `Logger (B)` and `Logger (C)` count their columns.
+    // In `Logger (A)`, `Logger (B)` and `Logger (C)`, the letters enumerate the columns and are not units.
     let is_counted = |text: &&str| {
         let stem = names[column].split(['(', '[']).next().unwrap_or_default();
         text.len() == 1 && names.iter().any(|name| name.strip_prefix(stem) == Some("(A)"))

@@ -20,11 +20,12 @@ use super::window::Window;
 use crate::batch::SourceError;
 use crate::lost::{self, Marker};
 
-/// The levels and the bytes of a path that names a column.
+/// The maximum nesting depth, and the maximum length in bytes, of a path that names a column.
 const MAX_PATH_LEVELS: usize = 16;
 const MAX_PATH_BYTES: usize = 1024;
 
-/// Whether a line begins a JSON object or a list of objects. `text` goes on beyond that line.
+/// Returns whether `text` begins with a JSON object or a list of objects. `text` may continue beyond its
+/// first line.
 pub(super) fn begins(text: &[u8]) -> bool {
     let mut signs = text.iter().filter(|byte| !byte.is_ascii_whitespace());
     matches!((signs.next(), signs.next()), (Some(b'{'), Some(b'"' | b'}')) | (Some(b'['), Some(b'{' | b']')))
@@ -33,7 +34,7 @@ pub(super) fn begins(text: &[u8]) -> bool {
 pub(super) struct JsonRows {
     window: Window,
     pub(super) members: Arc<Members>,
-    /// The items that were read, while the window is inside of a list.
+    /// The number of items read so far. `Some` while the window is inside a list.
     items: Option<u64>,
     /// Whether the end of the text may be a row that is half written.
     is_growing: bool,
@@ -80,7 +81,7 @@ impl JsonRows {
         Ok(true)
     }
 
-    /// Goes over what stands between rows; false at the end.
+    /// Skips the separators between rows. Returns false at the end.
     fn skip_to_row(&mut self) -> Result<bool, SourceError> {
         // The last of these bytes precedes each row in RFC 7464.
         while self.window.skip(|byte| byte.is_ascii_whitespace() || matches!(byte, b',' | 0x1e))? {
@@ -151,7 +152,7 @@ impl Walk<'_> {
         }
     }
 
-    /// Makes the record that of the rows for which a stored marker stands.
+    /// Parses a stored loss marker, and turns the record into a faulty one that represents the lost rows.
     fn marker(&mut self, json: &str) {
         let Ok(Marker { from, until, cause, labels, has_all_labels, columns }) = serde_json::from_str(json)
         else {

@@ -1,6 +1,6 @@
 //! Finds where a JSON object ends, and where the next one begins after damage. Pure.
 
-/// The levels of objects and lists in a row.
+/// The maximum nesting depth of objects and lists in a row.
 pub(super) const MAX_DEPTH: u32 = 64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,10 +47,12 @@ pub(super) fn end_of_object(text: &[u8]) -> End {
     End::Open
 }
 
-/// The length of the damage with which `text` begins, if something follows it. `column` is the place of `text` in its line.
+/// Returns the length of the damaged section at the start of `text`, or `None` if nothing follows it.
+/// `column` is the position of `text` in its line.
 ///
-/// An object that is nested in a damaged row must not pass for a row. So the next row is not indented further than this one, and
-/// within a line it is no member's value.
+/// An object that is nested inside a damaged row must not be mistaken for a row. The next row must therefore
+/// not be indented further than the damaged one, and if it is on the same line, it must not be a member's
+/// value.
 pub(super) fn end_of_damage(text: &[u8], column: usize, is_item: bool) -> Option<usize> {
     let (mut previous, mut line_start, mut lists) = (*text.first()?, None, 0_i64);
     for (at, &byte) in text.iter().enumerate().skip(1) {

@@ -16,11 +16,11 @@ use crate::file::time::rfc3339;
 use crate::file::value::Value;
 use crate::lost::{Marker, Timeline};
 
-/// The bytes of a stored row.
+/// The maximum size of a stored row in bytes.
 const MAX_ROW_BYTES: usize = 64 << 10;
 /// The bytes that rows leave free, so that one marker with the longest reason always fits.
 const ROOM_FOR_MARKER: usize = 4 << 10;
-/// The reasons that [`Decoded::faults`] lists.
+/// The maximum number of reasons in [`Decoded::faults`].
 const MAX_FAULTS: usize = 10;
 
 type Labels = BTreeMap<String, String>;
@@ -46,7 +46,7 @@ impl<'a> Reading<'a> {
         target: &Declared,
     ) -> Result<(Json, Option<i64>), Unreadable> {
         let (info, numbers) = (&self.dialect.columns[source].info, &self.dialect.numbers);
-        // Without a declared unit, the round's reader takes it from the cells.
+        // If no unit is declared, the reader that runs during the round takes the unit from the cells.
         let needs_unit = target.info.unit.is_none() && info.kind == ColumnType::Number;
         if needs_unit && matches!(numbers.value(record.trimmed(source)), Value::Number(_, Some(_))) {
             return Ok((record.text(source).replace(',', ".").into(), None));
@@ -82,7 +82,7 @@ struct Row<'a> {
     named: Vec<&'a Declared>,
     /// The cells that cannot be read, each with the reason.
     unreadable: Vec<(&'a Declared, RowFault)>,
-    /// Whether one of those is the row's time.
+    /// Whether one of the unreadable cells is the row's time.
     has_unreadable_time: bool,
 }
 
@@ -106,7 +106,8 @@ pub(super) struct Collector<'a> {
     message: &'a Message<'a>,
     decoded: Decoded,
     timeline: Timeline,
-    /// How often each value came without a time. The labels tell what a row is of.
+    /// How often each value column occurred without a time, for each set of labels. The labels identify the
+    /// thing that a row describes.
     untimed: HashMap<Labels, HashMap<&'a str, i64>>,
     has_values: bool,
 }
@@ -117,12 +118,12 @@ impl<'a> Collector<'a> {
         Self { schema, message, decoded, timeline, untimed, has_values: false }
     }
 
-    /// Whether nothing so far had a declared value or was unreadable.
+    /// Returns true if no row so far had a declared value and none was unreadable.
     pub(super) fn lacks_values(&self) -> bool {
         !self.has_values && self.decoded.unreadable == 0
     }
 
-    /// The value of a column that the broker gives, and not the message.
+    /// Returns the value of a column that comes from the broker's topic instead of the message body.
     fn of_topic(&self, column: &Declared) -> Option<&'a str> {
         let (topic, rest) = (self.message.topic?, column.info.name.strip_prefix(TOPIC)?);
         if rest.is_empty() {
@@ -172,7 +173,8 @@ impl<'a> Collector<'a> {
     /// Adds the row or the marker of a record.
     pub(super) fn take(&mut self, record: &Record, reading: &mut Reading<'_>) -> Result<(), Refused> {
         let mut row = self.row(record, reading);
-        // A loss in the future would lie outside the period that a requirement judges.
+        // The time is capped at the arrival time. A loss in the future would lie outside the period that a
+        // requirement judges.
         let time = row.time.map(|time| time.min(self.message.received));
         time.into_iter().for_each(|time| self.timeline.pass(time));
         let lost_part = |fault: &RowFault, columns: &mut dyn Iterator<Item = &Declared>| LostPart {
@@ -240,7 +242,7 @@ impl<'a> Collector<'a> {
         if self.decoded.lines.len() > MAX_BYTES - ROOM_FOR_MARKER { Err(Refused::TooLarge) } else { Ok(()) }
     }
 
-    /// Marks the whole message, or the rest of it.
+    /// Adds a marker that reports the whole message, or the rest of it, as lost.
     pub(super) fn lose(&mut self, fault: RowFault) {
         let label = |column: &Declared| Some((column.info.name.clone(), self.of_topic(column)?.to_owned()));
         let labels = self.schema.columns.iter().filter_map(label).collect();
@@ -249,7 +251,7 @@ impl<'a> Collector<'a> {
 
     fn mark(&mut self, record: Option<&Record>, lost: LostPart, time: Option<i64>) {
         let LostPart { fault, labels, has_all_labels, columns } = lost;
-        // Most messages of a broker have one row, which needs no place.
+        // Most messages from a broker have only one row, so the reason need not state its position.
         let is_alone =
             |record: &&Record| self.message.topic.is_some() && record.line <= 1 && record.item.is_none();
         let place = record.filter(|record| !is_alone(record)).map(Record::place);

@@ -1,7 +1,9 @@
-//! Turns one pushed request or one message of a broker into the JSON lines that wait for a round.
+//! Converts one pushed request or one broker message into JSON lines, which are stored until a round reads
+//! them.
 //!
-//! Each message may have a format and a dialect of its own, so it is read when it arrives. Its rows are written again in one form, with
-//! only the declared columns. A marker takes the place of whatever cannot be read, and the round's reader reports it as a loss.
+//! Each message may have its own format and dialect, so it is parsed when it arrives. Its rows are rewritten
+//! in a uniform format, with only the declared columns. Anything that cannot be read is replaced by a marker,
+//! which the round's reader reports as a loss.
 
 mod collector;
 mod schema;
@@ -31,9 +33,9 @@ use crate::batch::ColumnType;
 use crate::description::Description;
 use crate::parameters::{for_manifest, shown};
 
-/// The bytes of a message when it is unpacked, and of its rows as JSON lines.
+/// The maximum size in bytes of an unpacked message, and also of its rows as JSON lines.
 pub const MAX_BYTES: usize = 1 << 20;
-/// The names that [`Decoded::fields`] lists.
+/// The maximum number of names in [`Decoded::fields`].
 const MAX_FIELDS: usize = 40;
 /// The column for a message that is only a value.
 const VALUE: &str = "value";
@@ -47,9 +49,10 @@ pub struct Message<'a> {
     pub received: i64,
     /// Where it was published, if it came from a broker.
     pub topic: Option<&'a str>,
-    /// The format that the sender states. It counts only if the body does not show its own.
+    /// The format that the sender declares. It is used only if the format is not evident from the body.
     pub format: Option<TextFormat>,
-    /// The nanoseconds that the times of line protocol count. Without it, their size tells.
+    /// The unit of line protocol timestamps, in nanoseconds. If it is `None`, the unit is inferred from their
+    /// magnitude.
     pub precision: Option<i64>,
 }
 
@@ -60,7 +63,7 @@ impl<'a> Message<'a> {
     }
 }
 
-/// What became of a message.
+/// The result of decoding a message.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Decoded {
     /// The rows and the markers, each a JSON object with a line break after it.
@@ -71,11 +74,13 @@ pub struct Decoded {
     pub ignored: usize,
     /// The rows that could not be read, in whole or in part.
     pub unreadable: usize,
-    /// The place and the reason for the first few of those.
+    /// The position and the reason for the first few unreadable rows.
     pub faults: Vec<Cause>,
-    /// If no row had a declared value and none was unreadable: the first names that the rows did have.
+    /// The first field names that occurred in the rows. It is filled only if no row had a declared value and
+    /// none was unreadable.
     pub fields: Vec<String>,
-    /// In that case also a sentence that says so, with the declared names and `fields`.
+    /// A sentence that reports that no row had a declared value, and lists the declared names and `fields`.
+    /// It is set in the same case as `fields`.
     pub notice: Option<String>,
     /// Whether the message was line protocol.
     pub is_line_protocol: bool,
@@ -109,7 +114,8 @@ pub struct Decoder {
 }
 
 impl Decoder {
-    /// `parameters` are those of a file, and must have `types`. The columns [`TOPIC`] and [`RECEIVED`] are filled if it has them.
+    /// Creates a decoder. `parameters` are the same as for a file, and must include `types`. The columns
+    /// [`TOPIC`] and [`RECEIVED`] are filled if `types` declares them.
     ///
     /// # Errors
     /// All problems of the parameters.
@@ -149,7 +155,7 @@ impl Decoder {
         Ok(Decoded { fields: fields.unwrap_or_default(), notice, is_line_protocol, ..collector.finish() })
     }
 
-    /// `None` if the text is only a value.
+    /// Determines the format of a message. Returns `None` if the text is only a single value.
     fn format(&self, text: &[u8], stated: Option<TextFormat>) -> Option<TextFormat> {
         let is_any_text =
             |column: &Declared| column.info.name == VALUE && column.info.kind == ColumnType::Text;
@@ -168,7 +174,8 @@ impl Decoder {
         }
     }
 
-    /// Reads rows that name their values. Returns the names that did arrive, if none of them was a declared value.
+    /// Reads rows that name their values. If no row had a declared value, returns the names that the rows did
+    /// have.
     fn read_named(
         &self,
         text: &[u8],
@@ -212,7 +219,8 @@ impl Decoder {
         Ok(dialect.columns.into_iter().map(|column| column.info.name).collect())
     }
 
-    /// Reads a message that is only a value. That is the value of the column `value`, and of the one that the topic ends with.
+    /// Reads a message that consists of a single value. The value goes into the column `value`, and into the
+    /// column that is named after the last level of the topic.
     fn read_value(
         &self,
         text: &[u8],
@@ -240,7 +248,8 @@ impl Decoder {
         collector.take(&record, &mut Reading::new(dialect, &self.sources))
     }
 
-    /// The names to list and the sentence for a message without a declared value. Names that resemble a declared one come first.
+    /// Returns the field names to list and the notice for a message without a declared value. Names that
+    /// resemble a declared name come first.
     fn notice(&self, mut names: Vec<String>) -> (Vec<String>, String) {
         let values =
             || self.schema.columns.iter().filter(|column| column.is_value).map(|column| &column.info.name);

@@ -1,4 +1,4 @@
-//! The columns that a source of messages declares, and where a message has their values.
+//! The columns that a source of messages declares, and how they map to the fields of a message.
 
 use inquisitor_manifest::spec::Parameters;
 use serde_json::{Value, json};
@@ -20,7 +20,8 @@ pub const TOPIC: &str = "topic";
 /// The column that says when a message arrived.
 pub const RECEIVED: &str = "received";
 
-/// What problems of the parameters call the messages. It has no extension, so it implies no format.
+/// The name for the messages in reports of parameter problems. It has no file extension, so it implies no
+/// format.
 const NAME: &str = "the messages";
 
 pub(super) struct Schema {
@@ -40,7 +41,7 @@ pub(super) struct Declared {
     pub(super) info: ColumnInfo,
     /// Whether the column is neither a time nor a label.
     pub(super) is_value: bool,
-    /// Whether this is `time` or `timestamp`, which a row may have under the other name or not at all.
+    /// Whether this column is `time` or `timestamp`. A row may use either name for it, or omit it.
     pub(super) is_own_time: bool,
 }
 
@@ -49,7 +50,8 @@ impl Schema {
         let problem = |pointer: &str, message: String| {
             vec![ExplainedProblem { pointer: pointer.to_owned(), message: message.into() }]
         };
-        // `columns` names those of a table without a header. The others, such as `topic`, are declared beside them.
+        // The parameter `columns` names the columns of a table without a header. Other columns, such as
+        // `topic`, are declared in addition to them.
         let mut parameters = parameters.clone();
         let columns = options::read(NAME, &only(&parameters, &["columns"]), Origin::Live)?.columns;
         parameters.remove("columns");
@@ -77,7 +79,7 @@ impl Schema {
         stored.extend([("format".to_owned(), Value::from("jsonl")), ("columns".to_owned(), json!(declared))]);
         options::read(NAME, &stored, Origin::Live)?;
 
-        // These columns are read for the time that they may hold, and are not stored.
+        // These columns are read only because they may hold the row's time. They are not stored.
         let times = TIMES.into_iter().filter(|_| own_time.is_some()).map(str::to_owned).chain(joined.clone());
         for name in times {
             if !is_declared(&options, &name) {

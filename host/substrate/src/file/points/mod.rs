@@ -1,7 +1,9 @@
-//! Rows in InfluxDB's line protocol. A point is a row with the columns `measurement` and `time`, its tags and its fields.
+//! Reads rows in InfluxDB's line protocol. A point is a row with the columns `measurement` and `time`, its
+//! tags and its fields.
 //!
-//! A sender such as Telegraf mixes the points of many inputs. So the record of a point that cannot be read says which values and
-//! labels the point may have had, and a point that had no value of any column is an empty row.
+//! A sender such as Telegraf mixes the points of many inputs. Therefore, if a point cannot be read, its
+//! record states which values and labels the point may have had. A point without a value for any column
+//! becomes an empty row.
 
 mod syntax;
 
@@ -19,7 +21,8 @@ use super::time::written::DAY;
 use super::window::Window;
 use crate::batch::SourceError;
 
-/// No point is of the first year that the Unix epoch counts. Seconds that are read as nanoseconds, or as anything in between, lie in it.
+/// No real point lies in the first year after the Unix epoch. A time in seconds falls into that year if it is
+/// misread as milliseconds, microseconds or nanoseconds.
 const FIRST_YEAR: i64 = 365 * DAY;
 
 pub(super) use self::syntax::{MEASUREMENT, is_point};
@@ -27,9 +30,10 @@ pub(super) use self::syntax::{MEASUREMENT, is_point};
 pub(super) struct PointRows {
     window: Window,
     pub(super) members: Arc<Members>,
-    /// The nanoseconds that a point's time counts. `None` leaves the number to the clock.
+    /// The unit of a point's time, in nanoseconds. With `None`, the number is passed on unchanged for the
+    /// clock to interpret.
     unit: Option<i64>,
-    /// The next lines that are inside of a string, although they look like points.
+    /// The number of following lines that are inside a string, although they look like points.
     swallowed: usize,
 }
 
@@ -46,7 +50,7 @@ impl PointRows {
             }
         }
         loop {
-            // InfluxDB takes a NUL before a point for space.
+            // InfluxDB treats a NUL before a point as whitespace.
             if !self.window.skip(|byte| byte.is_ascii_whitespace() || byte == 0)? {
                 return Ok(false);
             }
@@ -76,7 +80,8 @@ impl PointRows {
         Ok(true)
     }
 
-    /// Reads the line after the line break at which the window stands. Returns whether a value is lost with it.
+    /// Reads the next line inside a suspect string. The window must be at the line break before that line.
+    /// Returns whether the line contains a value that is lost.
     fn read_swallowed(&mut self, record: &mut Record) -> Result<bool, SourceError> {
         self.swallowed -= 1;
         self.window.consume(1);
@@ -98,7 +103,7 @@ impl PointRows {
     }
 }
 
-/// The field for the time of a point, or why that time cannot be right.
+/// Returns the text for a point's time field, or the reason why that time cannot be right.
 fn time_of(point: &Point<'_>, unit: Option<i64>) -> Result<Option<String>, PointProblem> {
     let (Some(time), Some(unit)) = (point.time, unit) else {
         return Ok(point.time.map(|time| time.to_string()));
@@ -112,7 +117,8 @@ fn time_of(point: &Point<'_>, unit: Option<i64>) -> Result<Option<String>, Point
     }
 }
 
-/// Gives the record the members and the time of a point. Only a point that `is_sound` may add columns.
+/// Copies the members and the time of a point into the record. The point may add new columns only if
+/// `is_sound` is true.
 fn fill(
     record: &mut Record,
     point: &Point<'_>,
@@ -139,7 +145,8 @@ fn fill(
     }
 }
 
-/// Turns the record of a point into that of a loss, or empties it if the point had no value of any column.
+/// Marks the record of a point as a loss. If the point had no value for any column, empties the record
+/// instead.
 fn lose(record: &mut Record, point: &Point<'_>, members: &Members, problem: PointProblem) {
     let is_wanted = |field: &usize| !TIMES.contains(&members.names[*field].as_str());
     let unparsed = point.unparsed.unwrap_or_default();
@@ -147,7 +154,8 @@ fn lose(record: &mut Record, point: &Point<'_>, members: &Members, problem: Poin
     let strings = names_of_strings(unparsed).filter_map(|name| members.position(&name));
     let mut lost: BTreeSet<usize> =
         values.filter(|field| members.values.contains(field)).chain(strings).filter(is_wanted).collect();
-    // The parser cannot tell whose values these are. A space may lack its backslash, or two points their line break.
+    // The parser cannot tell which series these values belong to. A space may lack its backslash, or the line
+    // break between two points may be missing.
     let is_of_any_series = !lost.is_empty();
     let mut after_series = point.text.iter().skip_while(|byte| **byte != b' ');
     let ends_before_fields = !is_of_any_series && !point.has_field && !after_series.any(|byte| *byte == b'=');

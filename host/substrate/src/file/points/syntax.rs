@@ -1,7 +1,7 @@
-//! The syntax of InfluxDB's line protocol. Pure.
+//! Parses InfluxDB's line protocol, without I/O.
 //!
-//! The parser never fails: a point that breaks the syntax comes with its fault, and ends with its line. Only the columns that are
-//! read are kept, so a long line takes no more memory than a short one.
+//! The parser never fails. A point with a syntax error is returned with that fault, and ends at the end of
+//! its line. Only the columns that are read are kept, so a long line takes no more memory than a short one.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -36,12 +36,12 @@ pub(super) struct Point<'a> {
     pub(super) text: &'a [u8],
     /// The measurement, tags and fields that may be columns. A field whose value breaks the syntax is empty.
     pub(super) members: BTreeMap<Cow<'a, str>, (Kind, Cow<'a, str>)>,
-    /// Whether the parser got as far as the `=` of a field, read or not.
+    /// Whether the parser reached the `=` of any field, even of a field that is not kept.
     pub(super) has_field: bool,
     pub(super) time: Option<i64>,
     /// How the point breaks the syntax.
     pub(super) fault: Option<PointProblem>,
-    /// The end of the point, from where the parser could not follow it.
+    /// The rest of the point, from the position where parsing failed.
     pub(super) unparsed: Option<&'a [u8]>,
 }
 
@@ -53,7 +53,7 @@ impl<'a> Point<'a> {
         let parsed = parser.parse();
         let Parser { mut scanner, understood, mut point, .. } = parser;
         if let Err(fault) = parsed {
-            // An unclosed quote has taken the scanner past later points.
+            // An unclosed quote may have moved the scanner past later points, so move it back.
             scanner.at = understood;
             point.unparsed = Some(scanner.take_while(|byte| *byte != b'\n'));
             point.fault.get_or_insert(fault);
@@ -193,8 +193,8 @@ impl<'a> Scanner<'a> {
         unescaped(name, ESCAPED_IN_NAMES)
     }
 
-    /// The content of a string whose opening quote has been read. `None` if the next quote does not end a value: that quote most
-    /// likely opens a string of a later point.
+    /// Reads the content of a string whose opening quote has been read. Returns `None` if the next quote is
+    /// not at the end of a value. Such a quote most likely opens a string in a later point.
     fn string(&mut self) -> Option<&'a [u8]> {
         let content = self.take_until(|byte| byte == b'"', ESCAPED_IN_STRINGS);
         (self.eat(b'"') && self.peek().is_none_or(ends_value)).then_some(content)
@@ -236,7 +236,8 @@ fn unescaped<'a>(text: &'a [u8], escaped: &[u8]) -> Cow<'a, str> {
     Cow::Owned(decoded(&plain).into_owned())
 }
 
-/// Everything in unparsed text that may be a name. A backslash may be an escape or a mistake, so both readings count.
+/// Returns every piece of unparsed text that may be a name. A backslash may be an escape or a mistake, so
+/// both interpretations are included.
 pub(super) fn possible_names(text: &[u8]) -> impl Iterator<Item = Cow<'_, str>> {
     let mut scanner = Scanner { text, at: 0 };
     let with_escapes = std::iter::from_fn(move || {

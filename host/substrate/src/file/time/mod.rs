@@ -1,4 +1,5 @@
-//! The text of a time as a moment: how it is written or counted, and which clock showed it.
+//! Converts the text of a time to a moment. The result depends on how the time is written or counted, and on
+//! the zone of the clock.
 
 mod offset;
 pub(super) mod written;
@@ -15,7 +16,7 @@ use jiff::tz::TimeZone;
 use self::written::{DAY, DateOrder, SECOND, Written};
 use self::zone::{NamedZone, Placer, Unplaced};
 
-/// The values of `timestamp_format` that count, each with its unit in nanoseconds.
+/// The values of `timestamp_format` for times that are written as numbers, each with its unit in nanoseconds.
 pub(super) const COUNTS: [(&str, i64); 7] = [
     ("epoch_s", SECOND),
     ("epoch_ms", 1_000_000),
@@ -29,7 +30,8 @@ pub(super) const COUNTS: [(&str, i64); 7] = [
 /// Seconds from 1970 to 2001 and to 2100.
 const EPOCHS: Range<f64> = 1e9..4.1e9;
 
-/// The entry of [`COUNTS`] by which a number is a Unix time of this century. No number fits two of them.
+/// Returns the entry of [`COUNTS`] whose unit makes `number` a Unix time in this century. No number fits two
+/// entries.
 pub(super) fn epoch(number: f64) -> Option<(&'static str, i64)> {
     COUNTS[..4].iter().copied().find(|(_, unit)| EPOCHS.contains(&(number * *unit as f64 / SECOND as f64)))
 }
@@ -46,9 +48,10 @@ pub(super) enum Format {
     Written,
     /// By a pattern of `strftime`.
     Pattern { pattern: String, has_offset: bool },
-    /// A number of units of so many nanoseconds, since 1970 or a stated start.
+    /// A number of units since 1970 or since a given start. The field is the length of the unit in
+    /// nanoseconds.
     Counted(i64),
-    /// The days since 1899-12-30 that spreadsheets count on the local clock.
+    /// A spreadsheet's serial date: days since 1899-12-30, in local time.
     Excel,
 }
 
@@ -118,7 +121,7 @@ impl Clock {
                 return self.since.checked_add(passed).ok_or(CellProblem::TimeOutOfRange);
             }
             Format::Excel if let Some(shown) = excel(text) => shown,
-            // A time that is written out is accepted among counted ones too.
+            // A date and time in text form is also accepted in a column of numeric times.
             _ => match Written::scan_parts(text, is_joined).filter(|written| !is_unix_time(text, *written)) {
                 Some(written) => {
                     let shown = written.shown(self.order).ok_or_else(|| self.why_no_day(written))?;
@@ -135,7 +138,8 @@ impl Clock {
         self.place(shown, history)
     }
 
-    /// The quick way of [`Self::read`] for the form of [`Written::scan_usual`]. `None` for another form, and for a mistake.
+    /// The fast path of [`Self::read`], for the form that [`Written::scan_usual`] accepts. Returns `None` for
+    /// any other form and for an invalid time.
     #[inline]
     pub(super) fn read_usual(&self, text: &[u8], history: &mut History) -> Option<i64> {
         let written = Written::scan_usual(text).filter(|_| matches!(self.format, Format::Written))?;
@@ -146,7 +150,7 @@ impl Clock {
         }
     }
 
-    /// The moment at which the clock showed a time.
+    /// Converts the local time `shown` to a moment, using the clock's zone.
     pub(super) fn place(&self, shown: i64, history: &mut History) -> Result<i64, CellProblem> {
         let Some(zone) = &self.zone else { return Err(CellProblem::NoOffset) };
         history.0.place(zone, shown).map_err(|unplaced| match unplaced {
@@ -179,7 +183,8 @@ impl Clock {
     }
 }
 
-/// Whether digits that also read as a date are a Unix time, as `1772010112345` is. No record is older than Unix.
+/// Returns whether digits that can also be read as a date are really a Unix time, such as `1772010112345`. No
+/// record is assumed to be from before 1970.
 fn is_unix_time(text: &[u8], written: Written) -> bool {
     text.iter().all(u8::is_ascii_digit)
         && super::value::number(text).and_then(epoch).is_some()
@@ -198,7 +203,8 @@ fn nanoseconds(time: Timestamp) -> Result<i64, CellProblem> {
     i64::try_from(time.as_nanosecond()).map_err(|_| CellProblem::TimeOutOfRange)
 }
 
-/// A decimal number with a point or a comma, times `unit`; without what is left behind the point.
+/// Parses a decimal number with a point or a comma and multiplies it by `unit`. Any remaining fraction is
+/// dropped.
 fn scaled(text: &[u8], unit: i64) -> Option<i64> {
     let (sign, digits) = match text {
         [b'-', rest @ ..] => (-1, rest),
@@ -212,7 +218,8 @@ fn scaled(text: &[u8], unit: i64) -> Option<i64> {
     let (mut total, mut decimals, mut has_digits) = (0_i128, None, false);
     for byte in digits {
         match (byte, decimals) {
-            // Programs write seconds with the noise of their arithmetic, as `0.30000000000000004`.
+            // Ignore decimals after the 18th. Programs write seconds with floating-point noise, such as
+            // `0.30000000000000004`.
             (b'0'..=b'9', Some(18..)) => {}
             (b'0'..=b'9', _) if total < i128::MAX / 100 => {
                 total = total * 10 + i128::from(byte - b'0');
@@ -230,11 +237,11 @@ fn scaled(text: &[u8], unit: i64) -> Option<i64> {
         .filter(|_| has_digits)
 }
 
-/// What the clock showed at a serial day. It is rounded to the millisecond, or to the second if it has too few decimals
-/// to tell milliseconds.
+/// Converts a spreadsheet's serial date to a local time. The result is rounded to the millisecond, or to the
+/// second if the text has too few decimals to resolve milliseconds.
 fn excel(text: &[u8]) -> Option<i64> {
     const UNIX_EPOCH: i64 = 25_569 * DAY;
-    // A column with the time of day may be joined to it.
+    // A column with the time of day may have been joined to the serial date.
     if let Some(space) = text.iter().position(|byte| *byte == b' ') {
         let clock = Written::scan(&text[space + 1..])
             .filter(|time| time.date.is_none() && time.offset.is_none())?

@@ -1,7 +1,8 @@
 //! Reads an offset from UTC, written as a number or as an abbreviation.
 
-/// Abbreviations that stand for one offset, in minutes. Those of North America are left out: `CST` and `PST` are used in
-/// Asia too, and a file must not be placed in summer and left unplaced in winter.
+/// Abbreviations that have only one meaning, with their offsets in minutes. North American abbreviations are
+/// left out, because `CST` and `PST` are also used in Asia. Accepting only the summer abbreviations would
+/// give a file a zone in summer but none in winter.
 #[rustfmt::skip]
 const ABBREVIATIONS: &[(&str, i32)] = &[
     ("UTC", 0), ("GMT", 0), ("WET", 0), ("WEST", 60), ("CET", 60), ("CEST", 120), ("MEZ", 60), ("MESZ", 120), ("EET", 120),
@@ -9,7 +10,8 @@ const ABBREVIATIONS: &[(&str, i32)] = &[
     ("AEDT", 660), ("NZST", 720), ("NZDT", 780),
 ];
 
-/// Seconds ahead of UTC of `+02:00`, `-0530`, `GMT+2`, `UTC` or an abbreviation that is unambiguous.
+/// Parses an offset such as `+02:00`, `-0530`, `GMT+2`, `UTC` or an unambiguous abbreviation. Returns the
+/// seconds ahead of UTC.
 pub(super) fn offset_of(text: &[u8]) -> Option<i32> {
     let rest = match text {
         [b'+' | b'-', ..] => text,

@@ -25,11 +25,11 @@ impl DateOrder {
     }
 }
 
-/// A date whose order may still be open.
+/// A date for which the order of day, month and year may still be unknown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::file) struct Date {
     numbers: [u32; 3],
-    /// The order, if the date shows it: by a year of four digits in front, or by the name of a month.
+    /// The order, if the date itself shows it through a leading four-digit year or a month name.
     pub(in crate::file) order: Option<DateOrder>,
     /// Whether the last number has four digits.
     ends_with_year: bool,
@@ -85,7 +85,8 @@ pub(in crate::file) struct Written {
 }
 
 impl Written {
-    /// `None` if the text has another shape. A date may still turn out not to exist.
+    /// Parses a date, a time of day, or both. Returns `None` if the text has another form. The date is not
+    /// checked against the calendar.
     pub(in crate::file) fn scan(text: &[u8]) -> Option<Self> {
         Self::scan_parts(text, false)
     }
@@ -107,7 +108,8 @@ impl Written {
         } else {
             let (date, inside) = cursor.date()?;
             let mut clock = inside.or_else(|| cursor.attempt(Cursor::clock_after_date));
-            // A spreadsheet writes a date alone with midnight, and a column with the time of day follows.
+            // A spreadsheet writes a plain date with the time 00:00. The real time of day may follow in a
+            // joined column.
             if is_joined && clock == Some(0) {
                 clock = cursor.attempt(Cursor::clock_after_date).or(clock);
             }
@@ -117,7 +119,7 @@ impl Written {
             [] => None,
             _ if clock.is_none() => return None,
             b"Z" | b"z" => Some(0),
-            // An abbreviation that several zones use says nothing.
+            // An abbreviation that several zones use gives no offset.
             rest @ ([_, _, b'T'] | [_, _, _, b'T']) if rest.iter().all(u8::is_ascii_uppercase) => {
                 offset_of(rest)
             }
@@ -148,15 +150,16 @@ impl Written {
         })
     }
 
-    /// What the clock showed, as nanoseconds since 1970. A date alone is its midnight.
+    /// Returns the local time as nanoseconds since 1970, without applying an offset. A date without a time of
+    /// day means midnight.
     #[inline]
     pub(in crate::file) fn shown(self, order: Option<DateOrder>) -> Option<i64> {
         self.date?.days(order)?.checked_mul(DAY)?.checked_add(self.clock.unwrap_or(0))
     }
 }
 
-/// Whether a text is a time of day without a colon: `08.10`, `8.10`, `08.10.30`, `0810` or `081030`. Only its column can tell it
-/// from a number.
+/// Returns whether a text is a time of day without a colon: `08.10`, `8.10`, `08.10.30`, `0810` or `081030`.
+/// Only the column that it is in can distinguish such a text from a number.
 pub(in crate::file) fn is_bare_clock(text: &[u8]) -> bool {
     let parts: Vec<&[u8]> = match text.len() {
         _ if text.contains(&b'.') => text.split(|byte| *byte == b'.').collect(),
@@ -221,7 +224,7 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// Reads something, or stays where it is.
+    /// Runs `read`, and advances the cursor only if it succeeds.
     #[inline]
     fn attempt<T>(&mut self, read: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
         let mut ahead = *self;
@@ -260,7 +263,7 @@ impl<'a> Cursor<'a> {
         self.digits(4).filter(|(year, digits)| *digits == 2 || *year >= 1000).map(|(year, _)| year)
     }
 
-    /// A date, and a time of day if that stands inside it.
+    /// Reads a date, and also a time of day if one is embedded in the date.
     #[inline]
     fn date(&mut self) -> Option<(Date, Option<i64>)> {
         let ordered =

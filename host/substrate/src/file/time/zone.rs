@@ -1,4 +1,4 @@
-//! Time zones as files and manifests name them, and what a zone's clock showed as a moment.
+//! Parses time zones as files and manifests name them, and converts local times to moments.
 
 use jiff::Timestamp;
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
@@ -6,7 +6,7 @@ use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 use super::offset::offset_of;
 use super::written::{DAY, SECOND};
 
-/// A zone with the name under which `time_zone` takes it.
+/// A zone, with a name that the parameter `time_zone` accepts for it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::file) struct NamedZone {
     pub(in crate::file) name: String,
@@ -31,8 +31,8 @@ impl NamedZone {
         Some(if seconds == 0 { Self::utc() } else { Self { name, zone } })
     }
 
-    /// The zone that a text mentions, such as `Date Time, GMT+02:00`. An IANA name comes before an offset, which is only
-    /// that of one season.
+    /// Returns the zone that a text mentions, as in `Date Time, GMT+02:00`. An IANA name takes precedence
+    /// over an offset, because an offset applies to only one season.
     pub(in crate::file) fn mentioned_in(text: &str) -> Option<Self> {
         let text = text.replace('−', "-").replace("+ ", "+").replace("T +", "T+").replace("C +", "C+");
         let text = text.replace("T -", "T-").replace("C -", "C-");
@@ -68,7 +68,7 @@ pub fn time_zone(name: &str) -> Option<TimeZone> {
     NamedZone::parse(name).map(|named| named.zone)
 }
 
-/// Why a time that a clock showed is no moment.
+/// Why a local time cannot be converted to a moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Unplaced {
     Skipped,
@@ -76,7 +76,8 @@ pub(super) enum Unplaced {
     OutOfRange,
 }
 
-/// Places the times of consecutive rows in a zone. The rows before a time settle the hour that a clock shows twice.
+/// Converts the local times of consecutive rows to moments. In the hour that repeats when clocks go back, the
+/// preceding rows decide which moment is meant.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Placer {
     /// A local day in which the clock does not change, and its offset in nanoseconds. It saves a look-up for each row.
@@ -121,7 +122,8 @@ impl Placer {
         }
     }
 
-    /// The moment that continues the last step exactly, else the first one that keeps the rows in their order.
+    /// Chooses between the two moments that an ambiguous local time may mean. It prefers the one that exactly
+    /// continues the last step. Otherwise it takes the first one that keeps the rows in order.
     fn choose(&self, earlier: i64, later: i64) -> Result<i64, Unplaced> {
         let previous = self.previous.ok_or(Unplaced::ShownTwice)?;
         let expected = self.step.map(|step| previous.saturating_add(step));

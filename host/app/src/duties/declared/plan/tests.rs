@@ -181,7 +181,8 @@ enum Happening {
     Reconcile,
 }
 
-/// The manifest that a text stands for: the number decides its id and whether it is continuous.
+/// Returns the manifest for a text number. The number determines the manifest's id and whether it is
+/// continuous.
 fn text(number: u8) -> Wanted {
     wanted(&number.to_string(), &format!("id{}", number % 3), number.is_multiple_of(2))
 }
@@ -259,7 +260,7 @@ impl World {
         }
     }
 
-    /// Everything that was asked to end ends.
+    /// Ends all inquiries that were asked to stop.
     fn settle(&mut self) {
         while let Some(position) = self.live.iter().position(|live| live.stopping) {
             self.end(position, End::Cancelled);

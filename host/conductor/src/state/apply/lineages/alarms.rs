@@ -26,7 +26,8 @@ pub(super) fn transition(
     let topic = transition.topic();
     let key = topic_key(&link.lineage, topic);
     let latest: Option<TopicRow> = rows.row(Table::Topics, &key)?;
-    // If the successor has ended first, nothing would close an alarm that its predecessor opens.
+    // Open an alarm only while the lineage's newest inquiry is running. If the successor has already ended,
+    // nothing would close an alarm that its predecessor opens.
     let newest = inquiry_row(rows, &lineages::lineage(rows, &link.lineage)?.newest)?;
     let is_watched = newest.is_some_and(|newest| newest.stage == InquiryStage::Running);
     let (stored, standing) = match (transition, latest) {
@@ -54,7 +55,8 @@ pub(super) fn transition(
                 Standing { is_open: true, at: incident.raised },
             )
         }
-        // After a takeover, only the successor's limits can close an alarm. A closing without a reading needs no later time.
+        // After a takeover, only the successor's limits can close an alarm. A closing with a reading must be
+        // later than the alarm's last transition, but a closing without one need not be.
         (Transition::Close(_, closing), Some(latest))
             if latest.standing.is_open
                 && link.successor.is_none()
@@ -76,7 +78,9 @@ pub(super) fn transition(
     Ok(Effect { applied: Applied::Done, changed: true, note: Note::Alarm(alarm) })
 }
 
-/// An edit may have changed the unit of the limits. Converting here could differ between releases, so such readings are left out.
+/// Updates an open alarm with new readings. Readings in another unit than the alarm's are ignored, which can
+/// happen after an edit of the limits. They are not converted, because the result could differ between
+/// releases.
 fn go_on(rows: &mut RowWriter, id: u64, seen: Progress, unit: &str) -> Result<Effect> {
     let Some(mut stored) = lineages::alarm(rows, id)?.filter(|stored| stored.alarm.incident.unit == unit)
     else {
@@ -88,7 +92,7 @@ fn go_on(rows: &mut RowWriter, id: u64, seen: Progress, unit: &str) -> Result<Ef
     done_without_entry()
 }
 
-/// The closings of the alarms that nobody watches once this inquiry has ended.
+/// Returns the transitions that close the alarms which no inquiry will watch once this one has ended.
 pub(in crate::state::apply) fn left_open(
     rows: &impl ReadRows,
     inquiry: &InquiryId,
@@ -135,7 +139,8 @@ pub(super) fn remove(rows: &mut RowWriter, lineage: &str, passes: impl Fn(&Alarm
         for table in [Table::Alarms, Table::Attention, Table::Outbox] {
             rows.delete(table, &alarm.id.to_be_bytes())?;
         }
-        // Any deletion enters the state's hash, which members of older releases must share.
+        // Delete only an existing row. Every deletion changes the state hash, which must stay equal to that
+        // of members on older releases.
         if rows.has(Table::Receipts, &alarm.id.to_be_bytes())? {
             rows.delete(Table::Receipts, &alarm.id.to_be_bytes())?;
         }
@@ -190,7 +195,8 @@ pub(super) fn pause(
     done()
 }
 
-/// A pause that has not begun is removed. The ledger keeps both entries.
+/// Ends a pause at the time `at`. A pause that has not begun is removed, but the ledger keeps the entries for
+/// its creation and its end.
 pub(super) fn end_pause(rows: &mut RowWriter, lineage: &str, id: u64, at: Timestamp) -> Result<Effect> {
     let Some(pause) = lineages::pauses(rows, lineage, at)?.into_iter().find(|pause| pause.id == id) else {
         return refused(Refusal::NoSuchPause { pause: id });

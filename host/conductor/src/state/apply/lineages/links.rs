@@ -13,7 +13,8 @@ use crate::state::record::InquiryStage;
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-/// The link of an inquiry. From now on it has a row, so that its removal finds the lineage.
+/// Returns the link of an inquiry, and stores it if it has no row yet. Removing the inquiry needs that row to
+/// find the lineage.
 pub(super) fn stored_link(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Link> {
     let link = lineages::link(rows, inquiry)?;
     if !rows.has(Table::Links, inquiry.as_bytes())? {
@@ -22,7 +23,8 @@ pub(super) fn stored_link(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<L
     Ok(link)
 }
 
-/// Whether an inquiry of this tenant may take over from `predecessor`. That is cancelled with the takeover, so it has one successor.
+/// Returns whether an inquiry of this tenant may take over from `predecessor`. A takeover cancels the
+/// predecessor, so an inquiry has at most one successor.
 pub(in crate::state::apply) fn may_take_over(
     rows: &impl ReadRows,
     predecessor: &InquiryId,
@@ -54,7 +56,8 @@ pub(in crate::state::apply) fn take_over(
     rows.put_row(Table::Lineages, link.lineage.as_bytes(), &lineage)
 }
 
-/// Removes the periods and closed alarms of an inquiry. The rest of a lineage goes with its last inquiry.
+/// Removes the periods and closed alarms of an inquiry. The rest of the lineage is removed together with its
+/// last inquiry.
 pub(in crate::state::apply) fn remove(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
     let Some(Link { lineage: id, .. }) = rows.row(Table::Links, inquiry.as_bytes())? else { return Ok(()) };
     let mut lineage = lineages::lineage(rows, &id)?;

@@ -51,7 +51,8 @@ pub(super) fn close(rows: &mut RowWriter, id: &str, closed: &ClosedPeriod) -> Re
             lineage.open_readings.saturating_sub(decode::<Chunk>("a chunk", &chunk)?.readings);
         rows.delete(Table::Chunks, &key)?;
     }
-    // The rest is older than the chunks that were added meanwhile, so it takes the last number that is free now.
+    // The leftover readings in `rest` are older than the chunks that were added meanwhile, so they get the
+    // highest number that has just been freed.
     if let Some(number) = chunks_until.checked_sub(1) {
         rows.put_row(Table::Chunks, &numbered_key(&[id], number), rest)?;
         lineage.open_readings += rest.readings;

@@ -31,7 +31,7 @@ pub(super) fn append(
     rows.put_row(Table::Lineages, id.as_bytes(), &lineage)
 }
 
-/// The merged chunk takes the place of the last one.
+/// Replaces the numbered chunks with one merged, sealed chunk, which gets the number of the last of them.
 pub(super) fn seal(rows: &mut RowWriter, id: &str, numbers: &[u64], chunk: &Chunk) -> Result<Effect> {
     let mut last = None;
     for number in numbers {
