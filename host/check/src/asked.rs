@@ -104,7 +104,9 @@ impl<'o> Asked<'o> {
 
     fn main(options: &'o Options) -> anyhow::Result<Self> {
         let mut unit = options.unit.as_ref().map(|unit| unit.code.as_str());
-        let (mut min, mut max, mut max_mkt) = (options.min, options.max, options.max_mkt);
+        let mut min = options.min;
+        let mut max = options.max;
+        let mut max_mkt = options.max_mkt;
         if let Some(named) = options.limits {
             if *unit.get_or_insert(CELSIUS) != CELSIUS {
                 bail!(

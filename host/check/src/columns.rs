@@ -155,7 +155,8 @@ impl<'e> Columns<'e> {
                 && !asked.is_beside
                 && (asked.quantity.or(asked.unit).is_none() || names_sensors(&column.name))
         };
-        let (mut chosen, mut unknown) = (Vec::new(), Vec::new());
+        let mut chosen = Vec::new();
+        let mut unknown = Vec::new();
         for (at, column) in candidates.into_iter().enumerate() {
             (if best.contains(&at) || is_probe(column) { &mut chosen } else { &mut unknown }).push(column);
         }
@@ -271,7 +272,8 @@ fn converted(value: f64, from: Option<&str>, to: Option<&str>) -> f64 {
 fn checked<'c>(chosen: Vec<&'c ColumnInfo>, asked: &Asked<'_>) -> Result<Vec<&'c ColumnInfo>, Question> {
     for ColumnInfo { name, unit, .. } in chosen.iter().copied().filter(|column| is_numeric(column)) {
         if let Some(unit) = unit.as_deref().filter(|unit| asked.compare(Some(unit)) == Unit::Differs) {
-            let (unit, wanted) = (format::unit(unit), asked.in_words());
+            let unit = format::unit(unit);
+            let wanted = asked.in_words();
             return Err(Question::new(format!(
                 "the column \"{name}\" is in {unit}, and the limits are for {wanted}"
             )));

@@ -70,7 +70,8 @@ impl Export {
             .map_err(|error| reader::refusal(&shown, error, options.audience))?;
         let columns =
             source.columns().map_err(|error| reader::unreadable(&shown, error, options.audience))?;
-        let (description, mut notes) = (source.description().unwrap_or_default(), Vec::from_iter(note));
+        let description = source.description().unwrap_or_default();
+        let mut notes = Vec::from_iter(note);
         if is_saved {
             // The saved manifest states these assumptions as explicit options, so running it will not report
             // them. Report them here instead.
@@ -102,7 +103,8 @@ impl Export {
         is_alone: bool,
     ) -> Result<(), Question> {
         let columns = Columns::new(&self.columns, options, &self.description, self.source.as_ref());
-        let (mut records, mut notes) = (Vec::<Record>::new(), Vec::new());
+        let mut records = Vec::<Record>::new();
+        let mut notes = Vec::new();
         columns.check_times(&all[0]).map_err(|question| self.question(question))?;
         for (position, asked) in all.iter().enumerate() {
             let mut chosen = columns.choose(asked).map_err(|question| self.question(question))?;
@@ -190,7 +192,8 @@ impl Export {
         let fitting: Vec<_> = options.file_unit.iter().filter(fits).cloned().collect();
         let given = Each::find(&fitting, &self.input.names())
             .filter(|given| record.unit.is_none() || given.name.is_some() || is_alone)?;
-        let (code, stated) = (&given.value.code, record.unit.replace(given.value.code.clone()));
+        let code = &given.value.code;
+        let stated = record.unit.replace(given.value.code.clone());
         record.has_given_unit = true;
         record.unstated = record.extremes.iter().chain([&record.column]).cloned().collect();
         let stated = stated.filter(|stated| stated != code)?;

@@ -60,7 +60,9 @@ pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Resu
             options.name("sheet")
         )));
     }
-    let (mut exports, mut not_read, mut questions) = (Vec::new(), Vec::new(), Vec::new());
+    let mut exports = Vec::new();
+    let mut not_read = Vec::new();
+    let mut questions = Vec::new();
     let or_skip = |mut question: Question, input: &Input| {
         question.answers.extend(
             (inputs.len() > 1 && question.answers.is_empty()).then(|| Choice::new("skip", [&input.name])),

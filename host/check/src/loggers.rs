@@ -33,7 +33,8 @@ fn identity<'e>(export: &'e Export, options: &Options) -> Identity<'e> {
 
 /// The loggers in the order of their first files.
 pub(crate) fn all<'e>(exports: &'e [Export], options: &Options) -> Vec<Logger<'e>> {
-    let (mut loggers, mut positions) = (Vec::<Logger<'e>>::new(), BTreeMap::new());
+    let mut loggers = Vec::<Logger<'e>>::new();
+    let mut positions = BTreeMap::new();
     for (export, record) in
         exports.iter().flat_map(|export| export.records.iter().map(move |record| (export, record)))
     {

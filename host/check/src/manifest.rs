@@ -93,7 +93,8 @@ pub struct Written {
 /// # Errors
 /// If the options contradict each other or the files.
 pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Result<Written> {
-    let (exports, all_asked) = (files.exports.as_slice(), Asked::all(options)?);
+    let exports = files.exports.as_slice();
+    let all_asked = Asked::all(options)?;
     let (named, left_out) = Named::all(loggers::all(exports, options), exports, options)?;
     if named.len() > MAX_INSTRUMENTS {
         bail!("the files hold {} records, and one check takes at most {MAX_INSTRUMENTS}", named.len());
@@ -102,7 +103,8 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
     let mut bound = |option, text: &Option<String>| {
         text.as_deref().map(|text| moment(option, text, options, exports, &mut assumptions)).transpose()
     };
-    let (from, until) = (bound("from", &options.from)?, bound("until", &options.until)?);
+    let from = bound("from", &options.from)?;
+    let until = bound("until", &options.until)?;
     if let Some((from, until)) = from.zip(until).filter(|(from, until)| from >= until) {
         bail!("{} {until} is not after {} {from}", options.name("until"), options.name("from"));
     }
@@ -111,7 +113,8 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
             bail!("{} 0s accepts nothing; leave it out, or write a time such as 1h", options.name(option));
         }
     }
-    let (mut instruments, mut requirements) = (Vec::new(), Vec::new());
+    let mut instruments = Vec::new();
+    let mut requirements = Vec::new();
     for (position, asked) in all_asked.iter().enumerate() {
         let own: Vec<&Named<'_>> = named.iter().filter(|one| one.record().asked == position).collect();
         let records: Vec<&Record> = own.iter().map(|one| one.record()).collect();

@@ -57,7 +57,9 @@ pub fn pack_times(times: &[Timestamp]) -> Vec<u8> {
 
 /// Packs the changes of the distances between neighbours, as zigzag varints.
 fn pack_integers(integers: impl ExactSizeIterator<Item = i64>) -> Vec<u8> {
-    let (mut packed, mut last, mut distance) = (Vec::with_capacity(integers.len() + 20), 0, 0);
+    let mut packed = Vec::with_capacity(integers.len() + 20);
+    let mut last = 0;
+    let mut distance = 0;
     for integer in integers {
         let next = integer.wrapping_sub(std::mem::replace(&mut last, integer));
         let change = next.wrapping_sub(std::mem::replace(&mut distance, next));
@@ -90,9 +92,12 @@ pub fn unpack_times(packed: &[u8]) -> Vec<Timestamp> {
 }
 
 fn unpack_integers(packed: &[u8]) -> Vec<i64> {
-    let (mut bytes, mut last, mut distance) = (packed.iter(), 0_i64, 0_i64);
+    let mut bytes = packed.iter();
+    let mut last = 0_i64;
+    let mut distance = 0_i64;
     let next = |_| {
-        let (mut zigzag, mut shift) = (0_u64, 0_u32);
+        let mut zigzag = 0_u64;
+        let mut shift = 0_u32;
         for &byte in &mut bytes {
             zigzag |= u64::from(byte & 0x7f).wrapping_shl(shift);
             if byte < 0x80 {
@@ -128,7 +133,8 @@ mod tests {
             &[f64::NAN],
             &[1e300, 9.3e18, f64::NEG_INFINITY],
         ] {
-            let (packed, bits) = (pack_values(values), |value: &f64| value.to_bits());
+            let packed = pack_values(values);
+            let bits = |value: &f64| value.to_bits();
             assert!(unpack_values(&packed).iter().map(bits).eq(values.iter().map(bits)), "{values:?}");
             assert_eq!(count_values(&packed), values.len());
         }

@@ -98,8 +98,8 @@ pub fn decode_readings(blob: &[u8]) -> Result<Observation, DecodeError> {
                 take(&mut rest)?.iter().copied().map(i64::from_le_bytes).map(Timestamp::from_nanos).collect();
             series.values = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
         } else {
-            let (times, values) =
-                (take::<1>(&mut rest)?.as_flattened(), take::<1>(&mut rest)?.as_flattened());
+            let times = take::<1>(&mut rest)?.as_flattened();
+            let values = take::<1>(&mut rest)?.as_flattened();
             room = room
                 .checked_sub(packed::count_times(times) + packed::count_values(values))
                 .ok_or(DecodeError::TooLarge)?;

@@ -122,7 +122,9 @@ impl Conductor {
             })
             .await?;
             let Opened { log_store, state, machine, identity, blobs, files } = opened;
-            let (log, is_new, published) = (log_store.shared(), log_store.is_new(), machine.published());
+            let log = log_store.shared();
+            let is_new = log_store.is_new();
+            let published = machine.published();
             let parts = Parts { config: raft_config, log_store, machine, snapshots: files.snapshots.clone() };
             match (config.cluster, name) {
                 (Some(cluster), Some(name)) => {
@@ -177,10 +179,12 @@ impl Conductor {
             if let Some(tasks) = &self.cluster {
                 tasks.stop().await;
             }
-            let (state, log) = (self.node.state.clone(), self.log.clone());
+            let state = self.node.state.clone();
+            let log = self.log.clone();
             let closed = blocking(move || {
                 // Closes both, even if the first fails.
-                let (state, log) = (state.close(), log.close());
+                let state = state.close();
+                let log = log.close();
                 state.and(log)
             });
             if let Err(error) = closed.await {
@@ -230,7 +234,8 @@ impl Conductor {
     /// # Errors
     /// When the state or a blob's size cannot be read.
     pub async fn usage(&self) -> Result<BTreeMap<String, Usage>> {
-        let (meter, blobs) = (self.meter.clone(), self.node.blobs.clone());
+        let meter = self.meter.clone();
+        let blobs = self.node.blobs.clone();
         self.read(move |store| meter.lock().measure(store, &blobs)).await
     }
 
@@ -347,7 +352,8 @@ async fn lead(node: &Node) -> Result<()> {
     let failed =
         |what: &str, error: &dyn std::fmt::Display| ConductorError::Consensus(format!("{what}: {error}"));
     let Some(running) = node.running() else { return Err(ConductorError::Closed) };
-    let (raft, id) = (&running.raft, running.id);
+    let raft = &running.raft;
+    let id = running.id;
     let initialized = raft
         .is_initialized()
         .await
@@ -438,7 +444,8 @@ impl AttemptStore for Conductor {
         if !self.is_alone() {
             self.linearize().await?;
         }
-        let (inquiry, step) = (inquiry.to_owned(), number("step", step)?);
+        let inquiry = inquiry.to_owned();
+        let step = number("step", step)?;
         Ok(self.read(move |store| read::pushed(store, &inquiry, step)).await?)
     }
 }
@@ -446,16 +453,18 @@ impl AttemptStore for Conductor {
 #[async_trait]
 impl Journal for Conductor {
     async fn propose(&self, mut command: Command) -> Result<Applied, JournalError> {
-        let (large, format) = (is_large(&command), command.format());
-        let (needs_request_id, waits_until_applied) =
-            (logged::needs_request_id(&command), logged::waits_until_applied(&command));
+        let large = is_large(&command);
+        let format = command.format();
+        let needs_request_id = logged::needs_request_id(&command);
+        let waits_until_applied = logged::waits_until_applied(&command);
         for digest in change::blobs(&command) {
             self.node.check_blob(digest).await?;
         }
         let encode = move || {
             let text = change::take_text(&mut command);
             let proposal = Proposal::from_command(command)?;
-            let (is_new_work, proposal) = (proposal.is_new_work(), proposal.encode()?);
+            let is_new_work = proposal.is_new_work();
+            let proposal = proposal.encode()?;
             let change = match text {
                 Some((manifest, text)) => logged::with_text(&manifest, &text, &proposal)?,
                 None => proposal,

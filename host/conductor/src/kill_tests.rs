@@ -52,7 +52,8 @@ fn a_compaction_that_is_killed_at_any_sync_loses_no_row() {
         return;
     }
     let folder = tempfile::tempdir().unwrap();
-    let (wasteful, state) = (folder.path().join("wasteful.redb"), folder.path().join("state.redb"));
+    let wasteful = folder.path().join("wasteful.redb");
+    let state = folder.path().join("state.redb");
     let store = StateStore::open(&wasteful).unwrap();
     store
         .write(|rows| (0..36).try_for_each(|key| rows.put_quietly(Table::Pushed, &[key], &[key; 1 << 20])))
@@ -80,7 +81,8 @@ async fn a_restore_that_is_killed_at_any_sync_is_whole_or_refused() {
     }
     let folder = tempfile::tempdir().unwrap();
     let conductor = Conductor::open(ConductorConfig::new(folder.path().join("data"), "a")).await.unwrap();
-    let (mut backup, mut bytes) = (conductor.backup(Timestamp::from_nanos(1)).await.unwrap(), Vec::new());
+    let mut backup = conductor.backup(Timestamp::from_nanos(1)).await.unwrap();
+    let mut bytes = Vec::new();
     while let Some(piece) = backup.next().await.unwrap() {
         bytes.extend(piece);
     }

@@ -103,7 +103,8 @@ pub fn rounds(
     basis: RoundsBasis,
 ) -> Result<Option<Redrawn>, RedrawError> {
     let mut has_forgotten = records.keys().any(|(step, _)| !records.contains_key(&(*step, 0)));
-    let (mut judged, mut oldest) = (Vec::new(), BTreeMap::new());
+    let mut judged = Vec::new();
+    let mut oldest = BTreeMap::new();
     for round in &basis.rounds {
         let found = records.remove(&(round.step, round.round)).zip(plan.steps.get(round.step));
         let found = found.and_then(|(one, step)| observed(step, &one.record, one.readings).ok());
@@ -147,7 +148,8 @@ pub fn period(
     basis: PeriodBasis,
 ) -> Option<Redrawn> {
     let span = basis.from..basis.until;
-    let (question, mut lead) = (judge::question(plan, replaced, &span), Archive::default());
+    let question = judge::question(plan, replaced, &span);
+    let mut lead = Archive::default();
     for (period, readings) in basis.earlier.iter().zip(earlier) {
         lead.extend(judge::lead_in_of(&question.plan, &span, period.until, readings));
     }

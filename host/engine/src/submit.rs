@@ -144,7 +144,8 @@ impl Intake {
         if self.stored.has(digest) {
             return Ok(());
         }
-        let (catalogue, wanted) = (self.catalogue.clone(), digest.to_owned());
+        let catalogue = self.catalogue.clone();
+        let wanted = digest.to_owned();
         let read = spawn_blocking(move || catalogue.component(&wanted)).await;
         let component = read
             .map_err(|error| EngineError::Component { message: error.to_string() })?
@@ -173,7 +174,8 @@ mod tests {
     async fn a_component_is_kept_once_and_again_when_the_journal_has_lost_it() {
         let folder = tempfile::tempdir().unwrap();
         let runtime = runtime(folder.path());
-        let (bytes, file) = (component(1), folder.path().join("plain.wasm"));
+        let bytes = component(1);
+        let file = folder.path().join("plain.wasm");
         std::fs::write(&file, &bytes).unwrap();
         let catalogue = Catalogue::of(runtime.load(&bytes).await.unwrap(), file.clone());
         let journal = Arc::new(MemoryJournal::default());

@@ -159,7 +159,8 @@ mod tests {
     /// Returns the inquiries in the order in which they get their turns. Each call is given as (tenant,
     /// inquiry, ports).
     async fn order(calls: &[(&str, &str, &[&str])]) -> String {
-        let (turns, order) = (&Turns::default(), &Mutex::new(String::new()));
+        let turns = &Turns::default();
+        let order = &Mutex::new(String::new());
         join_all(calls.iter().map(|&(tenant, inquiry, names)| async move {
             let _turn = turns.wait(&ports(names), tenant, &InquiryId::new(inquiry), PATIENCE).await.unwrap();
             order.lock().push_str(inquiry);
@@ -190,7 +191,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn the_wait_is_bounded() {
-        let (turns, bus) = (Turns::default(), ports(&["bus"]));
+        let turns = Turns::default();
+        let bus = ports(&["bus"]);
         let _held = turns.wait(&bus, "t", &InquiryId::new("a"), PATIENCE).await.unwrap();
         let failure = turns.wait(&bus, "u", &InquiryId::new("b"), PATIENCE).await.err().unwrap();
         assert!(failure.to_string().contains("other steps kept the serial port `bus` busy for"), "{failure}");

@@ -72,7 +72,8 @@ mod tests {
 
     #[tokio::test]
     async fn an_inquiry_is_read_once_and_the_oldest_go_first() {
-        let (journal, cache) = (MemoryJournal::default(), InquiryCache::default());
+        let journal = MemoryJournal::default();
+        let cache = InquiryCache::default();
         let mut small = plan("", "");
         small.instruments.clear();
         small.steps.clear();
@@ -93,7 +94,8 @@ mod tests {
 
     #[tokio::test]
     async fn one_that_is_not_there_is_asked_for_again() {
-        let (journal, cache) = (MemoryJournal::default(), InquiryCache::default());
+        let journal = MemoryJournal::default();
+        let cache = InquiryCache::default();
         let lost = cache.get(&journal, &InquiryId::new("q")).await.unwrap_err();
         assert!(lost.reason.contains("the inquiry q is not known there"), "{lost}");
         assert_eq!(kept(&cache), 0);
@@ -103,7 +105,8 @@ mod tests {
 
     #[tokio::test]
     async fn long_plans_leave_room_for_themselves_alone() {
-        let (journal, cache) = (MemoryJournal::default(), InquiryCache::default());
+        let journal = MemoryJournal::default();
+        let cache = InquiryCache::default();
         for id in ["a", "b", "c"] {
             let mut plan = plan("", "");
             plan.name = "[".repeat(MAX_MEMORY / 2 / memory_of(b"[["));

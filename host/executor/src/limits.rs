@@ -98,7 +98,8 @@ mod tests {
             let wall = seconds.map(TimeSpan::from_secs);
             spec::Limits { memory, fuel, wall }
         };
-        let (nothing, tenant) = (asked(None, None, None), asked(Some(50), Some(9), Some(20)));
+        let nothing = asked(None, None, None);
+        let tenant = asked(Some(50), Some(9), Some(20));
         let manifest = asked(Some(500), Some(7), Some(3));
         let capped_by = |tenant: &spec::Limits, manifest: &spec::Limits, attempt: Option<u64>| {
             let limits = capped(&host, tenant, manifest, attempt.map(Duration::from_secs));

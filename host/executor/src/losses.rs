@@ -25,7 +25,8 @@ fn reported(reading: &Reading) -> Option<Loss> {
         Value::Integer(time) => Some(Timestamp::from_nanos(*time)),
         _ => None,
     };
-    let (from, until) = (time(FROM)?, time(UNTIL)?);
+    let from = time(FROM)?;
+    let until = time(UNTIL)?;
     let is_row = from == until || reading.attributes.get(ROW) == Some(&Value::Boolean(true));
     let what = if is_row { Part::Message } else { Part::Window };
     Some(Loss::new(what, from.min(until), from.max(until), Cause::Reported { message: message.clone() }))

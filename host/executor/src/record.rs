@@ -39,10 +39,12 @@ pub(crate) async fn record(
         Err(_) => Some(Vec::new()),
     };
     let Some(readings) = readings else {
-        let (what, limit) = ("bytes of stored readings".to_owned(), MAX_BLOB_BYTES as u64);
+        let what = "bytes of stored readings".to_owned();
+        let limit = MAX_BLOB_BYTES as u64;
         return not_kept(Failure::ResultLimit { what, limit, asked: limit + 1 });
     };
-    let (log_lines, transcribed) = (encode("log lines", &logs)?, encode("transcript", &transcript)?);
+    let log_lines = encode("log lines", &logs)?;
+    let transcribed = encode("transcript", &transcript)?;
     let bytes = readings.len() + log_lines.len() + transcribed.len() + state.as_ref().map_or(0, Vec::len);
     let bytes = bytes + captured.as_ref().map_or(0, Captured::bytes);
     disk.wait_for_room().await;

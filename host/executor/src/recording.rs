@@ -59,7 +59,8 @@ impl Captured {
         let Some(tape) = taped.tape.take() else {
             return Self::missing("the instrument read more than a recording holds");
         };
-        let (is_small, policy) = (tape.len() <= SMALL_TAPE, inquiry.bounds.recordings);
+        let is_small = tape.len() <= SMALL_TAPE;
+        let policy = inquiry.bounds.recordings;
         let secrets = prepared.redactor.clone();
         let work = move || Self::of_tape(&tape, taped.session, &secrets, policy);
         let mut captured = match is_small {

@@ -66,7 +66,8 @@ impl RequestBuilder {
         source: Option<Opening<'_>>,
     ) -> Result<Prepared, ReadError> {
         let Call { host, attempt, instrument, .. } = *call;
-        let (inquiry, plan) = (attempt.inquiry, &attempt.inquiry.plan);
+        let inquiry = attempt.inquiry;
+        let plan = &attempt.inquiry.plan;
         let mut resolver = host.egress.resolver(&inquiry.bounds);
         let invalid = |pointer: &'static str| {
             move |error: ResolveError| Failure::InvalidParameters {

@@ -302,7 +302,8 @@ pub fn within((min, max): (f64, f64), value: f64, standard_uncertainty: f64) -> 
     if standard_uncertainty <= 0.0 {
         return f64::from(u8::from((min..=max).contains(&value)));
     }
-    let (low, high) = ((min - value) / standard_uncertainty, (max - value) / standard_uncertainty);
+    let low = (min - value) / standard_uncertainty;
+    let high = (max - value) / standard_uncertainty;
     // Subtract within the smaller tail, where the difference loses no precision.
     let p =
         if low > 0.0 { normal::tail(low) - normal::tail(high) } else { normal::cdf(high) - normal::cdf(low) };
@@ -314,7 +315,8 @@ pub fn within((min, max): (f64, f64), value: f64, standard_uncertainty: f64) -> 
 fn run(transitions: &[Rc<Vec<Vec<f64>>>], emissions: &[Vec<f64>], smoothed: &mut [Vec<f64>]) -> f64 {
     let k = emissions[0].len();
     let mut filtered: Vec<Vec<f64>> = Vec::with_capacity(emissions.len());
-    let (mut all, mut path) = (Sum::new(), Sum::new());
+    let mut all = Sum::new();
+    let mut path = Sum::new();
     for (t, emission) in emissions.iter().enumerate() {
         let mut now = match t.checked_sub(1) {
             None => vec![1.0 / count(k); k],

@@ -230,8 +230,9 @@ fn unassessed(
     let held_until = carryover.held.map(|(until, _)| until);
     let overlap = moments.iter().rposition(|(time, moment)| moment.is_some() && Some(*time) <= held_until);
     let (first, moments) = overlap.map_or((first, moments), |at| (moments[at].0, &moments[at..]));
-    let (mut known, mut was_lost, mut unseen) =
-        (first, overlap.is_none() && carryover.has_forgotten(table), TimeSpan::ZERO);
+    let mut known = first;
+    let mut was_lost = overlap.is_none() && carryover.has_forgotten(table);
+    let mut unseen = TimeSpan::ZERO;
     for (time, moment) in moments {
         if moment.is_none() {
             was_lost = true;

@@ -134,7 +134,8 @@ impl<'a, T: Cell> Column<'a, T> {
         if self[at].is(cell) {
             return;
         }
-        let (block, offset) = (at / BLOCK, at % BLOCK);
+        let block = at / BLOCK;
+        let offset = at % BLOCK;
         let cells = self.blocks[block].to_mut();
         cells.resize((self.len - block * BLOCK).min(BLOCK), cells[cells.len() - 1]);
         cells[offset] = cell;
@@ -176,7 +177,8 @@ mod tests {
             changes in prop::collection::vec((0..4_u8, 0..3_u32, 0..3 * BLOCK), 0..12),
         ) {
             let input: Vec<u32> = (0..).map(|i| i % 3).take(3 * BLOCK).collect();
-            let (mut column, mut vector) = (Column::default(), Vec::new());
+            let mut column = Column::default();
+            let mut vector = Vec::new();
             for (change, cell, n) in changes {
                 match change {
                     0 => {

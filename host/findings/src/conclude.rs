@@ -89,7 +89,8 @@ pub fn conclude_period(
 ) -> Option<Draft> {
     let mut carryover = carryover.clone();
     carryover.stints.clone_from(&question.edits.stints);
-    let (mut judged, mut relay) = (Vec::new(), carryover.clone());
+    let mut judged = Vec::new();
+    let mut relay = carryover.clone();
     for part in question.parts() {
         let Advanced { requirements, next, .. } = advance(stop, &part, with_lead_in, None, &relay);
         relay.take_part(&question.plan, &requirements[0], &next);

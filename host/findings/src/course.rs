@@ -170,8 +170,8 @@ mod tests {
 
     #[test]
     fn a_course_of_like_moments_has_each_time_and_value() {
-        let (times, values) =
-            (Column::from_iter([10, 20].map(Timestamp::from_nanos)), Column::from_iter([1.0, 2.0]));
+        let times = Column::from_iter([10, 20].map(Timestamp::from_nanos));
+        let values = Column::from_iter([1.0, 2.0]);
         let course = Course::like(moment(Timestamp::from_nanos(10), 1.0), &times, &values);
         assert_eq!(
             course.thin(10),

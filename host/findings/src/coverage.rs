@@ -88,7 +88,8 @@ impl Uncertainty {
         if largest == 0.0 || !largest.is_finite() {
             return Self { standard: largest, degrees_of_freedom: f64::INFINITY };
         }
-        let (mut squares, mut fourths) = (Sum::new(), Sum::new());
+        let mut squares = Sum::new();
+        let mut fourths = Sum::new();
         for component in &components {
             let square = (component.standard / largest).squared();
             squares.add(square);

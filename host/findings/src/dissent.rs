@@ -63,7 +63,8 @@ pub(crate) fn find(
             let (from, until) = ends.unwrap_or_default();
             // An instrument that was read only before and after a spell cannot contradict it, however short
             // the spell is.
-            let (from, until) = (from - same_moment, until + same_moment);
+            let from = from - same_moment;
+            let until = until + same_moment;
             for (_, point) in spell {
                 let witnesses = traces.iter().zip(&beyond).filter(|(other, beyond)| {
                     let next = beyond.partition_point(|(_, own)| own.time < point.time);

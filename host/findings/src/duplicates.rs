@@ -71,7 +71,8 @@ impl Given {
 
     fn is_copy_of(&self, other: &Self) -> bool {
         let both = self.sketch.union(&other.sketch).take(COMPARED);
-        let (mut all, mut shared) = (0, 0);
+        let mut all = 0;
+        let mut shared = 0;
         for hash in both {
             all += 1;
             shared += usize::from(self.sketch.contains(hash) && other.sketch.contains(hash));

@@ -67,7 +67,8 @@ pub(crate) fn group(table: &Table<'_>, keep: impl Fn(Row) -> bool) -> Vec<Group>
     rows.sort_unstable_by_key(key);
     let mut groups: Vec<Group> = Vec::new();
     for row in rows {
-        let (quantity, instrument) = (table.quantity[row as usize], table.instrument(row));
+        let quantity = table.quantity[row as usize];
+        let instrument = table.instrument(row);
         match groups.last_mut() {
             Some(last) if last.quantity == quantity && last.instrument == instrument => last.rows.push(row),
             _ => groups.push(Group { quantity, instrument, rows: vec![row] }),

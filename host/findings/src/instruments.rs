@@ -48,7 +48,8 @@ pub(crate) fn summaries(
         .collect();
     let mut latest: BTreeMap<(u32, u32), (Spot, Option<Spot>)> = BTreeMap::new();
     for run in table.runs() {
-        let (instrument, quantity) = (table.instrument(run.start), table.quantity[run.start as usize]);
+        let instrument = table.instrument(run.start);
+        let quantity = table.quantity[run.start as usize];
         let summary = &mut summaries[instrument as usize];
         summary.readings += run.len();
         summary.excluded += run.len() - judged.survivors(run.clone());

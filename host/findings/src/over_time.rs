@@ -19,7 +19,8 @@ pub(crate) fn mean_over_time(
 ) -> f64 {
     let seen = course.clone().map(|(_, value)| value).filter(|value| !value.is_nan());
     let Some(origin) = seen.clone().next() else { return f64::NAN };
-    let (mut weighed, mut total) = (Sum::new(), Sum::new());
+    let mut weighed = Sum::new();
+    let mut total = Sum::new();
     for (value, weight) in seen.zip(weights_over_time(course, max_gap)) {
         weighed.add(weight * (value - origin));
         total.add(weight);
@@ -30,7 +31,9 @@ pub(crate) fn mean_over_time(
 /// How many times larger the uncertainty of [`mean_over_time`] is than that of a mean with equal weights (GUM 5.1.2 for
 /// wᵢ / Σ w).
 pub(crate) fn widening(course: impl Iterator<Item = (Timestamp, f64)> + Clone, max_gap: TimeSpan) -> f64 {
-    let (mut n, mut squares, mut total) = (0, Sum::new(), Sum::new());
+    let mut n = 0;
+    let mut squares = Sum::new();
+    let mut total = Sum::new();
     for weight in weights_over_time(course, max_gap) {
         n += 1;
         squares.add(weight.squared());

@@ -108,7 +108,8 @@ impl<'p> Points<'p> {
     #[inline(always)]
     pub(crate) fn at(self, index: usize) -> Point {
         debug_assert!(index < self.len(), "point {index} of {}", self.len());
-        let (list, position) = (self.list, self.start + index);
+        let list = self.list;
+        let position = self.start + index;
         let row = list.rows.get(position).map_or(position, |row| *row as usize);
         Point {
             time: self.date.unwrap_or_else(|| list.times.cell(row)),
@@ -149,7 +150,8 @@ impl<'p> Points<'p> {
 
     /// The points before a time, and the others.
     pub(crate) fn split_at_time(self, time: Timestamp) -> (Self, Self) {
-        let (mut low, mut high) = (0, self.len());
+        let mut low = 0;
+        let mut high = self.len();
         while low < high {
             let middle = low.midpoint(high);
             (low, high) = if self.at(middle).time < time { (middle + 1, high) } else { (low, middle) };

@@ -133,7 +133,8 @@ impl Combined {
         let (mut names, mut positions) = (BTreeMap::<&str, String>::new(), BTreeMap::<&str, usize>::new());
         let plan_at = |at: usize| replaced.get(at).map_or(newest, |one| &one.plan);
         for at in (0..=replaced.len()).rev() {
-            let (plan, next) = (plan_at(at), plan_at(at + 1));
+            let plan = plan_at(at);
+            let next = plan_at(at + 1);
             let end = |at: usize| replaced.get(at).map_or(Timestamp::MAX, |one| one.until);
             let time = at.checked_sub(1).map_or(Timestamp::MIN, end)..end(at);
             let label = |id: &str, is_taken: bool| {

@@ -208,7 +208,8 @@ mod tests {
 
     #[test]
     fn memory_widens() {
-        let (mut with, mut without) = (0.0, 0.0);
+        let mut with = 0.0;
+        let mut without = 0.0;
         for seed in 0..50 {
             with += of_mean(&autoregression(0.9, 1000, seed), true).unwrap().unwrap().standard / 50.0;
             without += of_mean(&autoregression(0.0, 1000, seed), true).unwrap().unwrap().standard / 50.0;

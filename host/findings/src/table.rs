@@ -160,9 +160,11 @@ impl<'a> Table<'a> {
                     position += 1;
                     continue;
                 }
-                let (quantity, unit) = (quantities.id(&reading.quantity), units.id(&reading.unit));
+                let quantity = quantities.id(&reading.quantity);
+                let unit = units.id(&reading.unit);
                 self.widen_record((rank, quantity), &reading.attributes);
-                let (number, confidence) = (reading.value.as_f64(), reading.confidence);
+                let number = reading.value.as_f64();
+                let confidence = reading.confidence;
                 let is_number = number.is_some();
                 self.describe(&Run { source, position, quantity, unit, is_number, confidence }, 1);
                 self.raw.push(number.unwrap_or(f64::NAN));
@@ -178,7 +180,8 @@ impl<'a> Table<'a> {
                     position += u32::try_from(n).unwrap_or(u32::MAX);
                     continue;
                 }
-                let (quantity, unit) = (quantities.id(&series.quantity), units.id(&series.unit));
+                let quantity = quantities.id(&series.quantity);
+                let unit = units.id(&series.unit);
                 self.widen_record((rank, quantity), &series.attributes);
                 let confidence = series.confidence;
                 self.describe(&Run { source, position, quantity, unit, is_number: true, confidence }, n);
@@ -310,8 +313,8 @@ impl<'a> Table<'a> {
     pub(crate) fn latest(&self) -> Vec<Option<Timestamp>> {
         let mut latest = vec![None; self.instruments.len()];
         for run in self.runs() {
-            let (latest, called) =
-                (&mut latest[self.instrument(run.start) as usize], self.observed(run.start).time);
+            let latest = &mut latest[self.instrument(run.start) as usize];
+            let called = self.observed(run.start).time;
             let last = run.map(|row| self.time[row as usize]).max();
             *latest = (*latest).max(last.min(Some(called)));
         }

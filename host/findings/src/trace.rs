@@ -71,8 +71,8 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
     }
     let lists =
         Vec::from_iter(of_instruments.values().map(|runs| PointList::new(&table.time, &table.value, runs)));
-    let (by_instrument, has_excluded) =
-        (|| lists.iter().map(PointList::all), judged.excluded().next().is_some());
+    let by_instrument = || lists.iter().map(PointList::all);
+    let has_excluded = judged.excluded().next().is_some();
     let spacings: Vec<Option<TimeSpan>> =
         by_instrument().map(|rows| sampling_interval(table, rows)).collect();
     let densest = spacings.iter().flatten().min().copied();
@@ -98,7 +98,8 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
             let of_record = of_record.map(|interval| INTERVALS_SEEN * interval);
             let max_gap = of_record.unwrap_or(by_default);
             let mut excluded: Vec<Timestamp> = Vec::new();
-            let (mut usable, mut cut_off) = (Vec::new(), BTreeSet::new());
+            let mut usable = Vec::new();
+            let mut cut_off = BTreeSet::new();
             // Excluded readings since the last point, and the time of the last of them.
             let mut between: Option<(usize, Timestamp)> = None;
             let mut lost_before: Option<Timestamp> = None;
@@ -123,7 +124,8 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
             if bridged.len() > (rows.len() / SPIKES).max(1) {
                 cut_off.extend(bridged);
             }
-            let (mut first, mut last) = (rows.first()?.time, rows.last()?.time);
+            let mut first = rows.first()?.time;
+            let mut last = rows.last()?.time;
             if let Some((from, until)) = table.records.get(&(instrument, quantity)) {
                 // Rows without a value belong to the record, and `max_gap` judges the time that they span.
                 (first, last) = (first.min(*from), last.max(*until));
@@ -358,7 +360,8 @@ impl Trace<'_> {
         // Winsorize the outer tenths, so that a few spikes do not count as scatter.
         let mut values: Vec<f64> = self.points().iter().map(|point| point.value).collect();
         values.sort_unstable_by(f64::total_cmp);
-        let (low, high) = (values[values.len() / 10], values[values.len() - 1 - values.len() / 10]);
+        let low = values[values.len() / 10];
+        let high = values[values.len() - 1 - values.len() / 10];
         values.iter_mut().for_each(|value| *value = value.clamp(low, high));
         let variance = Spread::of(&values).and_then(|spread| spread.variance()).unwrap_or(0.0);
         let step = rounding.squared() * 12.0;
@@ -426,7 +429,8 @@ mod tests {
     fn trace(points: &[(Timestamp, f64, bool)], max_gap: TimeSpan) -> Trace<'static> {
         let times = Box::leak(Box::new(points.iter().map(|point| point.0).collect()));
         let values = Box::leak(Box::new(points.iter().map(|point| point.1).collect()));
-        let (rows, interval) = (0..points.len() as Row, interval(points.iter().map(|point| point.0)));
+        let rows = 0..points.len() as Row;
+        let interval = interval(points.iter().map(|point| point.0));
         Trace {
             instrument: 0,
             span: (Timestamp::EPOCH, Timestamp::EPOCH),

@@ -4,11 +4,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use inquisitor_findings::Carryover;
 use inquisitor_findings::files::FileRead;
+use inquisitor_findings::legacy::steps::is_of_unreadable_row;
 use inquisitor_findings::loss::{Loss, Part, SkipReason};
 use inquisitor_findings::reading::Observation;
 use inquisitor_values::{Digest, Failure, Timestamp};
 use serde::{Deserialize, Serialize};
-use inquisitor_findings::legacy::steps::is_of_unreadable_row;
 
 use crate::call::{LogLine, Transcript, Usage};
 use crate::recording::Recording;
@@ -94,7 +94,6 @@ impl StepRecord {
 
     /// Whether the attempt failed because the host could not parse a row that had arrived.
     pub fn has_unreadable_row(&self) -> bool {
-        
         self.losses.iter().any(|loss| loss.what == Part::Round)
             || matches!(&self.result, StepResult::Failed(Failure::Failed { message }) if is_of_unreadable_row(message))
     }

@@ -142,7 +142,10 @@ mod tests {
         ) {
             let anchor = Timestamp::from_nanos(anchor);
             let rounds = Rounds { anchor, interval: TimeSpan::from_nanos(interval) };
-            let (mut last, mut run, mut missing, mut now) = (0, 0_u64, 0_u64, anchor);
+            let mut last = 0;
+            let mut run = 0_u64;
+            let mut missing = 0_u64;
+            let mut now = anchor;
             for delay in delays {
                 now += TimeSpan::from_nanos(delay);
                 if let Due::At(at) = rounds.due(last, now, now) {

@@ -127,7 +127,8 @@ fn start_worker(address: &inquisitor_peer::Address) -> (Arc<Scripted>, Cancellat
     let credentials = Credentials::of_workers(SECRET, None).unwrap();
     let members =
         Members::new("w".parse().unwrap(), credentials, vec![("a".parse().unwrap(), address.clone())]);
-    let (worker, stop) = (Arc::<Scripted>::default(), CancellationToken::new());
+    let worker = Arc::<Scripted>::default();
+    let stop = CancellationToken::new();
     let started = (worker.clone(), stop.clone());
     tokio::spawn(async move {
         tokio::join!(members.follow(), take_steps(&members, &worker.store, worker.clone(), &stop))
@@ -270,7 +271,8 @@ async fn the_result_of_a_worker_counts_against_the_quota() {
 #[tokio::test]
 async fn a_worker_that_stops_finishes_its_attempt_and_begins_no_other() {
     let setup = Setup::new().await;
-    let (stop, mut pool) = (setup.stop.clone(), setup.leader.pool.0.subscribe());
+    let stop = setup.stop.clone();
+    let mut pool = setup.leader.pool.0.subscribe();
     let work = async move |store: Arc<LeaderStore>| {
         stop.cancel();
         pool.wait_for(Vec::is_empty).await.unwrap();

@@ -43,7 +43,8 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
         BTreeSet::from_iter(all.iter().copied().filter(is_common).map(|at| &plan.steps[at].name))
     };
     let step = |at: usize| {
-        let (step, mut shown) = (&plan.steps[at], json!(plan.steps[at]));
+        let step = &plan.steps[at];
+        let mut shown = json!(plan.steps[at]);
         (shown["after"], shown["needs"]) = (json!(names(&step.after)), json!(names(&step.needs)));
         shown
     };

@@ -114,7 +114,8 @@ pub fn parse(name: &str, text: &str) -> Parsed {
 impl Parsed {
     fn failed(source: Source, digest: String, mut diagnostics: Diagnostics) -> Self {
         diagnostics.sort();
-        let (tree, matches) = (Tree::default(), BTreeMap::new());
+        let tree = Tree::default();
+        let matches = BTreeMap::new();
         Self { manifest: None, diagnostics, digest, source, tree, layout: Layout::Bare, matches }
     }
 

@@ -272,10 +272,8 @@ impl Plan {
             }
             let parameters = without_accuracy(&instrument.parameters);
             let source = instrument.source.as_ref().filter(|own| Some(*own) != self.substrate.as_ref());
-            let (alike, access) = (
-                seen.entry((&instrument.digest, parameters, steps)).or_default(),
-                (&instrument.capabilities, source),
-            );
+            let alike = seen.entry((&instrument.digest, parameters, steps)).or_default();
+            let access = (&instrument.capabilities, source);
             match alike.iter().find(|(_, other)| *other == access) {
                 Some((first, _)) => drop(duplicates.insert(id, *first)),
                 None => alike.push((id, access)),

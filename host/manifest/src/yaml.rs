@@ -299,7 +299,9 @@ impl Builder<'_> {
             let message = format!("{} stands for something that holds it", quote(self.source.slice(span)));
             return Err(self.stop(Code::YamlSyntax, span, message));
         };
-        let (node, count, height) = (*node, *count, *height);
+        let node = *node;
+        let count = *count;
+        let height = *height;
         if self.frames.len() + height > MAX_DEPTH {
             let message = format!("with this alias lists and objects lie more than {MAX_DEPTH} levels deep");
             return Err(self.stop(Code::TooDeep, span, message));
@@ -360,7 +362,8 @@ impl Builder<'_> {
         const FEW: usize = 16;
         let mut kept: Vec<NodeId> = Vec::with_capacity(children.len());
         let mut seen: HashMap<&str, NodeId> = HashMap::new();
-        let (tree, source) = (&self.tree, self.source);
+        let tree = &self.tree;
+        let source = self.source;
         let many = children.len() / 2 > FEW;
         for pair in children.chunks_exact(2) {
             let span = tree.span(pair[0]);

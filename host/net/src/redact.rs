@@ -170,7 +170,9 @@ impl Form {
 /// knows the first half could guess the rest character by character.
 fn written(bytes: &[u8], secret: &[char]) -> Option<usize> {
     let half = SHORTEST_HALF.max(secret.len().div_ceil(2));
-    let (mut length, mut known, mut begun) = (0, 0, None);
+    let mut length = 0;
+    let mut known = 0;
+    let mut begun = None;
     while let Some(character) = secret.get(known)
         && let Some(taken) = one(&bytes[length..], *character)
     {

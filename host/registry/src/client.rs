@@ -108,7 +108,8 @@ impl<'t> Client<'t> {
         body: Body<'_>,
         limit: usize,
     ) -> Result<Response<Vec<u8>>> {
-        let (mut url, mut was_challenged) = (join(&self.reference.base, address)?, false);
+        let mut url = join(&self.reference.base, address)?;
+        let mut was_challenged = false;
         for _ in 0..=MAX_REDIRECTS {
             let is_own = url.origin() == self.reference.base.origin();
             let response = self
@@ -129,7 +130,8 @@ impl<'t> Client<'t> {
     }
 
     fn refusal(&self, response: &Response<Vec<u8>>) -> Error {
-        let (status, registry) = (response.status(), &self.reference.registry);
+        let status = response.status();
+        let registry = &self.reference.registry;
         let said = json(response.body())["errors"][0]["message"]
             .as_str()
             .map(|text| format!(" ({})", escape(text, 200)));
@@ -228,10 +230,8 @@ mod tests {
 
     impl Transport for Hosted {
         fn send(&self, to: Destination, request: Request<Bytes>, _: usize) -> Exchange<'_> {
-            let (login, head) = (
-                request.headers().get(AUTHORIZATION).map(|value| value.to_str().unwrap()),
-                Response::builder(),
-            );
+            let login = request.headers().get(AUTHORIZATION).map(|value| value.to_str().unwrap());
+            let head = Response::builder();
             let (head, body) = match (to.authority.as_str(), login, request.uri().query()) {
                 ("r.example:443", Some("Bearer t"), _) => (head.status(307).header(LOCATION, self.0), ""),
                 ("auth.example:443", Some("Basic YTpi"), Some("service=r&scope=repository%3Ax%3Apull")) => {

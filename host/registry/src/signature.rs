@@ -73,7 +73,8 @@ impl Client<'_> {
     /// # Errors
     /// If the registry fails.
     pub async fn signatures(&mut self, Artifact { digest, .. }: &Artifact) -> Result<Vec<PluginSignature>> {
-        let (tag, mut found) = (format!("manifests/{}", digest.replace(':', "-")), Vec::new());
+        let tag = format!("manifests/{}", digest.replace(':', "-"));
+        let mut found = Vec::new();
         for layer in newest(&self.document(&format!("{tag}.sig")).await?["layers"]) {
             let message = self.fetch("blobs", &layer["digest"], MAX_DOCUMENT).await?;
             let signature = decoded(&layer["annotations"]["dev.cosignproject.cosign/signature"]);
@@ -111,7 +112,8 @@ impl Client<'_> {
 /// Extracts the signature from a DSSE envelope, if it approves this digest. DSSE signs the payload together
 /// with its type and length.
 fn of_envelope(envelope: &Value, digest: &str) -> Option<PluginSignature> {
-    let (payload, signature) = (decoded(&envelope["payload"])?, decoded(&envelope["signatures"][0]["sig"])?);
+    let payload = decoded(&envelope["payload"])?;
+    let signature = decoded(&envelope["signatures"][0]["sig"])?;
     let statement = json(&payload);
     let is_of_it = statement["predicateType"] == APPROVAL
         && statement["subject"][0]["digest"]["sha256"] == digest.strip_prefix("sha256:")?;

@@ -43,7 +43,8 @@ pub(crate) fn accounts<'a>(steps: &'a [StepOutcome], times: &Times) -> Vec<Accou
 }
 
 fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
-    let (first, columns) = (reads[0], merged_columns(reads));
+    let first = reads[0];
+    let columns = merged_columns(reads);
     let labels = || reads.iter().flat_map(|read| &read.labels);
     let selected: BTreeSet<(&str, &str)> = labels().filter(|one| one.is_selected).map(key).collect();
 

@@ -120,10 +120,12 @@ impl Times {
             return self.at(from);
         }
         let step = step_between(from, until);
-        let (begin, end) = (self.zoned(from), self.zoned(until));
+        let begin = self.zoned(from);
+        let end = self.zoned(until);
         let own_zone = if begin.offset() == end.offset() { String::new() } else { self.suffix(&begin) };
         let own_day = if begin.date() == end.date() { String::new() } else { format!("{} ", day(&end)) };
-        let (first, last) = (clock(&begin, step), clock(&end, step));
+        let first = clock(&begin, step);
+        let last = clock(&end, step);
         format!("{} {first}{own_zone} to {own_day}{last}{}", day(&begin), self.suffix(&end))
     }
 

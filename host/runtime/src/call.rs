@@ -55,7 +55,8 @@ pub(crate) struct Used {
 pub(crate) fn begin(store: &mut Store<Guest>, ticker: &Ticker) -> wasmtime::Result<Call> {
     let running = ticker.run();
     let started = Instant::now();
-    let (wall, fuel) = (store.data().limits.wall, store.data().limits.fuel.unwrap_or(u64::MAX));
+    let wall = store.data().limits.wall;
+    let fuel = store.data().limits.fuel.unwrap_or(u64::MAX);
     // If the limit is too large for the clock, a year will do.
     let deadline = started.checked_add(wall).unwrap_or_else(|| started + Duration::from_secs(86_400 * 365));
     store.set_fuel(fuel)?;

@@ -193,11 +193,13 @@ impl Loaded {
         self.caps.lower(limits);
         // Checked before an instance is made, so that the failure has both numbers.
         if self.description.minimum_memory > limits.memory {
-            let (limit, asked) = (limits.memory, self.description.minimum_memory);
+            let limit = limits.memory;
+            let asked = self.description.minimum_memory;
             return Err(none(Failure::MemoryLimit { limit, asked }));
         }
         if self.description.minimum_table_elements > limits.table_elements {
-            let (limit, asked) = (limits.table_elements, self.description.minimum_table_elements);
+            let limit = limits.table_elements;
+            let asked = self.description.minimum_table_elements;
             return Err(none(Failure::TableLimit { limit, asked }));
         }
         let cancel = request.cancel.clone();

@@ -337,7 +337,8 @@ impl Shared {
         }
         let code = compile::compile(&self.cache, component, &config.compiler, limits).await?;
         // Digests tens of megabytes, so it runs on a thread that may block.
-        let (shared, key) = (Arc::clone(self), key.clone());
+        let shared = Arc::clone(self);
+        let key = key.clone();
         let stored = spawn_blocking(move || shared.cache.store(&key, code)).await;
         let stored = stored.map_err(std::io::Error::other).flatten();
         stored.map_err(|error| LoadError::io("cannot keep the compiled code", error))
@@ -345,7 +346,8 @@ impl Shared {
 
     /// Compiled code from the cache. Reads and digests up to tens of megabytes, so it runs on a thread that may block.
     async fn cached(self: &Arc<Self>, key: &Key) -> Result<Option<Component>, LoadError> {
-        let (shared, key) = (Arc::clone(self), key.clone());
+        let shared = Arc::clone(self);
+        let key = key.clone();
         spawn_blocking(move || shared.cache.load(&shared.engine, &key))
             .await
             .map_err(|error| LoadError::io("cannot read compiled code", error))

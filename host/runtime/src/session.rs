@@ -89,7 +89,9 @@ impl Session {
         let parameters = json(parameters)?;
         let call = self.begin()?;
         let opened = {
-            let (store, plugin, instance) = (&mut self.store, &self.plugin, &mut self.instance);
+            let store = &mut self.store;
+            let plugin = &self.plugin;
+            let instance = &mut self.instance;
             call.drive(async move {
                 let made = instance.insert(plugin.pre.instantiate(store).await?);
                 made.open(store, &parameters).await
@@ -174,8 +176,10 @@ impl Session {
         mut self,
         mut result: Result<Observation, Failure>,
     ) -> (Result<Observation, Failure>, SessionEnd) {
-        let (packed, plugin) = (self.store.data_mut().packed.take(), self.plugin.clone());
-        let (limit, end) = (self.store.data().limits.readings, self.finish().await);
+        let packed = self.store.data_mut().packed.take();
+        let plugin = self.plugin.clone();
+        let limit = self.store.data().limits.readings;
+        let end = self.finish().await;
         if let (Ok(observation), Some(packed)) = (&mut result, packed) {
             for (series, [times, values]) in observation.series.iter_mut().zip(packed) {
                 (series.times, series.values) = (unpack_times(&times), unpack_values(&values));

@@ -59,7 +59,8 @@ pub async fn open_file(
             Error::Unavailable(message) => OpenError::Unavailable { path: path.to_owned(), message },
         })?;
     }
-    let (name, parameters) = (path.to_owned(), parameters.clone());
+    let name = path.to_owned();
+    let parameters = parameters.clone();
     let parsed = spawn_blocking(move || {
         inquisitor_substrate::read(
             Opened::new(file, &name, Origin::Finished),

@@ -127,7 +127,8 @@ impl Opening<'_> {
     /// # Errors
     /// If the server does not give all rows in time.
     pub async fn fetch(&mut self) -> Result<(), ReadError> {
-        let (url, timeout) = (self.context.url(), self.context.request.timeout);
+        let url = self.context.url();
+        let timeout = self.context.request.timeout;
         let read = tokio::time::timeout(timeout, self.connector.read(&mut self.context)).await;
         let read = read.unwrap_or_else(|_| {
             Err(unavailable(format!("{url} did not give all its rows within {} s", timeout.as_secs())).into())

@@ -31,7 +31,9 @@ pub fn concatenate(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn Sour
         is_row: false,
     };
     let mut columns: Vec<ColumnInfo> = Vec::new();
-    let (mut time, mut as_written, mut placed) = (None::<String>, None, None);
+    let mut time = None::<String>;
+    let mut as_written = None;
+    let mut placed = None;
     let mut all = Vec::with_capacity(parts.len());
     for (name, source) in parts {
         let own = source.columns().map_err(|error| malformed(&name, error.explanation()))?;

@@ -122,10 +122,8 @@ pub(crate) fn find_extremes(columns: &mut [Sampled<'_>]) {
     let (statistics, plain): (Vec<usize>, Vec<usize>) =
         (0..columns.len()).filter(may_be_read).partition(|at| parts[*at].statistic.is_some());
     let agree = |a: usize, b: usize| {
-        let (units, quantities) = (
-            columns[a].info.unit.as_ref().zip(columns[b].info.unit.as_ref()),
-            parts[a].quantity.zip(parts[b].quantity),
-        );
+        let units = columns[a].info.unit.as_ref().zip(columns[b].info.unit.as_ref());
+        let quantities = parts[a].quantity.zip(parts[b].quantity);
         units.is_none_or(|(a, b)| a == b) && quantities.is_none_or(|(a, b)| a == b)
     };
     let mut groups: Vec<Vec<usize>> = Vec::new();

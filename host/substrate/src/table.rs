@@ -131,7 +131,8 @@ pub(crate) fn read(
     format: Format,
     parameters: &Parameters,
 ) -> Result<Arc<dyn Source>, OpenError> {
-    let (mut own, mut assumption) = (only(parameters, &["format", "query", "values"]), None);
+    let mut own = only(parameters, &["format", "query", "values"]);
+    let mut assumption = None;
     if matches!(format, Format::Workbook | Format::Pdf) {
         let what = if format == Format::Pdf { "attachment" } else { "sheet" };
         let path = opened.path.to_owned();

@@ -12,12 +12,12 @@ use inquisitor_api_types::inquiries::{
 use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
 use inquisitor_api_types::rows::Pushed;
 use inquisitor_findings::format::significant;
+use inquisitor_findings::legacy::steps::without_outcome;
 use inquisitor_report::{Audience, printable};
 use jiff::Timestamp;
 use reqwest::Method;
 use reqwest::header::ACCEPT;
 use serde_json::{Value, json};
-use inquisitor_findings::legacy::steps::without_outcome;
 
 use crate::args::client::{InquiryArgs, InquiryCommand, InquiryList, InquiryRemoval, Readings};
 use crate::args::remote::Remote;

@@ -56,10 +56,9 @@ mod tests {
     fn batch(batch: u32, times: [Timestamp; 3], values: [f64; 3]) -> Archive {
         let series =
             json!({ "quantity": "level", "unit": "m", "times": times, "values": values, "confidence": 1 });
-        let (mut archive, observed) = (
-            Archive::default(),
-            json!({ "instrument": "a", "step": "s", "time": 0, "observation": { "series": [series] } }),
-        );
+        let mut archive = Archive::default();
+        let observed =
+            json!({ "instrument": "a", "step": "s", "time": 0, "observation": { "series": [series] } });
         archive.add_round(
             serde_json::from_value(observed).unwrap(),
             Provenance { batch, ..Provenance::default() },
@@ -70,17 +69,15 @@ mod tests {
 
     #[test]
     fn commitments_outlast_merging_and_storing_and_cover_each_value() {
-        let (mut merged, late) = (
-            batch(
-                0,
-                [Timestamp::from_nanos(5), Timestamp::from_nanos(1), Timestamp::from_nanos(5)],
-                [2.5, -0.0, 1.5],
-            ),
-            batch(
-                1,
-                [Timestamp::from_nanos(5), Timestamp::from_nanos(2), Timestamp::from_nanos(9)],
-                [0.1 + 0.2, 7.0, 8.0],
-            ),
+        let mut merged = batch(
+            0,
+            [Timestamp::from_nanos(5), Timestamp::from_nanos(1), Timestamp::from_nanos(5)],
+            [2.5, -0.0, 1.5],
+        );
+        let late = batch(
+            1,
+            [Timestamp::from_nanos(5), Timestamp::from_nanos(2), Timestamp::from_nanos(9)],
+            [0.1 + 0.2, 7.0, 8.0],
         );
         let committed = [merged.commitment(), late.commitment()];
         merged.extend(late);

@@ -123,7 +123,8 @@ fn unpack((packed, provenances): Traced) -> Result<Column, ArchiveError> {
     let Packed { shape, tick, times, numbers, others, uncertainties } = packed;
     let ticks = sums(sums(times)).into_iter();
     let times: Vec<Timestamp> = ticks.map(|ticks| Timestamp::from_nanos(ticks.wrapping_mul(tick))).collect();
-    let (numbers, uncertainties) = (numbers.unpack(), uncertainties.unpack());
+    let numbers = numbers.unpack();
+    let uncertainties = uncertainties.unpack();
     if numbers.len().max(others.len()) != times.len() || ![0, times.len()].contains(&uncertainties.len()) {
         return Err(ArchiveError::Lengths);
     }
@@ -170,7 +171,8 @@ impl Archive {
     /// # Errors
     /// If the bytes are not from [`Self::encode`].
     pub fn decode(bytes: &[u8], instrument: Option<&str>) -> Result<Self, ArchiveError> {
-        let (mut archive, mut room) = (Self::default(), MAX_PACKED_BYTES);
+        let mut archive = Self::default();
+        let mut room = MAX_PACKED_BYTES;
         let Some(frames) = bytes.strip_prefix(MAGIC) else {
             for packed in postcard::from_bytes::<Vec<Packed>>(&decompress(bytes, room)?)? {
                 archive.add(unpack((packed, Default::default()))?);

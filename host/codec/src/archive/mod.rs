@@ -143,7 +143,8 @@ impl Archive {
         let called = to_millisecond(time);
         let shape = |kind, quantity, unit, confidence, mut attributes: BTreeMap<String, Value>| {
             attributes.retain(|name, _| !OF_THE_ROUND.contains(&name.as_str()));
-            let (instrument, step) = (instrument.clone(), step.clone());
+            let instrument = instrument.clone();
+            let step = step.clone();
             Shape { instrument, step, quantity, unit, confidence, attributes, is_read_again, kind }
         };
         for Reading { quantity, value, unit, uncertainty, confidence, time, attributes } in
@@ -154,8 +155,8 @@ impl Archive {
                 Some(number) => (Kind::Numbers, vec![number], Vec::new()),
                 None => (Kind::Others, Vec::new(), vec![value]),
             };
-            let (shape, times) =
-                (shape(kind, quantity, unit, confidence, attributes), vec![time.unwrap_or(called)]);
+            let shape = shape(kind, quantity, unit, confidence, attributes);
+            let times = vec![time.unwrap_or(called)];
             let provenances = Vec::from_iter(all.next());
             self.add(Column {
                 shape,
@@ -198,7 +199,8 @@ impl Archive {
             is_read_again: false,
             kind: Kind::Failures,
         };
-        let (times, others) = (vec![to_millisecond(time)], vec![Value::Text(message)]);
+        let times = vec![to_millisecond(time)];
+        let others = vec![Value::Text(message)];
         self.add(Column {
             shape,
             times,

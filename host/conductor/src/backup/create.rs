@@ -112,7 +112,8 @@ impl Backup {
     ) -> Result<Self> {
         let mut attempt = 1;
         let (copied, blobs) = loop {
-            let (store, scratch) = (store.clone(), scratch.to_owned());
+            let store = store.clone();
+            let scratch = scratch.to_owned();
             let copied = blocking(move || copy(&store, &scratch)).await?;
             match sizes(&source, &copied.named).await {
                 Ok(blobs) => break (copied, blobs),
@@ -187,7 +188,8 @@ fn write(
     append(STATE, state.part.bytes, &mut &state.file)?;
     let mut sums = sum_line(&Hash::digest(manifest), MANIFEST) + &sum_line(&state.part.sha256, STATE);
     for (digest, size) in blobs {
-        let (name, blob) = (blob_name(digest), Handle::current().block_on(source.blob(digest))?);
+        let name = blob_name(digest);
+        let blob = Handle::current().block_on(source.blob(digest))?;
         if blob.len() as u64 != *size {
             return Err(ConductorError::NoBackup(format!("the blob {} has changed its size", Hash(*digest))));
         }
@@ -229,7 +231,8 @@ fn copy(store: &StateStore, scratch: &Path) -> Result<Copied> {
 
 /// The sizes of these blobs. Fetches those that are not here.
 async fn sizes(source: &Source, named: &[RawDigest]) -> Result<Vec<(RawDigest, u64)>> {
-    let (blobs, digests) = (source.blobs().clone(), named.to_vec());
+    let blobs = source.blobs().clone();
+    let digests = named.to_vec();
     let found: Vec<(RawDigest, Option<u64>)> = blocking(move || {
         let size = |digest: RawDigest| Ok((digest, blobs.size(&Hash(digest))?));
         digests.into_iter().map(size).collect()

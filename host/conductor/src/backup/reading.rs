@@ -95,7 +95,8 @@ impl<'a, R: Read> Reading<'a, R> {
 
     /// Reads the blobs and, if `kept` is given, stores them there. The stored files are synced, their directories are not.
     pub(super) fn blobs(&mut self, kept: Option<&Blobs>) -> Result<()> {
-        let (mut bytes, mut hasher) = (0, Sha256::new());
+        let mut bytes = 0;
+        let mut hasher = Sha256::new();
         for digest in &self.named {
             let name = blob_name(digest);
             let size = self.archive.next(&name)?;

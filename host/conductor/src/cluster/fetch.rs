@@ -160,7 +160,10 @@ impl Node {
         let others = running.other_voters();
         let (done, mut held) = mpsc::channel(others.len().max(1));
         for other in others {
-            let (node, links, bytes, done) = (self.clone(), links.clone(), bytes.clone(), done.clone());
+            let node = self.clone();
+            let links = links.clone();
+            let bytes = bytes.clone();
+            let done = done.clone();
             let places = self.transfers.places_of(other.id);
             // A transfer that has begun goes on after a majority is reached.
             tokio::spawn(async move {
@@ -253,7 +256,8 @@ impl Node {
                     problems.push(problem);
                     break;
                 }
-                let (whole, digest) = (std::mem::take(&mut bytes), *digest);
+                let whole = std::mem::take(&mut bytes);
+                let digest = *digest;
                 if on_disk(&self.blobs, move |blobs| blobs.put_sent(digest, &whole)).await? {
                     return Ok(());
                 }
@@ -377,7 +381,8 @@ impl Node {
     /// # Errors
     /// When the state cannot be read.
     pub(crate) async fn backfill(&self, links: &Links) -> Result<usize, ConductorError> {
-        let (state, blobs) = (self.state.clone(), self.blobs.clone());
+        let state = self.state.clone();
+        let blobs = self.blobs.clone();
         let missing = crate::storage::blocking::blocking(move || {
             let mut missing = Vec::new();
             for digest in state.flushed()?.named()? {

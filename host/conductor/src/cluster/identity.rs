@@ -175,9 +175,11 @@ impl Layout {
         }
         // The conversion writes new rows beside the old ones. If it ran out of space, neither the old nor the
         // new release could start.
-        let (needed, free) = (self.state.metadata().map_or(0, |about| about.len()), Volume::of(dir)?.free);
+        let needed = self.state.metadata().map_or(0, |about| about.len());
+        let free = Volume::of(dir)?.free;
         if free < needed {
-            let (needed, free) = (needed >> 20, free >> 20);
+            let needed = needed >> 20;
+            let free = free >> 20;
             let problem = format!(
                 "it is of an earlier version; converting it takes {needed} MiB, and {free} are free: enlarge the volume"
             );

@@ -99,7 +99,8 @@ impl Proposer {
 
 async fn run(raft: Raft, mut waiting: mpsc::Receiver<Command>, gate: Arc<Mutex<()>>) {
     while let Some(first) = waiting.recv().await {
-        let (mut seen, began) = (None, tokio::time::Instant::now());
+        let mut seen = None;
+        let began = tokio::time::Instant::now();
         while is_round(&first.change)
             && waiting.len() < MAX_BATCH
             && seen.replace(waiting.len()) != Some(waiting.len())
@@ -110,7 +111,8 @@ async fn run(raft: Raft, mut waiting: mpsc::Receiver<Command>, gate: Arc<Mutex<(
         let _turn = gate.lock().await;
         // Lets callers that were woken together add their commands before the batch is closed.
         tokio::task::yield_now().await;
-        let (mut bytes, mut commands) = (first.change.len(), vec![first]);
+        let mut bytes = first.change.len();
+        let mut commands = vec![first];
         while commands.len() < MAX_BATCH
             && bytes < MAX_BATCH_BYTES
             && let Ok(command) = waiting.try_recv()

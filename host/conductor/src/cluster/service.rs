@@ -120,7 +120,9 @@ impl Service {
         let (head, rest) = head(bytes)?;
         let id = self.node.identity().node_id;
         if head.to != id {
-            let (name, asked, ours) = (self.links.local.name(), show_id(head.to), show_id(id));
+            let name = self.links.local.name();
+            let asked = show_id(head.to);
+            let ours = show_id(id);
             return Err(busy(format!("this is member `{name}` with the id {ours}, not {asked}")));
         }
         match (head.cluster, self.links.local.cluster()) {
@@ -170,7 +172,9 @@ impl Service {
     async fn snapshot(&self, running: &Running, bytes: &[u8]) -> HandlerResult {
         let (piece, data): (SnapshotPiece, _) =
             postcard::take_from_bytes(bytes).map_err(|error| invalid(&error.to_string()))?;
-        let (raft, snapshots, data) = (running.raft.clone(), self.snapshots.clone(), data.to_vec());
+        let raft = running.raft.clone();
+        let snapshots = self.snapshots.clone();
+        let data = data.to_vec();
         // Run this in its own task, so that no other snapshot replaces this one before it is installed.
         let taken = tokio::spawn(async move { snapshots.take(&raft, piece, data).await });
         let vote = taken.await.map_err(|error| failed(&error))?.map_err(|error| failed(&error))?;

@@ -151,7 +151,8 @@ pub(crate) fn announced(peer: &PeerIdentity) -> DataFormat {
 
 /// Why a peer's requests are refused, if it does not read the cluster's format.
 pub(crate) fn refusal(node: &Node, peer: &PeerIdentity) -> Option<String> {
-    let (format, newest) = (node.format(), announced(peer));
+    let format = node.format();
+    let newest = announced(peer);
     (newest < format)
         .then(|| format!("the cluster has data format {format}; {}", too_old(peer.name.as_str(), newest)))
 }

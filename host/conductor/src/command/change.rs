@@ -617,7 +617,8 @@ mod tests {
         use inquisitor_journal::lineage::{Chunk, ChunkData, Delivery};
 
         let topic = Topic { requirement: "r".into(), subject: "s".into(), cause: AlarmCause::Below };
-        let (quantity, unit) = ("t".into(), "K".into());
+        let quantity = "t".into();
+        let unit = "K".into();
         let incident = Incident {
             topic: topic.clone(),
             quantity,

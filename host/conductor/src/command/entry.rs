@@ -217,7 +217,8 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
             ("alarm-acknowledged", signed(json!({ "alarm": alarm }), signature))
         }
         LineageChange::Pause(pause) => {
-            let (from, until) = (rfc3339(pause.from), rfc3339(pause.until));
+            let from = rfc3339(pause.from);
+            let until = rfc3339(pause.until);
             let body = json!({ "pause": index, "from": from, "until": until, "subjects": pause.subjects });
             ("pause-planned", signed(body, &pause.signature))
         }

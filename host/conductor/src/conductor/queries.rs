@@ -330,7 +330,8 @@ impl Conductor {
         limit: usize,
         backwards: bool,
     ) -> Result<Vec<Attempted>> {
-        let (id, step) = (id.to_owned(), number("step", step)?);
+        let id = id.to_owned();
+        let step = number("step", step)?;
         self.read(move |store| read::attempts(store, &id, step, &rounds, limit, backwards)).await
     }
 
@@ -357,8 +358,9 @@ impl Conductor {
 
     /// How much is stored on this member. Cheap enough for every scrape of metrics.
     pub async fn sizes(&self) -> Result<StoreSizes> {
-        let (log, state, blobs) =
-            (self.files.log.clone(), self.files.state.clone(), self.node.blobs.totals());
+        let log = self.files.log.clone();
+        let state = self.files.state.clone();
+        let blobs = self.node.blobs.totals();
         let log_used = self.log.used();
         self.read(move |store| {
             let size = |path: &Path| {
@@ -366,7 +368,8 @@ impl Conductor {
             };
             let view = View::new(store)?;
             let head = Head::read(&view)?;
-            let (log_bytes, state_bytes) = (size(&log)?, size(&state)?);
+            let log_bytes = size(&log)?;
+            let state_bytes = size(&state)?;
             let rows = store.row_bytes()?;
             Ok(StoreSizes {
                 ledger_entries: head.size,

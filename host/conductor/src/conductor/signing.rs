@@ -55,7 +55,8 @@ impl Conductor {
         step: usize,
         after: (u32, u32),
     ) -> Result<Vec<StoredRecord>> {
-        let (id, step) = (id.to_owned(), number("step", step)?);
+        let id = id.to_owned();
+        let step = number("step", step)?;
         self.read(move |store| read::stored_records(store, &id, step, after)).await
     }
 }

@@ -176,7 +176,9 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
     match change {
         Change::Submit { .. } => submission::submit(rows, progress, change),
         Change::Lease { inquiry, step, round, attempt, executor, at } => {
-            let (step, round, attempt) = (*step, *round, *attempt);
+            let step = *step;
+            let round = *round;
+            let attempt = *attempt;
             let asked = steps::Lease { step, round, attempt, term: progress.term, at: *at };
             steps::lease(rows, inquiry, &asked, executor)
         }

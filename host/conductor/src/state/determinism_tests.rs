@@ -93,7 +93,9 @@ fn change() -> impl Strategy<Value = Change> {
     let owner = || prop_oneof![Just(None), tenant().prop_map(Some)];
     let place = || (id(), 0..2_u32, 0..3_u32, 1..5_u32);
     let json = Bytes::from_static(b"{}");
-    let (finding, reason, other) = (json.clone(), json.clone(), json);
+    let finding = json.clone();
+    let reason = json.clone();
+    let other = json;
     prop_oneof![
         3 => (id(), tenant(), prop::option::of(1..3_u32), prop::option::of(0..2_u8))
             .prop_map(|(inquiry, tenant, history, key)| submit(inquiry, tenant, history, key)),

@@ -116,7 +116,9 @@ impl FileReader {
             open.range::<&[u8]>((Bound::Included(from), end.as_ref().map(Vec::as_slice)))
                 .map_err(self.error())
         };
-        let (range, from, to) = (self.table(table)?.map(range).transpose()?, from.to_vec(), to.to_vec());
+        let range = self.table(table)?.map(range).transpose()?;
+        let from = from.to_vec();
+        let to = to.to_vec();
         let rows = range.into_iter().flatten().map(move |entry| {
             let (last, value) = entry.map_err(self.error())?;
             Stored::new(table, last.value(), value.value())?.rows(|key| (&from[..]..&to[..]).contains(&key))
@@ -199,7 +201,8 @@ pub(crate) struct FileWriter<'txn> {
 
 impl<'txn> FileWriter<'txn> {
     pub(crate) fn new(store: &'txn Store, transaction: &'txn WriteTransaction) -> Self {
-        let (tables, compressor) = ([const { None }; Table::ALL.len()], Compressor::default());
+        let tables = [const { None }; Table::ALL.len()];
+        let compressor = Compressor::default();
         Self {
             store,
             transaction,
@@ -241,7 +244,8 @@ impl<'txn> FileWriter<'txn> {
 
     /// Writes or removes a row that is not packed, and returns its previous value.
     fn write_single(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<Option<Vec<u8>>> {
-        let (store, size) = (self.store, |stored: &[u8]| (key.len() + stored.len()) as i64);
+        let store = self.store;
+        let size = |stored: &[u8]| (key.len() + stored.len()) as i64;
         let stored = value.map(|value| table.stored(value, &mut self.compressor)).transpose()?;
         let before = match stored.as_deref() {
             Some(stored) => self.table(table)?.insert(key, stored),

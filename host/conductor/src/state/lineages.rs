@@ -109,7 +109,8 @@ pub(crate) fn alarms_of(
 
 /// The pauses of a lineage that end after `since`, in the order of their ends.
 pub(crate) fn pauses(rows: &impl ReadRows, lineage: &str, since: Timestamp) -> Result<Vec<Pause>> {
-    let (from, to) = (timed_key(lineage, since + TimeSpan::NANOSECOND), prefix_end(&text_key(&[lineage])));
+    let from = timed_key(lineage, since + TimeSpan::NANOSECOND);
+    let to = prefix_end(&text_key(&[lineage]));
     decoded(Table::Pauses, rows.range(Table::Pauses, &from, &to, usize::MAX, false)?)
 }
 
@@ -191,7 +192,8 @@ pub(crate) fn periods(
     ends: &Range<Timestamp>,
     limit: usize,
 ) -> Result<Vec<Period>> {
-    let (from, to) = (timed_key(lineage, ends.start), timed_key(lineage, ends.end));
+    let from = timed_key(lineage, ends.start);
+    let to = timed_key(lineage, ends.end);
     decoded(Table::Periods, rows.range(Table::Periods, &from, &to, limit, true)?)
 }
 
@@ -228,7 +230,8 @@ pub(crate) fn expiring(
         let inquiry = decode::<MadeRow>("an unfinished inquiry", &row?.1)?.inquiry;
         let Some(link) = view.row::<Link>(Table::Links, inquiry.as_bytes())? else { continue };
         let before = expiry(&lineage(view, &link.lineage)?, before);
-        let (from, to) = (text_key(&[&link.lineage]), timed_key(&link.lineage, before));
+        let from = text_key(&[&link.lineage]);
+        let to = timed_key(&link.lineage, before);
         let has_old = |table| Ok::<_, ConductorError>(!view.range(table, &from, &to, 1, false)?.is_empty());
         let oldest = view.starting_with(Table::LineageAlarms, &from, 1)?.pop();
         let oldest = oldest.map(|(key, _)| indexed(view, &key)).transpose()?;

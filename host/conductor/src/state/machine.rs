@@ -251,7 +251,9 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         meta: &SnapshotMeta,
         snapshot: Box<SnapshotData>,
     ) -> Result<(), StorageError> {
-        let (store, dir, meta) = (self.store.clone(), self.snapshots.clone(), meta.clone());
+        let store = self.store.clone();
+        let dir = self.snapshots.clone();
+        let meta = meta.clone();
         let Loaded { head, registry, cluster, format } = blocking(move || {
             if let SnapshotData::Rows(write) = *snapshot {
                 let mut draft = snapshot::draft(&dir)?;

@@ -144,14 +144,16 @@ impl<'txn> PackWriter<'txn> {
     /// Puts the loose rows into the file.
     fn pack(&mut self) -> Result<()> {
         while !self.loose.is_empty() {
-            let (mut rows, mut bytes) = (Vec::new(), 0);
+            let mut rows = Vec::new();
+            let mut bytes = 0;
             while bytes < PACK_BYTES
                 && let Some((key, value)) = self.loose.pop_first()
             {
                 bytes += value.len();
                 rows.push((Bytes::from(key), Bytes::from(value)));
             }
-            let (first, last) = (&rows[0].0, &rows[rows.len() - 1].0);
+            let first = &rows[0].0;
+            let last = &rows[rows.len() - 1].0;
             let pack = match rows.as_slice() {
                 [(_, only)] => self.table.stored(only, &mut self.compressor)?.into_owned(),
                 _ => [MAGIC, &encode(first)?, &self.compressor.compress(&encode(&rows)?)?].concat(),
@@ -191,7 +193,8 @@ mod tests {
     /// The first rows are written before the switch of the format. About four rows fill a pack.
     fn try_out(flushes: Vec<Vec<(u8, Option<u8>)>>) {
         let dir = tempfile::tempdir().unwrap();
-        let (store, mut model) = (StateStore::open(&dir.path().join("state.redb")).unwrap(), BTreeMap::new());
+        let store = StateStore::open(&dir.path().join("state.redb")).unwrap();
+        let mut model = BTreeMap::new();
         for changes in flushes.into_iter().chain([(0..40).map(|key| (key, None)).collect()]) {
             for (key, size) in changes {
                 let written = store.write(|rows| match size.map(|size| vec![size; usize::from(size) * 64]) {

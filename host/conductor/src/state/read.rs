@@ -149,8 +149,8 @@ pub(crate) fn stored_records(
     step: u32,
     (round, attempt): (u32, u32),
 ) -> Result<Vec<StoredRecord>> {
-    let (from, to) =
-        (record_key(id, step, round, attempt.saturating_add(1)), prefix_end(&step_key(id, step)));
+    let from = record_key(id, step, round, attempt.saturating_add(1));
+    let to = prefix_end(&step_key(id, step));
     let round_at = inquiry_prefix(id).len() + 4;
     let record = |(key, row): (Vec<u8>, Vec<u8>)| {
         let json = decode::<RecordRow>("a record", &row)?.json;
@@ -179,7 +179,8 @@ pub(crate) fn attempts(
     limit: usize,
     backwards: bool,
 ) -> Result<Vec<Attempted>> {
-    let (from, to) = (round_key(id, step, *rounds.start()), prefix_end(&round_key(id, step, *rounds.end())));
+    let from = round_key(id, step, *rounds.start());
+    let to = prefix_end(&round_key(id, step, *rounds.end()));
     let rows = View::new(store)?.range(Table::Records, &from, &to, limit, backwards)?;
     let round_at = inquiry_prefix(id).len() + 4;
     let attempt = |(key, row): (Vec<u8>, Vec<u8>)| {
@@ -227,7 +228,8 @@ pub(crate) fn pushed(store: &StateStore, id: &InquiryId, step: u32) -> Result<Ve
     let row: Option<PushCursorRow> = view.row(Table::PushCursor, id.as_bytes())?;
     let step = row.and_then(|row| row.steps.into_iter().find(|(known, ..)| *known == step));
     let Some((_, from, until)) = step else { return Ok(Vec::new()) };
-    let (from, until) = (numbered_key(&[id], from), numbered_key(&[id], until));
+    let from = numbered_key(&[id], from);
+    let until = numbered_key(&[id], until);
     let rows = view.range(Table::Pushed, &from, &until, usize::MAX, false)?;
     Ok(rows.into_iter().map(|(_, pushed)| pushed).collect())
 }
@@ -393,7 +395,8 @@ pub(crate) fn last_entries(
     limit: usize,
 ) -> Result<Vec<Entry>> {
     let view = View::new(store)?;
-    let (from, to) = (inquiry_prefix(id), numbered_key(&[id], before));
+    let from = inquiry_prefix(id);
+    let to = numbered_key(&[id], before);
     let keys = view.range(Table::Entries, &from, &to, limit.min(MAX_PAGE), true)?;
     keys.into_iter().map(|(key, _)| entry_of(&view, &key)).collect()
 }
@@ -414,7 +417,8 @@ pub(crate) fn gathered_entries(
     first: u64,
     count: u64,
 ) -> Result<Vec<Vec<u8>>> {
-    let (from, to) = (numbered_key(&[id], first), numbered_key(&[id], first.saturating_add(count)));
+    let from = numbered_key(&[id], first);
+    let to = numbered_key(&[id], first.saturating_add(count));
     let rows = View::new(store)?.range(Table::Gathered, &from, &to, usize::MAX, false)?;
     Ok(rows.into_iter().map(|(_, entry)| entry).collect())
 }

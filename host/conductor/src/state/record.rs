@@ -278,7 +278,8 @@ mod tests {
             kept: 2,
             leased: Some(Timestamp::from_nanos(5)),
         };
-        let (new, old) = (encode(&step).unwrap(), encode(&StepRow { leased: None, ..step.clone() }).unwrap());
+        let new = encode(&step).unwrap();
+        let old = encode(&StepRow { leased: None, ..step.clone() }).unwrap();
         assert_eq!(decode::<StepRow>("a step", &new).unwrap(), step);
         assert_eq!(
             decode::<StepRow>("a step", &old[..old.len() - 1]).unwrap().leased,

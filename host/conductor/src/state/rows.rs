@@ -188,7 +188,8 @@ impl RowWriter {
 
     /// Removes the rows whose keys begin with `prefix`, a slice at a time: their values may be large, and many.
     pub(crate) fn delete_starting_with(&mut self, table: Table, prefix: &[u8]) -> Result<()> {
-        let (mut from, end) = (prefix.to_vec(), prefix_end(prefix));
+        let mut from = prefix.to_vec();
+        let end = prefix_end(prefix);
         loop {
             let slice = self.range(table, &from, &end, SLICE, false)?;
             let Some((last, _)) = slice.last() else { return Ok(()) };

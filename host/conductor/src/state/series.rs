@@ -15,7 +15,9 @@ use crate::storage::encoding::decode;
 
 pub(crate) fn chunks(view: &View, inquiry: &InquiryId, wanted: &Chunks) -> Result<StoredReadings> {
     let (own, lineage) = link_and_lineage(view, inquiry)?;
-    let (mut chunks, mut links, mut next) = (Vec::new(), BTreeMap::new(), Some(inquiry.to_owned()));
+    let mut chunks = Vec::new();
+    let mut links = BTreeMap::new();
+    let mut next = Some(inquiry.to_owned());
     while let Some(id) = next {
         let link = link(view, &id)?;
         next = link.takeover.as_ref().map(|takeover| takeover.predecessor.clone());
@@ -40,7 +42,8 @@ pub(crate) fn chunks(view: &View, inquiry: &InquiryId, wanted: &Chunks) -> Resul
 
 pub(crate) fn unsealed(view: &View, inquiry: &InquiryId) -> Result<Vec<SeriesChunk>> {
     let first = text_key(&[&link(view, inquiry)?.lineage]);
-    let (mut end, mut found) = (prefix_end(&first), Vec::new());
+    let mut end = prefix_end(&first);
+    let mut found = Vec::new();
     while let Some((key, row)) = view.range(Table::Series, &first, &end, 1, true)?.pop()
         && let row @ SeriesChunk { is_sealed: false, .. } = decode("a chunk", &row)?
     {
@@ -53,12 +56,11 @@ pub(crate) fn unsealed(view: &View, inquiry: &InquiryId) -> Result<Vec<SeriesChu
 
 /// Each lineage with chunks outside periods, its tenant, and the time at which its oldest chunk was archived.
 pub(crate) fn oldest(view: &View) -> Result<Vec<(InquiryId, String, Timestamp)>> {
-    let (mut from, mut found) = (Vec::new(), Vec::new());
+    let mut from = Vec::new();
+    let mut found = Vec::new();
     while let Some((key, row)) = view.range(Table::Series, &from, &prefix_end(&[]), 1, false)?.pop() {
-        let (id, row) = (
-            decode_id(key.into_iter().take_while(|byte| *byte != 0).collect())?,
-            decode::<SeriesChunk>("a chunk", &row)?,
-        );
+        let id = decode_id(key.into_iter().take_while(|byte| *byte != 0).collect())?;
+        let row = decode::<SeriesChunk>("a chunk", &row)?;
         from = prefix_end(&text_key(&[&id]));
         found.push((id, row.tenant, row.archived));
     }

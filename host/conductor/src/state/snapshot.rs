@@ -206,7 +206,8 @@ impl<R: Read> Reader<R> {
             ConductorError::damaged("the snapshot", format!("there is no table {}", tag[0]))
         })?;
         self.rows += 1;
-        let (key, stored) = (self.part(MAX_ROW_BYTES)?, self.part(MAX_ROW_BYTES)?);
+        let key = self.part(MAX_ROW_BYTES)?;
+        let stored = self.part(MAX_ROW_BYTES)?;
         Ok(Some((table, (key, table.value_of(&stored)?.into_owned()))))
     }
 

@@ -176,7 +176,8 @@ async fn a_read_for_replication_is_bounded_and_never_empty() {
 
 #[tokio::test]
 async fn a_snapshot_carries_everything_and_damage_is_refused_whole() {
-    let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let from = tempfile::tempdir().unwrap();
+    let to = tempfile::tempdir().unwrap();
     let (_log, mut source, source_store) = open(&from);
     let mut changes: Vec<Bytes> = (0..50).map(|inquiry| submission(&format!("q{inquiry}"))).collect();
     changes.push(new_tenant("pharma"));

@@ -329,7 +329,8 @@ mod tests {
             prop_assert_eq!(rows.get(Table::Keys, &key(number)).unwrap(), model.get(&key(number)).cloned());
         }
         for (from, to) in [(0, 11), (3, 9), (4, 5), (9, 3)] {
-            let (from, to) = (key(from), key(to));
+            let from = key(from);
+            let to = key(to);
             let expected = || model.clone().into_iter().filter(|(key, _)| (&from..&to).contains(&key));
             let forwards: Vec<Row> = expected().take(3).collect();
             let backwards: Vec<Row> = expected().rev().take(3).collect();
@@ -342,9 +343,11 @@ mod tests {
     fn try_out(steps: Vec<Step>) -> Result<(), TestCaseError> {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("state.redb");
-        let (mut store, mut model) = (StateStore::open(&path).unwrap(), Model::new());
+        let mut store = StateStore::open(&path).unwrap();
+        let mut model = Model::new();
         for step in steps {
-            let (view, before) = (View::new(&store).unwrap(), model.clone());
+            let view = View::new(&store).unwrap();
+            let before = model.clone();
             match step {
                 Step::Write(changes) => {
                     let written = store.write(|rows| Ok(write(rows, &mut model, &changes)));

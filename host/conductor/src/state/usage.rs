@@ -71,7 +71,8 @@ impl Meter {
             let Some((last, _)) = slice.last() else { break };
             from = number_of(last)? + 1;
             for (sequence, id) in slice {
-                let (sequence, id) = (number_of(&sequence)?, decode_id(id)?);
+                let sequence = number_of(&sequence)?;
+                let id = decode_id(id)?;
                 let has_readings = !view.has(Table::RemovedReadings, id.as_bytes())?;
                 removed.remove(&sequence);
                 if let Some(ended) =

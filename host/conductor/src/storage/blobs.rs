@@ -113,7 +113,8 @@ impl Blobs {
 
     /// Removes a blob if its file is at least this old. Returns its size if it did.
     pub(crate) fn remove_older(&self, digest: &Hash, than: Duration) -> Result<Option<u64>> {
-        let (mut totals, path) = (self.lock(), self.path(digest));
+        let mut totals = self.lock();
+        let path = self.path(digest);
         let Some(modified) = modified(&path).map_err(ConductorError::io("read", &path))? else {
             return Ok(None);
         };

@@ -80,7 +80,8 @@ async fn a_restored_host_has_everything_and_goes_on_as_a_cluster_of_its_own() {
     let conductor = open(&dir.path().join("old")).await;
     let component = fill(&conductor).await;
     let backup = conductor.backup(AT).await.unwrap();
-    let (status, before) = (conductor.status().await.unwrap(), seen(&conductor).await);
+    let status = conductor.status().await.unwrap();
+    let before = seen(&conductor).await;
     // Later submissions are not in the backup.
     let manifest = manifest(&conductor).await;
     done(&conductor, submit("later", &manifest, plan("n", 1))).await;

@@ -26,7 +26,9 @@ fn child() {
         let conductor = open(&PathBuf::from(dir)).await;
         let manifest = manifest(&conductor).await;
         let workers = (0..8).map(|worker| {
-            let (conductor, manifest, round) = (&conductor, &manifest, &round);
+            let conductor = &conductor;
+            let manifest = &manifest;
+            let round = &round;
             async move {
                 for inquiry in 0.. {
                     let id = format!("{round}-{worker}-{inquiry}");
@@ -105,10 +107,8 @@ async fn what_was_acknowledged_survives_kill_9() {
             assert_eq!(verify_export(lines, Some(earlier)).unwrap(), checkpoint);
         }
         assert!(checkpoint.size as usize >= acknowledged.len());
-        let (status, listed) = (
-            conductor.status().await.unwrap(),
-            conductor.inquiries(&InquiryFilter::default(), None, 1000).await.unwrap(),
-        );
+        let status = conductor.status().await.unwrap();
+        let listed = conductor.inquiries(&InquiryFilter::default(), None, 1000).await.unwrap();
         conductor.shutdown().await;
 
         let conductor = open(&data).await;

@@ -24,11 +24,9 @@ async fn a_directory_keeps_its_member_and_its_data() {
     let identity = conductor.identity().clone();
     let manifest = manifest(&conductor).await;
     run(&conductor, "q", &manifest, 2).await;
-    let (checkpoint, inquiry, status) = (
-        conductor.checkpoint().await.unwrap(),
-        conductor.inquiry(&InquiryId::new("q")).await.unwrap(),
-        conductor.status().await.unwrap(),
-    );
+    let checkpoint = conductor.checkpoint().await.unwrap();
+    let inquiry = conductor.inquiry(&InquiryId::new("q")).await.unwrap();
+    let status = conductor.status().await.unwrap();
     assert_eq!((status.role.as_str(), status.name.as_str()), ("leader", "a"));
     assert_eq!(status.leader.as_ref(), Some(&status.node_id));
     conductor.shutdown().await;
@@ -53,7 +51,8 @@ async fn a_directory_keeps_its_member_and_its_data() {
 #[tokio::test]
 async fn two_new_directories_are_two_members() {
     let dir = tempfile::tempdir().unwrap();
-    let (a, b) = (open(&dir.path().join("a")).await, open(&dir.path().join("b")).await);
+    let a = open(&dir.path().join("a")).await;
+    let b = open(&dir.path().join("b")).await;
     assert_eq!(a.identity().name, b.identity().name);
     assert_ne!(a.identity().node_id, b.identity().node_id);
     assert_ne!(a.identity().cluster, b.identity().cluster);

@@ -219,7 +219,8 @@ async fn the_list_is_paged_from_the_newest_and_the_unfinished_from_the_oldest() 
     assert_eq!(page.next, Some(page.items[1].sequence));
     let rest = conductor.inquiries(&all, page.next, 100).await.unwrap();
     assert_eq!(rest.next, None);
-    let (page, rest) = (page.items, rest.items);
+    let page = page.items;
+    let rest = rest.items;
     assert_eq!(ids(&page), ["x", "y"]);
     assert_eq!(ids(&rest), ["z", "first"]);
     assert_eq!(page[0].stage, SummaryStage::Running);

@@ -42,7 +42,8 @@ fn topic() -> Topic {
 }
 
 fn opens(inquiry: &str, raised: Timestamp) -> Command {
-    let (quantity, unit) = ("temperature".into(), "Cel".into());
+    let quantity = "temperature".into();
+    let unit = "Cel".into();
     let incident = Incident {
         topic: topic(),
         quantity,
@@ -93,7 +94,8 @@ fn period(from: Timestamp, chunks_until: u64, readings: ChunkData) -> Command {
         artifacts: Vec::new(),
     };
     let finding = PeriodFinding { json: "{}".into(), inline: Default::default(), blobs: Vec::new() };
-    let (readings, rest) = (chunk(3, readings), chunk(2, ChunkData::Inline(vec![2])));
+    let readings = chunk(3, readings);
+    let rest = chunk(2, ChunkData::Inline(vec![2]));
     of(
         "q",
         LineageChange::ClosePeriod(Box::new(ClosedPeriod { period, finding, readings, chunks_until, rest })),

@@ -154,7 +154,8 @@ async fn the_ledger_has_one_entry_for_many_rounds_and_each_can_be_proved() {
     done(&conductor, record("q", 1, token, readings(0.0), true)).await;
     done(&conductor, conclude("q", "well")).await;
     let last = entries(&conductor, before + 2).await;
-    let (end, closed) = (last.last().unwrap(), &last[last.len() - 2]);
+    let end = last.last().unwrap();
+    let closed = &last[last.len() - 2];
     assert_eq!((closed.kind.as_str(), end.kind.as_str()), ("rounds-recorded", "inquiry-concluded"));
     assert_eq!(closed.body["root"], root(&rounds(&conductor, 9, 1).await));
 
@@ -258,7 +259,8 @@ async fn read_round(conductor: &Conductor, round: u32, record: StepRecord) -> (S
 
 #[tokio::test]
 async fn a_backlog_is_read_in_parts_and_only_a_rejected_push_is_given_up() {
-    let (works, silent) = (readings(1.0), failed("silent"));
+    let works = readings(1.0);
+    let silent = failed("silent");
     let rejects = StepRecord {
         result: StepResult::Failed(Failure::Failed { message: "no number".into() }),
         ..failed("")

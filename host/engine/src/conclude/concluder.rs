@@ -120,9 +120,12 @@ impl Concluder {
         // Use a subfolder, because a successor has the same destinations and must not overwrite these
         // reports.
         let subfolder = log.as_ref().map(|_| inquiry.id.as_str());
-        let (checkpoint, signer) = (self.journal.checkpoint().await?, self.journal.verifier_key());
+        let checkpoint = self.journal.checkpoint().await?;
+        let signer = self.journal.verifier_key();
         let outcomes = outcomes(&inquiry);
-        let (id, submitted, plan) = (inquiry.id.clone(), inquiry.submitted, inquiry.plan.clone());
+        let id = inquiry.id.clone();
+        let submitted = inquiry.submitted;
+        let plan = inquiry.plan.clone();
         let (rendered, reports) = mpsc::channel::<Report>(1);
         let held = (room, guarded.clone());
         let draw = move |stop: &AtomicBool| {

@@ -79,8 +79,8 @@ impl Presents {
             return Ok((drawn.at > stored).then(|| drawn.clone()));
         }
         let Some(tenant) = journal.outline(id).await?.map(|outline| outline.tenant) else { return Ok(None) };
-        let (slot, memory) =
-            (concluder.slots.wait(Some(&tenant), 1).await, &concluder.executor.host().memory);
+        let slot = concluder.slots.wait(Some(&tenant), 1).await;
+        let memory = &concluder.executor.host().memory;
         let (room, inquiry, mut history) = match followed.kept.take() {
             Some((inquiry, history)) => {
                 (memory.wait(Some(&tenant), history.weight()).await, inquiry, history)
@@ -102,7 +102,8 @@ impl Presents {
             .occasion(&inquiry, behind(journal, concluder.executor.sources(), &inquiry, false).await?)
             .await?;
         catch_up(journal, &inquiry, &mut history).await?;
-        let (at, own) = (concluder.clock.now(), inquiry.clone());
+        let at = concluder.clock.now();
+        let own = inquiry.clone();
         let draw = move |stop: &AtomicBool| {
             let _held = (slot, room);
             let finding = history.conclude(&own.plan, Occasion { now: at, ..occasion }, stop);

@@ -33,7 +33,8 @@ pub(crate) async fn store(
     journal: &dyn Journal,
     mut reports: mpsc::Receiver<Report>,
 ) -> Result<KeptReports, EngineError> {
-    let (mut kept, mut room) = (KeptReports::default(), MAX_INLINE_REPORT_BYTES);
+    let mut kept = KeptReports::default();
+    let mut room = MAX_INLINE_REPORT_BYTES;
     while let Some((name, bytes)) = reports.recv().await {
         kept.bytes += bytes.len() as u64;
         let digest = if bytes.len() <= room
@@ -70,7 +71,8 @@ pub(crate) fn render(
     is_wanted: impl Fn(&str) -> bool,
     to: &mpsc::Sender<Report>,
 ) -> Result<(), EngineError> {
-    let (artifacts, charts) = (&input.plan.reporting.artifacts, &input.plan.analysis.visualizations);
+    let artifacts = &input.plan.reporting.artifacts;
+    let charts = &input.plan.analysis.visualizations;
     for (position, name) in names(input.plan).into_iter().enumerate().filter(|(_, name)| is_wanted(name)) {
         let bytes = match artifacts.get(position) {
             Some(artifact) => inquisitor_report::render(artifact, input, numbers),

@@ -57,7 +57,8 @@ impl Concluder {
         last: Option<Arc<Updated>>,
         stop: CancellationToken,
     ) -> Result<Result<UpdateOutcome, Stop>, EngineError> {
-        let (journal, tenant) = (self.journal.as_ref(), &inquiry.bounds.tenant);
+        let journal = self.journal.as_ref();
+        let tenant = &inquiry.bounds.tenant;
         let unchanged = |history| Ok(Ok(UpdateOutcome { history, updated: None }));
         let (intervals, least, most) = STORE_AGAIN;
         let fresh = (plan.longest_interval() * intervals).clamp(least, most);
@@ -139,7 +140,8 @@ impl Concluder {
         plan: Arc<Plan>,
         mut history: Box<History>,
     ) -> Result<(Box<History>, bool), EngineError> {
-        let (now, watch) = (self.clock.now(), self.watch(inquiry).await?);
+        let now = self.clock.now();
+        let watch = self.watch(inquiry).await?;
         let is_quick = history.is_quick_to_look_at(&plan);
         let look = move |stop: &AtomicBool| {
             let is_unchanged = history.is_unchanged(&plan, now, watch, stop);

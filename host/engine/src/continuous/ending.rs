@@ -93,9 +93,11 @@ async fn one_more_round(
     progress: &Progress,
     is_chosen: impl Fn(usize) -> bool,
 ) -> Result<Vec<Option<Recorded>>, EngineError> {
-    let (plan, mut rounds) = (&run.inquiry.plan, Vec::new());
+    let plan = &run.inquiry.plan;
+    let mut rounds = Vec::new();
     for &position in progress.done.keys() {
-        let (step, so_far) = (&plan.steps[position], progress.of_step(position));
+        let step = &plan.steps[position];
+        let so_far = progress.of_step(position);
         if is_chosen(position) && progress.missing_need(step).is_none() {
             rounds.push(run.step(
                 position,

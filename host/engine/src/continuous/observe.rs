@@ -47,7 +47,8 @@ pub(super) async fn observe(
     let mut hurried: BTreeSet<usize> =
         waiting.keys().copied().filter(|position| keeps_listening(plan, &plan.steps[*position])).collect();
     // The previous driver may have recorded rounds that are not in the ledger yet.
-    let (mut closed, mut unclosed) = (None, 0);
+    let mut closed = None;
+    let mut unclosed = 0;
     let stop = 'observing: loop {
         let skipped = run.start_ready(&mut first_rounds, progress, &mut running).await?;
         waiting.extend(skipped.iter().filter_map(|position| busy.remove_entry(position)));

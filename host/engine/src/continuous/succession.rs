@@ -84,7 +84,8 @@ pub(super) async fn pass_on(
     progress: &mut Progress,
     request: oneshot::Receiver<Request>,
 ) -> Result<BTreeSet<usize>, EngineError> {
-    let (id, plan) = (&run.inquiry.id, &run.inquiry.plan);
+    let id = &run.inquiry.id;
+    let plan = &run.inquiry.plan;
     if !run.journal.keeps_series() || run.journal.lineages()?.lineage(id).await?.0.successor.is_none() {
         return Ok(BTreeSet::new());
     }
@@ -169,7 +170,8 @@ fn unchanged(before: &Inquiry, after: &Inquiry) -> HashMap<usize, usize> {
     };
     // An open session keeps its grants and limits. So sessions are passed on only if the edit keeps the
     // limits and removes no grant. It may add grants, such as the address of a new device.
-    let (old, new) = (&before.plan.capabilities, &after.plan.capabilities);
+    let old = &before.plan.capabilities;
+    let new = &after.plan.capabilities;
     let keeps_grants = new.only_add_to(old) && before.bounds.limits == after.bounds.limits;
     before.plan.steps.iter().enumerate().filter(|_| keeps_grants).filter_map(pair).collect()
 }

@@ -117,7 +117,8 @@ impl<'a> Updates<'a> {
             self.last.clone(),
             self.stop.clone(),
         );
-        let (update, notices) = (Box::pin(update), self.notices);
+        let update = Box::pin(update);
+        let notices = self.notices;
         self.drawing = Some(Box::pin(async move {
             let outcome = update.await?;
             if let Ok(UpdateOutcome { updated: Some(updated), .. }) = &outcome {

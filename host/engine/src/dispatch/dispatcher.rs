@@ -310,7 +310,9 @@ impl Shared {
     }
 
     fn start_one(self: &Arc<Self>, state: &mut State, waiting: Waiting, continuous: bool, drive: Drive) {
-        let (inquiry, tenant, slots) = (waiting.inquiry.clone(), waiting.tenant.clone(), waiting.slots);
+        let inquiry = waiting.inquiry.clone();
+        let tenant = waiting.tenant.clone();
+        let slots = waiting.slots;
         state.drives += 1;
         let number = state.drives;
         // The task cannot remove its entry before it is inserted: removing takes the lock that is held here.

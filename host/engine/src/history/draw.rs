@@ -59,7 +59,8 @@ impl History {
 
     /// Like [`Self::conclude`], for the driver of a continuous inquiry. It also notes the alarms, and replaces the summary when that is due.
     pub(crate) fn update(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<Finding> {
-        let (now, since) = (occasion.now, self.since?);
+        let now = occasion.now;
+        let since = self.since?;
         let (finding, mut next) = self.draw(plan, occasion, stop)?;
         self.transitions = std::mem::take(&mut next.transitions);
         // Replace the summary when the new one extends it by more than a third of the time that the kept

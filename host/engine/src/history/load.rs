@@ -128,7 +128,8 @@ fn inherit<'a>(
         {
             let mut earlier = read_rounds(journal, &predecessor, true).await?;
             inherit(journal, &predecessor, &mut earlier, depth - 1).await?;
-            let (plan, at) = (inquiry.plan.clone(), inquiry.submitted);
+            let plan = inquiry.plan.clone();
+            let at = inquiry.submitted;
             let summary = spawn_blocking(move || earlier.hand_over(&predecessor.plan, &plan, at)).await;
             history.remember(&summary.map_err(|error| EngineError::Defect { message: error.to_string() })?);
             history.is_news = true;

@@ -198,7 +198,8 @@ mod tests {
         let cell = Loss::new(Part::Message, Timestamp::from_nanos(2), Timestamp::from_nanos(2), cause("E04"));
         let of_file = |losses| Reported { is_of_file: true, ..round(Timestamp::from_nanos(10), losses) };
         let pending = |step: &StepLosses| Vec::from_iter(step.pending().flat_map(|(_, losses)| losses));
-        let (corrected, begun_anew) = (Some(rows(&[1, 2, 3, 4])), Some(rows(&[5, 6, 7, 8])));
+        let corrected = Some(rows(&[1, 2, 3, 4]));
+        let begun_anew = Some(rows(&[5, 6, 7, 8]));
         for (later, lost) in
             [(corrected, vec![]), (begun_anew, vec![cell.clone()]), (None, vec![cell.clone()])]
         {

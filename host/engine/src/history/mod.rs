@@ -322,7 +322,8 @@ impl History {
             return;
         }
         let settled = self.memory.settled();
-        let (mut lost, mut unread) = (Vec::new(), Vec::new());
+        let mut lost = Vec::new();
+        let mut unread = Vec::new();
         for step in self.forgotten.keys().chain(self.broken.keys()) {
             let Some(source) = plan.steps.get(*step).and_then(|step| plan.source_of_step(step)) else {
                 continue;

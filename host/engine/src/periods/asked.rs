@@ -46,7 +46,8 @@ pub(crate) async fn running_period(
     id: &InquiryId,
     purpose: Purpose,
 ) -> Result<Option<Answer>, EngineError> {
-    let (journal, now) = (concluder.journal.as_ref(), concluder.clock.now());
+    let journal = concluder.journal.as_ref();
+    let now = concluder.clock.now();
     let mut spans = Spans::of(journal, id).await?.peekable();
     let Some(open_from) = spans.peek().map(|first| first.from) else { return Ok(None) };
     let Some(span) =
@@ -76,12 +77,14 @@ pub(crate) async fn range(
     purpose: Purpose,
 ) -> Result<Answer, EngineError> {
     let SeriesRange { name, times, instrument } = range;
-    let (id, began) = (revisions.newest.id.clone(), revisions.at(Timestamp::MIN).submitted);
+    let id = revisions.newest.id.clone();
+    let began = revisions.at(Timestamp::MIN).submitted;
     let ended = match revisions.newest.status {
         Status::Running => concluder.clock.now(),
         Status::Concluded { at, .. } | Status::Aborted { at, .. } => at,
     };
-    let (from, until) = (times.start.max(began), times.end.min(ended));
+    let from = times.start.max(began);
+    let until = times.end.min(ended);
     if from >= until {
         let (verb, at) = if times.end <= began { ("begins", began) } else { ("ends", ended) };
         return Err(EngineError::Range {

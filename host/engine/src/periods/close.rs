@@ -25,7 +25,8 @@ pub(super) async fn close(
 ) -> Result<(), EngineError> {
     let journal = concluder.journal.as_ref();
     let StoredReadings { lineage, chunks, .. } = journal.lineages()?.chunks(id, Chunks::Open).await?;
-    let (open, later) = (span.from..horizon, span.until..horizon);
+    let open = span.from..horizon;
+    let later = span.until..horizon;
     let drawing = Drawing {
         span,
         reader: SeriesReader::of_chunks(chunks, None),
@@ -46,7 +47,8 @@ pub(super) async fn close(
     };
     let (own, rest, json) =
         concluder.executor.host().threads.spawn_blocking(encode).await.map_err(problem)??;
-    let (readings, rest) = (own.store(journal).await?, rest.store(journal).await?);
+    let readings = own.store(journal).await?;
+    let rest = rest.store(journal).await?;
     let blobs = artifacts
         .iter()
         .map(|(_, digest)| digest)
@@ -76,7 +78,8 @@ pub(super) async fn deliver(concluder: &Concluder, id: &InquiryId) -> Result<(),
     }
     // Use the destinations of the current manifest.
     let inquiry = store.definition(id).await?.ok_or_else(|| EngineError::NoSuchInquiry(id.to_string()))?;
-    let (mut outcome, mut until) = (Ok(()), None);
+    let mut outcome = Ok(());
+    let mut until = None;
     for period in periods.into_iter().rev() {
         let Some(PeriodFinding { inline, .. }) = store.period_finding(id, period.until).await? else {
             continue;

@@ -90,11 +90,14 @@ pub(super) async fn draw(
 ) -> Result<DrawnPeriod, EngineError> {
     let Drawing { span, reader, extent, reaches_now, remark } = drawing;
     let now = concluder.clock.now();
-    let (journal, executor, inquiry) =
-        (concluder.journal.as_ref(), &concluder.executor, span.revisions.newest.clone());
-    let (tenant, memory) = (inquiry.bounds.tenant.as_str(), &executor.host().memory);
+    let journal = concluder.journal.as_ref();
+    let executor = &concluder.executor;
+    let inquiry = span.revisions.newest.clone();
+    let tenant = inquiry.bounds.tenant.as_str();
+    let memory = &executor.host().memory;
     let slot = concluder.slots.wait(Some(tenant), 1).await;
-    let (times, replaced) = (span.from..span.until, span.revisions.replaced());
+    let times = span.from..span.until;
+    let replaced = span.revisions.replaced();
     let mut question = question(&inquiry.plan, &replaced, &times);
     let (steps, mut unread): (_, Carryover) = match extent {
         Extent::Range { is_chart: true, .. } => Default::default(),
@@ -130,15 +133,16 @@ pub(super) async fn draw(
     };
     let edits = remarks::edits(journal.lineages()?, &span, &question.plan).await?;
     // A range is not in the ledger, and has no bundle.
-    let (checkpoint, signer) =
-        (journal.checkpoint().await?, journal.verifier_key().filter(|_| open.is_some()));
+    let checkpoint = journal.checkpoint().await?;
+    let signer = journal.verifier_key().filter(|_| open.is_some());
     let checkpoint = open.is_some().then_some(checkpoint);
     let work = move |stop: &AtomicBool| {
         // Hold the slot, the memory and the crash guard until the thread is done, even if the caller has
         // stopped waiting.
         let _held = held;
         let own = readings.filtered(|time| times.contains(&time));
-        let (steps, mut unread) = (steps_of(steps, &own), unread_in(unread, &span, &question.plan, &own));
+        let steps = steps_of(steps, &own);
+        let mut unread = unread_in(unread, &span, &question.plan, &own);
         if reaches_now {
             for entry in readings.filtered(|time| time > now + CLOCK_TOLERANCE).entries() {
                 unread.clocks_ahead.insert(entry.shape.instrument.clone(), entry.time.abs_diff(now));
@@ -201,10 +205,13 @@ pub(super) async fn draw(
 
 /// The steps of the span's inquiries, and the data that they did not read.
 async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcome>, Carryover), EngineError> {
-    let (journal, executor) = (concluder.journal.as_ref(), &concluder.executor);
-    let (mut steps, mut unread) = (Vec::<StepOutcome>::new(), Carryover::default());
+    let journal = concluder.journal.as_ref();
+    let executor = &concluder.executor;
+    let mut steps = Vec::<StepOutcome>::new();
+    let mut unread = Carryover::default();
     for revision in span.revisions.iter().rev() {
-        let (inquiry, memory) = (load(journal, &revision.id).await?, &executor.host().memory);
+        let inquiry = load(journal, &revision.id).await?;
+        let memory = &executor.host().memory;
         let _room = memory
             .wait(Some(&inquiry.bounds.tenant), (readings_memory(&inquiry) >> 20).min(memory.whole()))
             .await;
@@ -227,7 +234,9 @@ async fn earlier_readings(
     plan: &Plan,
     span: &Range<Timestamp>,
 ) -> Result<(Archive, Vec<EarlierPeriod>), EngineError> {
-    let (store, mut lead, mut earlier) = (concluder.journal.lineages()?, Archive::default(), Vec::new());
+    let store = concluder.journal.lineages()?;
+    let mut lead = Archive::default();
+    let mut earlier = Vec::new();
     for Period { until, .. } in store
         .periods(
             id,
@@ -274,7 +283,8 @@ fn steps_of(steps: Vec<StepOutcome>, own: &Archive) -> Vec<StepOutcome> {
         })
         .collect();
     let in_period = |step: StepOutcome| {
-        let (readings, message) = (readings.get(step.step.as_str()), failures.get(step.step.as_str()));
+        let readings = readings.get(step.step.as_str());
+        let message = failures.get(step.step.as_str());
         let outcome = match (readings, message) {
             (Some(_), _) => StepStatus::Completed,
             (None, Some(_)) => StepStatus::Failed("failed".to_owned()),

@@ -29,7 +29,8 @@ pub(crate) fn question(newest: &Plan, replaced: &[Replaced], span: &Range<Timest
     }
     plan.requirements.retain(|asked| asked.from <= asked.until);
     if plan.reporting.artifacts.is_empty() {
-        let (kind, format) = (ArtifactKind::ComplianceReport, ArtifactFormat::Pdf);
+        let kind = ArtifactKind::ComplianceReport;
+        let format = ArtifactFormat::Pdf;
         plan.reporting.artifacts.push(Artifact { kind, format, parameters: Default::default() });
     }
     question
@@ -62,7 +63,8 @@ pub(crate) fn judge(
     stop: &AtomicBool,
 ) -> Option<Judged> {
     lead.extend(lead_in_of(&question.plan, span, span.end, readings));
-    let (own, longer) = (observed(own, question), observed(lead.filtered(|_| true), question));
+    let own = observed(own, question);
+    let longer = observed(lead.filtered(|_| true), question);
     Some(Judged { draft: conclude_period(stop, question, &own, &longer, unread)?, own })
 }
 

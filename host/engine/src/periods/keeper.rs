@@ -55,15 +55,18 @@ impl Keeper<'_> {
 
     /// Closes the next period if it is due, and returns how long to wait before checking again.
     async fn close_next(&self, earliest: Timestamp) -> Result<Duration, EngineError> {
-        let (store, id) = (self.concluder.journal.lineages()?, &self.inquiry.id);
+        let store = self.concluder.journal.lineages()?;
+        let id = &self.inquiry.id;
         let (link, lineage) = store.lineage(id).await?;
         let Some(mut span) =
             Spans::of(self.concluder.journal.as_ref(), id).await?.next().filter(|_| link.successor.is_none())
         else {
             return Ok(MAX_SLEEP);
         };
-        let (now, settling) = (self.concluder.clock.now(), span.revisions.newest.plan.settling());
-        let (settled, most) = (now - settling, max_readings(self.concluder));
+        let now = self.concluder.clock.now();
+        let settling = span.revisions.newest.plan.settling();
+        let settled = now - settling;
+        let most = max_readings(self.concluder);
         let mut remark = None;
         if lineage.open_readings > most && (span.from + settling..span.until).contains(&settled) {
             span = span.ending_at(settled);
@@ -93,7 +96,8 @@ impl Keeper<'_> {
         if now >= span.until + max_gap.unwrap_or(TimeSpan::ZERO) {
             return Ok(false);
         }
-        let (journal, later) = (self.concluder.journal.as_ref(), span.until..Timestamp::MAX);
+        let journal = self.concluder.journal.as_ref();
+        let later = span.until..Timestamp::MAX;
         let revisions = Revisions::of(journal.lineages()?, &self.inquiry.id, &later).await?;
         let reader = SeriesReader::open(journal, &revisions, Chunks::Open, None).await?;
         let readings = reader.read(journal, span.until..now + TimeSpan::NANOSECOND, u64::MAX).await?;
@@ -108,7 +112,8 @@ impl Keeper<'_> {
         if self.inquiry.plan.calendar().is_none() {
             return Ok(());
         }
-        let (store, id) = (self.concluder.journal.lineages()?, &self.inquiry.id);
+        let store = self.concluder.journal.lineages()?;
+        let id = &self.inquiry.id;
         let successor = match store.lineage(id).await?.0.successor {
             Some(successor) => store.definition(&successor).await?,
             None => None,

@@ -12,7 +12,8 @@ pub(super) fn narrow(
     instrument: Option<&str>,
     readings: &Archive,
 ) {
-    let (plan, kind) = (&mut question.plan, ArtifactKind::ComplianceReport);
+    let plan = &mut question.plan;
+    let kind = ArtifactKind::ComplianceReport;
     let own = plan
         .reporting
         .artifacts

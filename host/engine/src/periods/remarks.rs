@@ -5,12 +5,12 @@ use std::ops::Range;
 
 use inquisitor_codec::archive::Archive;
 use inquisitor_findings::finding::{Editor, Finding, Remark};
+use inquisitor_findings::legacy::changes::is_about;
 use inquisitor_journal::LineageStore;
 use inquisitor_journal::lineage::Takeover;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::{TimeSpan, Timestamp};
-use inquisitor_findings::legacy::changes::is_about;
 
 use crate::error::EngineError;
 use crate::series::spans::Span;
@@ -25,7 +25,7 @@ pub(super) async fn edits(
     let mut remarks = Vec::new();
     let own = Vec::from_iter(entries(judged));
     let all = BTreeSet::from_iter(span.revisions.iter().flat_map(|one| entries(&one.plan)));
-    
+
     let concerns = |change: &String| {
         own.iter().any(|entry| is_about(change, entry)) || !all.iter().any(|entry| is_about(change, entry))
     };

@@ -55,7 +55,8 @@ pub(super) fn host_of<'a>(needed: &[String], hosts: &[Attached<'a>]) -> Result<O
         let host = match (available.next(), available.next(), having().next()) {
             (Some(host), None, _) => host,
             (Some(first), Some(second), _) => {
-                let (first, second) = (first.to_owned(), second.to_owned());
+                let first = first.to_owned();
+                let second = second.to_owned();
                 return Err(Unplaced::Ambiguous { port: port.clone(), first, second });
             }
             (None, _, Some(away)) => {

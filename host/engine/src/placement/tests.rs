@@ -113,7 +113,8 @@ async fn what_is_lost_with_an_executor_goes_to_another_and_is_recorded_once() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
     journal.submit("it", "default", plan("", "execution: { retry_policy: { max_attempts: 1 } }"));
-    let (b, c) = (Remote::that(Does::Lose), Remote::that(well()));
+    let b = Remote::that(Does::Lose);
+    let c = Remote::that(well());
     offer(&engine, "b", &b, 300);
     offer(&engine, "c", &c, 200);
     let heard = Arc::new(Heard::default());
@@ -137,7 +138,9 @@ async fn what_somebody_may_have_died_of_goes_back_to_it() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
     journal.submit("it", "default", plan("", ""));
-    let (b, again, c) = (Remote::that(Does::Vanish), Remote::that(well()), Remote::that(well()));
+    let b = Remote::that(Does::Vanish);
+    let again = Remote::that(well());
+    let c = Remote::that(well());
     offer(&engine, "b", &b, 300);
     offer(&engine, "c", &c, 200);
     let comes_back = async {
@@ -310,7 +313,8 @@ async fn calls_are_told_where_they_were_made() {
     journal.submit("it", "default", plan("", "execution: { retry_policy: { max_attempts: 1 } }"));
     let runtime = crate::testing::runtime(caches.1.path());
     let (_, other) = crate::testing::engine_of(runtime, journal.clone(), Default::default());
-    let (there, here) = (Arc::new(Heard::default()), Arc::new(Heard::default()));
+    let there = Arc::new(Heard::default());
+    let here = Arc::new(Heard::default());
     let worker = LeaseWorker::new(other.executor().clone(), there.clone());
     worker.open();
     offer(&engine, "c", &worker, 200);

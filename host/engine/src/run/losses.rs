@@ -108,7 +108,8 @@ mod tests {
     #[test]
     fn a_later_window_does_not_replace_one_that_was_heard() {
         let mut round = RoundLosses { has_windows: true, submitted: Timestamp::EPOCH, earlier: Vec::new() };
-        let (mut first, mut second) = (failed(Vec::new()), completed());
+        let mut first = failed(Vec::new());
+        let mut second = completed();
         first.usage.peak_memory = 1;
         round.carry(&mut first, false);
         round.carry(&mut second, true);

@@ -32,7 +32,8 @@ impl Run<'_> {
         wanted: impl Fn(&PlannedStep) -> bool,
     ) -> Result<Option<Stop>, EngineError> {
         let steps = &self.inquiry.plan.steps;
-        let (mut ready_steps, mut running) = (self.ready_steps(progress, wanted), RunningSteps::new());
+        let mut ready_steps = self.ready_steps(progress, wanted);
+        let mut running = RunningSteps::new();
         let mut stopped = None;
         loop {
             if stopped.is_none() {

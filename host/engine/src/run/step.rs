@@ -136,7 +136,8 @@ impl Run<'_> {
                     () = self.leases.tick(self.clock.now(), until.unwrap_or(Timestamp::MIN)) => {}
                     _ = self.signals.stopped() => {}
                 }
-                let (inquiry, record) = (self.inquiry.id.clone(), self.with_summary(position, stored));
+                let inquiry = self.inquiry.id.clone();
+                let record = self.with_summary(position, stored);
                 commit(
                     self.journal,
                     "recording a round",
@@ -202,7 +203,8 @@ impl Run<'_> {
                 Ok(StepRecord::without_call(StepResult::Failed(failure.clone()), at, at))
             }
             (None, None) => {
-                let (cancel, observer) = (self.calls.clone(), self.observer.clone());
+                let cancel = self.calls.clone();
+                let observer = self.observer.clone();
                 let attempt = Attempt {
                     inquiry: self.inquiry,
                     step,
@@ -254,7 +256,9 @@ impl Run<'_> {
 
     /// Returns a callback that forwards the messages of an instrument on another host to the observer.
     fn on_message(&self, step: &PlannedStep) -> OnMessage {
-        let (observer, inquiry, name) = (self.observer.clone(), self.inquiry.id.clone(), step.name.clone());
+        let observer = self.observer.clone();
+        let inquiry = self.inquiry.id.clone();
+        let name = step.name.clone();
         Arc::new(move |said| observer.event(&inquiry, said.into_event(name.clone())))
     }
 

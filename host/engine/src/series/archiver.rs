@@ -139,9 +139,11 @@ impl<'a> Archiver<'a> {
 
     /// Archives one batch of rounds. Returns true if no further rounds are left.
     async fn archive_batch(&self) -> Result<bool, EngineError> {
-        let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
+        let journal = self.concluder.journal.as_ref();
+        let id = &self.inquiry.id;
         let (link, lineage) = journal.lineages()?.lineage(id).await?;
-        let (batch, mut archived) = (link.batches, link.archived.clone());
+        let batch = link.batches;
+        let mut archived = link.archived.clone();
         // Wait for a slot. Inquiries that started together are due together, and their batches must not all
         // be in memory at once.
         let slot = self.concluder.slots.wait(Some(&self.inquiry.bounds.tenant), 1).await;
@@ -185,7 +187,8 @@ impl<'a> Archiver<'a> {
     /// Merges the appended chunks if a merge is due or `at_once` is set. Does nothing for an inquiry with
     /// periods, because closing a period merges its chunks.
     async fn seal(&self, at_once: bool) -> Result<(), EngineError> {
-        let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
+        let journal = self.concluder.journal.as_ref();
+        let id = &self.inquiry.id;
         if self.inquiry.plan.calendar().is_some() {
             return Ok(());
         }
@@ -219,7 +222,8 @@ impl<'a> Archiver<'a> {
         if archive.is_empty() {
             return Ok(None);
         }
-        let (journal, threads) = (self.concluder.journal.as_ref(), &self.concluder.executor.host().threads);
+        let journal = self.concluder.journal.as_ref();
+        let threads = &self.concluder.executor.host().threads;
         let format = journal.format();
         threads
             .spawn_blocking(move || Encoded::of(&archive, format))

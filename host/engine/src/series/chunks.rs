@@ -43,7 +43,8 @@ pub(super) async fn collect(
 ) -> Result<Collected, EngineError> {
     let open_from =
         lineage.closed.as_ref().map_or(Timestamp::MIN, |(_, until)| *until).max(inquiry.submitted);
-    let (mut archive, mut readings) = (Archive::default(), 0);
+    let mut archive = Archive::default();
+    let mut readings = 0;
     for (position, step) in
         inquiry.plan.steps.iter().enumerate().filter(|(_, step)| {
             counts(step) && instrument.is_none_or(|id| step.action.instrument() == Some(id))
@@ -111,7 +112,8 @@ impl Encoded {
     }
 
     pub(crate) async fn store(self, journal: &dyn Journal) -> Result<Chunk, EngineError> {
-        let (readings, bytes) = (self.readings as u64, self.bytes.len() as u64);
+        let readings = self.readings as u64;
+        let bytes = self.bytes.len() as u64;
         let data = match (self.bytes.len(), self.span) {
             (..=MAX_INLINE_BYTES, None) => ChunkData::Inline(self.bytes),
             (..=MAX_INLINE_BYTES, Some(span)) => ChunkData::DatedInline(self.bytes, span),

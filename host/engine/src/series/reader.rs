@@ -78,7 +78,9 @@ impl SeriesReader {
             .filter_map(|chunk| Some((chunk.span()?.1 + TimeSpan::NANOSECOND, chunk.readings)))
             .collect();
         ends.sort_unstable();
-        let (mut windows, mut from, mut readings) = (Vec::new(), times.start, 0);
+        let mut windows = Vec::new();
+        let mut from = times.start;
+        let mut readings = 0;
         for (end, more) in ends.into_iter().filter(|(end, _)| times.contains(end)) {
             readings += more;
             if readings >= WINDOW {
@@ -109,8 +111,8 @@ impl SeriesReader {
         let parts = Vec::from_iter(
             touched.map(|chunk| read_chunk(journal, chunk, self.instrument.as_deref()).boxed()),
         );
-        let (mut parts, mut all) =
-            (futures::stream::iter(parts).buffered(CHUNKS_AT_ONCE).boxed(), Archive::default());
+        let mut parts = futures::stream::iter(parts).buffered(CHUNKS_AT_ONCE).boxed();
+        let mut all = Archive::default();
         while let Some(part) = parts.try_next().await? {
             let is_inside =
                 part.span().is_none_or(|(first, last)| times.contains(&first) && times.contains(&last));

@@ -29,7 +29,8 @@ impl Revisions {
         id: &InquiryId,
         times: &Range<Timestamp>,
     ) -> Result<Self, EngineError> {
-        let (mut all, mut next) = (Vec::<Arc<Inquiry>>::new(), Some(id.to_owned()));
+        let mut all = Vec::<Arc<Inquiry>>::new();
+        let mut next = Some(id.to_owned());
         while let Some(id) = next
             && let Some(inquiry) = store.definition(&id).await?
         {

@@ -48,7 +48,8 @@ impl Spans {
     pub(crate) async fn of(journal: &dyn Journal, id: &InquiryId) -> Result<Self, EngineError> {
         let store = journal.lineages()?;
         let last = store.lineage(id).await?.1.closed;
-        let (mut inquiries, mut next) = (Vec::new(), Some(id.to_owned()));
+        let mut inquiries = Vec::new();
+        let mut next = Some(id.to_owned());
         while let Some(id) = next.take() {
             let Some(inquiry) = store.definition(&id).await?.filter(|one| one.plan.calendar().is_some())
             else {

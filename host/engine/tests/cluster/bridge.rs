@@ -41,7 +41,8 @@ impl AttemptStore for Bridge {
     }
 
     async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.inquiry(&id).await }).await
     }
 
@@ -51,7 +52,8 @@ impl AttemptStore for Bridge {
     }
 
     async fn blob(&self, id: &Digest) -> Result<Vec<u8>, JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.blob(&id).await }).await
     }
 }
@@ -81,17 +83,20 @@ impl Journal for Bridge {
 #[async_trait]
 impl LineageStore for Bridge {
     async fn lineage(&self, id: &InquiryId) -> Result<(Link, Lineage), JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.lineage(&id).await }).await
     }
 
     async fn definition(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.definition(&id).await }).await
     }
 
     async fn watch(&self, id: &InquiryId, since: Timestamp) -> Result<Watch, JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.watch(&id, since).await }).await
     }
 
@@ -101,7 +106,8 @@ impl LineageStore for Bridge {
         from: Timestamp,
         until: Timestamp,
     ) -> Result<(Vec<Alarm>, Vec<Pause>), JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.log(&id, from, until).await }).await
     }
 
@@ -111,17 +117,20 @@ impl LineageStore for Bridge {
         step: usize,
         first: u32,
     ) -> Result<Vec<(u32, StepRecord)>, JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.rounds(&id, step, first).await }).await
     }
 
     async fn chunks(&self, id: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.chunks(&id, wanted).await }).await
     }
 
     async fn unsealed(&self, id: &InquiryId) -> Result<Vec<SeriesChunk>, JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.unsealed(&id).await }).await
     }
 
@@ -135,7 +144,8 @@ impl LineageStore for Bridge {
         ends: Range<Timestamp>,
         limit: usize,
     ) -> Result<Vec<Period>, JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.periods(&id, ends, limit).await }).await
     }
 
@@ -144,12 +154,14 @@ impl LineageStore for Bridge {
         id: &InquiryId,
         until: Timestamp,
     ) -> Result<Option<PeriodFinding>, JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.period_finding(&id, until).await }).await
     }
 
     async fn period_readings(&self, id: &InquiryId, until: Timestamp) -> Result<Option<Chunk>, JournalError> {
-        let (member, id) = (self.member.clone(), id.to_owned());
+        let member = self.member.clone();
+        let id = id.to_owned();
         on(&self.real, async move { member.period_readings(&id, until).await }).await
     }
 }

@@ -29,10 +29,8 @@ struct Sensors;
 impl Executor for Sensors {
     async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
         let noise = drawn(assignment.step as u64, assignment.round.into(), 5_000_000);
-        let (time, value) = (
-            time_at(assignment.round.into()) + TimeSpan::from_nanos(noise.unsigned_abs()),
-            Value::Number((45 + noise % 10) as f64 / 10.0),
-        );
+        let time = time_at(assignment.round.into()) + TimeSpan::from_nanos(noise.unsigned_abs());
+        let value = Value::Number((45 + noise % 10) as f64 / 10.0);
         let reading = Reading {
             quantity: "t".into(),
             value,

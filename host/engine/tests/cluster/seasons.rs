@@ -160,7 +160,8 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
     if seed.is_some() {
         bridge(&cluster, &name).use_format(DataFormat::V9).await.unwrap();
     }
-    let (start, mut id) = (Instant::now(), InquiryId::new("it"));
+    let start = Instant::now();
+    let mut id = InquiryId::new("it");
     let end = start + Duration::from_secs(days as u64 * 86_400 + 12 * 3600);
     for is_crash in [false, true].into_iter().cycle().take_while(|_| Instant::now() < end) {
         let journal = Arc::new(bridge(&cluster, &name));
@@ -172,8 +173,8 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
         let edit = seed.map(|seed| hours + 2 + drawn(seed, hours as i64, 24) as u64);
         if let Some(hour) = edit.filter(|hour| *hour < days as u64 * 24) {
             // Just before the predecessor's round of that hour.
-            let (after, ending) =
-                (Duration::from_secs(hour * 3600) - Duration::from_millis(hour), Drive::continuous());
+            let after = Duration::from_secs(hour * 3600) - Duration::from_millis(hour);
+            let ending = Drive::continuous();
             let mut submission = submit(&hour.to_string(), &blob, plan.clone());
             if let Command::Submit { at, takeover, .. } = &mut submission {
                 (*at, *takeover) =

@@ -148,7 +148,8 @@ impl Driver {
 
     /// Keeps the pool filled until the returned value is dropped.
     fn follow(&self) -> Follows {
-        let (member, pool) = (self.member.clone(), self.engine.pool().clone());
+        let member = self.member.clone();
+        let pool = self.engine.pool().clone();
         Follows(tokio::spawn(async move { member.follow_executors(pool.as_ref()).await }))
     }
 
@@ -157,7 +158,9 @@ impl Driver {
     }
 
     fn drive(&self, inquiry: &str) -> tokio::task::JoinHandle<Inquiry> {
-        let (engine, heard, inquiry) = (self.engine.clone(), self.heard.clone(), inquiry.to_owned());
+        let engine = self.engine.clone();
+        let heard = self.heard.clone();
+        let inquiry = inquiry.to_owned();
         tokio::spawn(
             async move { engine.drive(&InquiryId::new(&inquiry), heard, Drive::once()).await.unwrap() },
         )

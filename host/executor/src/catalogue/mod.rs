@@ -123,7 +123,8 @@ impl Catalogue {
 
     /// Looks for large components that were installed or replaced since the folders were read. Returns whether there are any.
     pub fn find_large(&self) -> bool {
-        let (known, mut is_changed) = (self.now(), false);
+        let known = self.now();
+        let mut is_changed = false;
         for path in known.folders.iter().flat_map(|folder| files::components(folder).unwrap_or_default()) {
             if let Some(modified) =
                 shipped::large_since(&path).filter(|at| known.large.get(&path) != Some(at))
@@ -148,8 +149,8 @@ impl Catalogue {
     /// Creates a catalogue of one plugin, with the given schemas for the plugin's parameters and for a step's
     /// parameters. This lets an interpreter stand in for a project.
     pub fn standing_in(plugin: Plugin, [parameters, of_step]: [serde_json::Value; 2]) -> Self {
-        let (mut plugins, mut installed) =
-            (Plugins::default(), Installed::new(plugin, Source::File(PathBuf::new())));
+        let mut plugins = Plugins::default();
+        let mut installed = Installed::new(plugin, Source::File(PathBuf::new()));
         let info = Arc::make_mut(&mut installed.info);
         (info.parameters_schema, info.step_parameters_schema) = (parameters.into(), of_step.into());
         plugins.files.push(installed);

@@ -40,7 +40,8 @@ async fn a_tenant_sees_files_shared_uploads_and_its_own_and_the_nearest_of_a_ver
 
     catalogue.add_uploaded(load(&shared).await, &record(&digests[1], None));
     catalogue.add_uploaded(load(&own).await, &record(&digests[2], Some("acme")));
-    let (acme, other) = (catalogue.visible_to("acme"), catalogue.visible_to("other"));
+    let acme = catalogue.visible_to("acme");
+    let other = catalogue.visible_to("other");
     for (name, of_other) in [("plain", 0), ("sum", 0), ("plain@1.0.0", 1)] {
         assert_eq!(found(&acme, name), Ok(digests[2].clone()), "{name}");
         assert_eq!(found(&other, name), Ok(digests[of_other].clone()), "{name}");

@@ -88,10 +88,8 @@ impl Markers {
 
 fn parse(line: &[u8]) -> Option<(&str, Marker)> {
     let mut words = str::from_utf8(line).ok()?.split_whitespace();
-    let (name, marker) = (
-        words.next()?,
-        Marker { crashes: words.next()?.parse().ok()?, was_alone: words.next()?.parse().ok()? },
-    );
+    let name = words.next()?;
+    let marker = Marker { crashes: words.next()?.parse().ok()?, was_alone: words.next()?.parse().ok()? };
     let written = Timestamp::from_nanos(words.next()?.parse().ok()?);
     if Timestamp::now().since(written) < MAX_AGE { Some((name, marker)) } else { None }
 }

@@ -57,7 +57,9 @@ impl IdleSessions {
 
     /// Keeps a session until its deadline, `idle.until`. Closes the session at once if there is no room.
     pub(super) fn keep(self: &Arc<Self>, owner: Owner, idle: Idle) {
-        let (all, expired, until) = (Arc::downgrade(self), owner.clone(), idle.until);
+        let all = Arc::downgrade(self);
+        let expired = owner.clone();
+        let until = idle.until;
         // Take the lock before starting the timer. Otherwise the timer could fire before the session is
         // inserted.
         let mut sessions = self.sessions();

@@ -81,7 +81,8 @@ impl Sandbox {
         attempt: &Attempt<'_>,
         patience: Duration,
     ) -> Result<Option<Turn>, Failure> {
-        let (owner, devices) = (owner(attempt), devices(attempt));
+        let owner = owner(attempt);
+        let devices = devices(attempt);
         self.idle.close_if_stale(&owner, attempt.number);
         if devices.is_empty() {
             return Ok(None);
@@ -171,9 +172,11 @@ impl Sandbox {
             }
         };
         running.since.get_or_insert_with(Instant::now);
-        let (timeout, memory) = (attempt_timeout(attempt.inquiry, &limits), limits.memory);
+        let timeout = attempt_timeout(attempt.inquiry, &limits);
+        let memory = limits.memory;
         let request = SessionRequest { tape: new_tape(&limits), limits, ..prepared.request.clone() };
-        let (plugin, parameters) = (plugin.clone(), prepared.step_parameters.clone());
+        let plugin = plugin.clone();
+        let parameters = prepared.step_parameters.clone();
         let rounds = kept_rounds(attempt);
         let mut open = self.idle.take(&owner(attempt));
         // A session keeps the limits that it was opened with, so close it if the memory limit has changed.

@@ -14,7 +14,8 @@ use crate::series::TooShort;
 /// When there are fewer than three pairs, or one side does not vary.
 pub fn pearson(x: &[f64], y: &[f64], in_time: bool, alpha: f64) -> Result<TestFigures, TestRefusal> {
     let n = x.len().min(y.len());
-    let (x, y) = (&x[..n], &y[..n]);
+    let x = &x[..n];
+    let y = &y[..n];
     if n < 3 {
         return Err(TestRefusal::TooFewPairs { pairs: n });
     }

@@ -18,7 +18,8 @@ pub fn compare(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRe
     let mut means = Vec::with_capacity(groups.len());
     for group in groups {
         let error = group.standard_error()?;
-        let (n, mean) = (count(group.values.len()), arithmetic::mean(&group.values).unwrap_or(f64::NAN));
+        let n = count(group.values.len());
+        let mean = arithmetic::mean(&group.values).unwrap_or(f64::NAN);
         let deviation = Spread::of(&group.values).and_then(|spread| spread.variance()).unwrap_or(0.0).sqrt();
         let half = critical_t(alpha, error.degrees_of_freedom)? * error.standard;
         let name = &group.name;

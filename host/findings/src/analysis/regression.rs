@@ -21,7 +21,8 @@ pub fn line(
     alpha: f64,
 ) -> Result<TestFigures, TestRefusal> {
     let n = x.len().min(y.len());
-    let (x, y) = (&x[..n], &y[..n]);
+    let x = &x[..n];
+    let y = &y[..n];
     if n < 3 {
         return Err(TestRefusal::TooFewPoints { points: n });
     }

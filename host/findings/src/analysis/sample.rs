@@ -238,7 +238,8 @@ fn pair(table: &Table<'_>, a: &Group, b: &Group) -> Result<(Vec<f64>, Vec<f64>),
     if a.interval(table).is_some() && b.interval(table).is_some() {
         return Ok(if a.instrument == b.instrument { by_time(table, a, b) } else { by_moment(table, a, b) });
     }
-    let (x, y) = (values(table, a), values(table, b));
+    let x = values(table, a);
+    let y = values(table, b);
     if x.len() != y.len() {
         return Err(TestRefusal::UnequalCounts { first: x.len(), second: y.len() });
     }
@@ -249,7 +250,8 @@ fn pair(table: &Table<'_>, a: &Group, b: &Group) -> Result<(Vec<f64>, Vec<f64>),
 /// readings.
 fn by_moment(table: &Table<'_>, a: &Group, b: &Group) -> (Vec<f64>, Vec<f64>) {
     let moments = Moments::of(table, &[a.clone(), b.clone()]);
-    let (mut x, mut y) = (Vec::new(), Vec::new());
+    let mut x = Vec::new();
+    let mut y = Vec::new();
     for moment in moments.iter() {
         let mut of_a = None;
         let mut of_b = None;

@@ -39,9 +39,11 @@ pub fn two_samples(
     equal_variance: bool,
     alpha: f64,
 ) -> Result<TestFigures, TestRefusal> {
-    let (ea, eb) = (a.standard_error()?, b.standard_error()?);
+    let ea = a.standard_error()?;
+    let eb = b.standard_error()?;
     let mean = |group: &NamedValues| arithmetic::mean(&group.values).unwrap_or(f64::NAN);
-    let (na, nb) = (count(a.values.len()), count(b.values.len()));
+    let na = count(a.values.len());
+    let nb = count(b.values.len());
     // Pooling presumes independent readings.
     let error = if equal_variance && a.is_independent() && b.is_independent() {
         let squares = ea.standard.squared() * na * (na - 1.0) + eb.standard.squared() * nb * (nb - 1.0);

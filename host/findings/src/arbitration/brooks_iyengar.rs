@@ -27,7 +27,8 @@ pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
     let (Some(first), Some(last)) = (regions.first(), regions.last()) else {
         return Err(Refusal::NoOverlap { intervals: n, max_faulty: f, needed });
     };
-    let (lower, upper) = (first.lower, last.upper);
+    let lower = first.lower;
+    let upper = last.upper;
     let votes = arithmetic::sum(regions.iter().map(|region| count(region.covered_by)));
     // Relative to the lower end, so that a common offset costs no digits.
     let shift =

@@ -191,8 +191,10 @@ proptest! {
             let apart = |by: f64| -> Vec<Input> {
                 inputs.iter().map(|(value, u)| Input::stated(value * by, *u)).collect()
             };
-            let (near, far) = (combine_all(method, &apart(1.0), 0).unwrap(), combine_all(method, &apart(factor), 0).unwrap());
-            let (near, far) = (near.uncertainty.expanded(), far.uncertainty.expanded());
+            let near = combine_all(method, &apart(1.0), 0).unwrap();
+            let far = combine_all(method, &apart(factor), 0).unwrap();
+            let near = near.uncertainty.expanded();
+            let far = far.uncertainty.expanded();
             prop_assert!(far >= near * (1.0 - 1e-6), "{method:?}: {near} became {far}");
         }
     }

@@ -87,13 +87,15 @@ pub(super) fn between(inputs: &[Input]) -> f64 {
     let free = count(inputs.len() - 1);
     let mut squared = 0.0;
     for _ in 0..MAX_STEPS {
-        let (mut total, mut first) = (0.0, 0.0);
+        let mut total = 0.0;
+        let mut first = 0.0;
         for (x, variance) in scaled() {
             total += 1.0 / (variance + squared);
             first += x / (variance + squared);
         }
         let mean = first / total;
-        let (mut q, mut slope) = (0.0, 0.0);
+        let mut q = 0.0;
+        let mut slope = 0.0;
         for (x, variance) in scaled() {
             let part = (x - mean) / (variance + squared);
             q += part * (x - mean);

@@ -14,7 +14,9 @@ fn expanded(method: Method, inputs: &[Input]) -> f64 {
 
 #[test]
 fn faults_of_any_kind_count() {
-    let (a, b, liar) = (Input::stated(5.0, 0.17), Input::stated(5.1, 0.17), Input::stated(15.0, 0.17));
+    let a = Input::stated(5.0, 0.17);
+    let b = Input::stated(5.1, 0.17);
+    let liar = Input::stated(15.0, 0.17);
     for method in [Method::MandelPaule, Method::WeightedMean, Method::Median, Method::Marzullo] {
         let one_lies = combine(method, &[a, b, liar], SEVERAL).unwrap();
         assert!((4.9..5.2).contains(&one_lies.value), "{method:?}: {one_lies:?}");

@@ -108,7 +108,8 @@ pub(super) fn intake<'a>(
             judged.exclude(row, rule, None);
             return None;
         }
-        let (instrument, quantity) = (table.instrument(row), table.quantity[i]);
+        let instrument = table.instrument(row);
+        let quantity = table.quantity[i];
         let corrected = calibrations.correct(instrument, quantity, value, converted, table.time[i]);
         Some(corrected.map_or((value, converted, 0.0), |one| (one.value, one.own, one.shared)))
     };
@@ -135,8 +136,8 @@ pub(super) fn intake<'a>(
 fn is_final(table: &Table<'_>, first: Row, units: &[Option<&str>], calibrations: &Calibrations<'_>) -> bool {
     const BELOW_OVERLOAD: f64 = 1e37;
     let Place::Of(series) = table.place(first) else { return false };
-    let (quantity, possible) =
-        (table.quantity[first as usize], nature::Range::of(&series.quantity, &series.unit));
+    let quantity = table.quantity[first as usize];
+    let possible = nature::Range::of(&series.quantity, &series.unit);
     let is_ordinary =
         |value: &f64| value.abs() < BELOW_OVERLOAD && possible.is_none_or(|range| range.has(*value));
     units[quantity as usize] == Some(&series.unit)

@@ -170,7 +170,8 @@ impl Walk {
 
     fn reanchor(&mut self, points: &[(Timestamp, f64)], anchor: (Timestamp, f64)) {
         let run = std::mem::take(&mut self.suspects);
-        let (first, last) = (run[0], run[run.len() - 1]);
+        let first = run[0];
+        let last = run[run.len() - 1];
         if self.accepted.len() < REANCHOR {
             for outvoted in std::mem::take(&mut self.accepted) {
                 self.exclude(points, outvoted, first.at);

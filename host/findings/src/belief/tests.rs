@@ -97,7 +97,8 @@ fn forwards_and_backwards_agree_with_the_sum_over_all_paths() {
     let emissions: Vec<Vec<f64>> =
         course.iter().map(|moment| model.emissions(moment, 0.0, f64::INFINITY)).collect();
     let transitions = model.transitions(&course);
-    let (mut total, mut held) = (0.0, 0.0);
+    let mut total = 0.0;
+    let mut held = 0.0;
     let mut marginals = vec![[0.0; 2]; n];
     for path in 0..1_usize << n {
         let state = |t: usize| path >> t & 1;

@@ -147,7 +147,8 @@ impl Readings<'_> {
 
 /// Pearson's correlation; `None` if there are too few pairs.
 fn of_pairs(x: &[f64], y: &[f64]) -> Option<f64> {
-    let (sx, sy) = (Spread::of(x)?, Spread::of(y)?);
+    let sx = Spread::of(x)?;
+    let sy = Spread::of(y)?;
     let products = arithmetic::sum(x.iter().zip(y).map(|(x, y)| (x - sx.mean) * (y - sy.mean)));
     let r = products / (sx.squares * sy.squares).sqrt();
     (x.len() >= MIN_PAIRS).then(|| if r.is_finite() { r } else { 0.0 })

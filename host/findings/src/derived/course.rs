@@ -157,7 +157,8 @@ impl<'f> Results<'f> {
         for (i, input) in inputs.iter().enumerate().filter(|(_, input)| input.uncertainty.standard > 0.0) {
             for error in [-FAR, FAR] {
                 values[i] = input.value + error * input.uncertainty.standard;
-                let (one, all) = (plain.at(&values), moving.at(&values));
+                let one = plain.at(&values);
+                let all = moving.at(&values);
                 bends |= (one - all).abs() > STRAIGHT * (one - value).abs().max((all - value).abs());
             }
             values[i] = input.value;

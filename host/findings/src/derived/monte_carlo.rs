@@ -100,7 +100,8 @@ pub(super) fn propagate(
     let agrees = is_near(2) && is_near(3);
     // `summary` has already sorted the results.
     let median = results[results.len() / 2];
-    let (trials, interval) = (results.len(), (lower, upper));
+    let trials = results.len();
+    let interval = (lower, upper);
     Some(MonteCarlo { trials, value, median, standard_uncertainty, interval, agrees })
 }
 
@@ -147,7 +148,8 @@ impl Random {
     /// "Polar generation of random variates with the t-distribution", Math. Comput. 62, 779–781).
     fn student(&mut self, degrees_of_freedom: f64) -> f64 {
         loop {
-            let (u, v) = (self.uniform(), self.uniform());
+            let u = self.uniform();
+            let v = self.uniform();
             let square = u * u + v * v;
             if square > 0.0 && square <= 1.0 {
                 let radius = if degrees_of_freedom.is_finite() {

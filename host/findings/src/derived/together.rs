@@ -45,7 +45,8 @@ impl Together {
             fewest.iter().enumerate().filter_map(row).unzip();
         let first = courses.iter().filter_map(|course| course.first()).map(|moment| moment.time).min();
         let last = courses.iter().filter_map(|course| course.last()).map(|moment| moment.time).max();
-        let (first, last) = (first.unwrap_or_default(), last.unwrap_or_default());
+        let first = first.unwrap_or_default();
+        let last = last.unwrap_or_default();
         let whole = first.abs_diff(last);
         if times.len() < MIN_COURSE {
             if whole <= LONGEST_GAP {

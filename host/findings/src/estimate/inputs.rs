@@ -116,7 +116,8 @@ fn common_course<'a>(aligned: &'a Aligned<'_>) -> Column<'a, f64> {
     }
     let mean_without = |distances: &[f64]| -> Column<'a, f64> {
         let at = |i: usize| {
-            let (mut sum, mut seen) = (0.0, 0_usize);
+            let mut sum = 0.0;
+            let mut seen = 0_usize;
             for (values, distance) in values.iter().zip(distances).filter(|(values, _)| !values[i].is_nan()) {
                 sum += values[i] - distance;
                 seen += 1;

@@ -202,7 +202,8 @@ impl Estimator<'_, '_> {
             .collect();
         let is_scatter_alone = traces.len() == 1 && errors[0].stated.is_none();
         let lasting = if is_scatter_alone { Uncertainty::known(rounding) } else { combined.uncertainty };
-        let (moments, moments_without) = (course.len(), course.without());
+        let moments = course.len();
+        let moments_without = course.without();
         let course =
             if self.keeps_course { (0..moments).map(|i| course.moment(i)).collect() } else { Vec::new() };
         Ok(Estimated {

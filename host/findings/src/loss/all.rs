@@ -330,7 +330,8 @@ mod tests {
         let expected = (100, ["line 0", "line 1", "line 2"].map(reported).to_vec(), true);
         // Rows without times all have the time of their file.
         for step in [0, 60] {
-            let (mut record, mut losses) = (Vec::new(), Losses::default());
+            let mut record = Vec::new();
+            let mut losses = Losses::default();
             (0..100)
                 .for_each(|line| row(line, Timestamp::from_nanos(1000 + line * step)).append_to(&mut record));
             assert_eq!(record.len(), MAX_LOSSES);
@@ -338,7 +339,8 @@ mod tests {
             assert!(!losses.add_all("a", record), "a file that is read again is no news");
             assert_eq!(outline(&losses), expected);
         }
-        let (mut rounds, mut kept) = (Losses::default(), Losses::default());
+        let mut rounds = Losses::default();
+        let mut kept = Losses::default();
         for line in 0..100 {
             rounds.add("a", row(line, Timestamp::from_nanos(1000 + line)));
             if line > 70 {

@@ -185,7 +185,8 @@ impl Carryover {
     /// Returns a copy with only the information about unread data, without the summaries of readings.
     #[must_use]
     pub fn only_unread(&self) -> Self {
-        let (lost, losses) = (self.lost.clone(), self.losses.clone());
+        let lost = self.lost.clone();
+        let losses = self.losses.clone();
         Self {
             lost,
             losses,

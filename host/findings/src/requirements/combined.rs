@@ -42,7 +42,8 @@ pub(super) fn follow(
     stop: &AtomicBool,
     mut each: impl FnMut(&Sample),
 ) {
-    let (period, limits) = (tallies.followed(), tallies.limits);
+    let period = tallies.followed();
+    let limits = tallies.limits;
     let mut cursors: Vec<Vec<_>> = groups.iter().map(|group| group.cursors(period)).collect();
     let is_seen = |cursors: &[Vec<Cursor<'_, '_, '_>>]| {
         let seeing = |cursors: &[Cursor<'_, '_, '_>]| cursors.iter().filter(|one| one.sees(period)).count();
@@ -112,8 +113,10 @@ impl<'a> Cursor<'_, '_, 'a> {
     /// are at most `max_gap` apart.
     fn sees(&self, period: Period) -> bool {
         let start = period.from.max(period.known_until.unwrap_or(Timestamp::MIN));
-        let (last, next) = (self.last.map(|last| last.time), self.rest.first().map(|next| next.time));
-        let (from, until) = (last.unwrap_or(start), next.unwrap_or(period.until));
+        let last = self.last.map(|last| last.time);
+        let next = self.rest.first().map(|next| next.time);
+        let from = last.unwrap_or(start);
+        let until = next.unwrap_or(period.until);
         last.or(next).is_some() && until <= from + self.record.max_gap
     }
 
@@ -134,7 +137,8 @@ impl<'a> Cursor<'_, '_, 'a> {
                     last.time.abs_diff(time).as_secs_f64() / last.time.abs_diff(next.time).as_secs_f64();
                 let line = |a: f64, b: f64| a + share * (b - a);
                 let value = line(last.value, next.value);
-                let (own, shared) = (line(last.own, next.own), line(last.shared, next.shared));
+                let own = line(last.own, next.own);
+                let shared = line(last.shared, next.shared);
                 Value { time, value, extremes: [value; 2], own, shared }
             }
             (last, next) => Value { time, ..last.or(next)? },
@@ -165,7 +169,8 @@ fn combine(parts: &mut [Part<'_>], spare: usize, is_median: bool) -> Option<f64>
 fn evaluate(formula: &Formula, mut values: Vec<f64>, parts: &mut [Vec<Part<'_>>]) -> Option<f64> {
     let mut stack = Vec::new();
     for (at, parts) in parts.iter_mut().enumerate() {
-        let (value, step) = (values[at], uncertainty(parts.iter()));
+        let value = values[at];
+        let step = uncertainty(parts.iter());
         if step > 0.0 {
             let [below, above] = [value - step, value + step].map(|moved| {
                 values[at] = moved;
@@ -181,7 +186,8 @@ fn evaluate(formula: &Formula, mut values: Vec<f64>, parts: &mut [Vec<Part<'_>>]
 
 /// The standard uncertainty of the weighted sum; NaN if a part that counts states none. Errors of a shared reference add up.
 fn uncertainty<'p, 'a: 'p>(parts: impl Iterator<Item = &'p Part<'a>>) -> f64 {
-    let (mut variance, mut shared) = (0.0, BTreeMap::new());
+    let mut variance = 0.0;
+    let mut shared = BTreeMap::new();
     for part in parts.filter(|part| part.weight != 0.0) {
         variance += (part.weight * part.value.own).squared();
         if let Some(reference) = part.reference {

@@ -169,7 +169,8 @@ impl Limits {
     /// its uncertainty away from that limit.
     pub(super) fn separates(&self, sample: &Sample, value: f64) -> bool {
         self.sides.iter().any(|side| {
-            let (own, margin) = (side.turned(sample.value), 2.0 * sample.uncertainty);
+            let own = side.turned(sample.value);
+            let margin = 2.0 * sample.uncertainty;
             if side.turned(value) > side.limit {
                 own + margin <= side.limit
             } else {

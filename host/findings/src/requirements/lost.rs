@@ -15,7 +15,8 @@ use crate::loss::{Losses, Span};
 /// only if the requirement's own `from` or `until` excludes it. An open end of the period is derived from the
 /// readings, so a loss there would otherwise shorten the period unnoticed.
 pub(super) fn counting<'l>(losses: &'l Losses, asked: &Requirement, id: &str) -> Vec<&'l Span> {
-    let (from, until) = (asked.from.unwrap_or(Timestamp::MIN), asked.until.unwrap_or(Timestamp::MAX));
+    let from = asked.from.unwrap_or(Timestamp::MIN);
+    let until = asked.until.unwrap_or(Timestamp::MAX);
     losses.beyond(id, asked.max_loss).filter(|span| span.loss.touches(from, until)).collect()
 }
 

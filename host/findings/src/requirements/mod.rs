@@ -240,7 +240,8 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         limits: Option<&Limits>,
     ) -> Vec<Transition> {
         let Some(watch) = &carryover.watch else { return Vec::new() };
-        let (alarms, silent) = (Alarms { plan: self.plan, asked, finding, watch }, Recent::default());
+        let alarms = Alarms { plan: self.plan, asked, finding, watch };
+        let silent = Recent::default();
         let courses = judged.iter().filter_map(|one| one.recent.as_ref()).chain(std::iter::repeat(&silent));
         finding
             .subjects

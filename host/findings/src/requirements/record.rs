@@ -164,7 +164,8 @@ impl<'t, 'a> Record<'t, 'a> {
     #[inline]
     pub(super) fn value(&self, point: Point) -> Value {
         let row = point.row as usize;
-        let (own, shared) = (self.table.uncertainty[row], self.table.shared.get(row).copied().unwrap_or(0.0));
+        let own = self.table.uncertainty[row];
+        let shared = self.table.shared.get(row).copied().unwrap_or(0.0);
         Value { time: point.time, value: point.value, extremes: [point.value; 2], own, shared }
     }
 

@@ -81,9 +81,11 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             let for_good = lost::counting(&self.carryover.losses, self.asked, id);
             let period = tallies.followed();
             let held = |time| record.held_at(time).filter(|_| self.evidence.clock.is_none());
-            let (mut first, mut last) = (held(period.from), held(period.until));
+            let mut first = held(period.from);
+            let mut last = held(period.until);
             tallies.holds = record.holds;
-            let (mut rest, mut quiet) = (record.within(period), Quiet::default());
+            let mut rest = record.within(period);
+            let mut quiet = Quiet::default();
             while let Some(moment) = first
                 .take()
                 .or_else(|| {
@@ -91,7 +93,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
                 })
                 .or_else(|| last.take())
             {
-                let (value, several) = (record.mean(moment), record.several(moment));
+                let value = record.mean(moment);
+                let several = record.several(moment);
                 let may_be_seen = !lost::is_between(&for_good, tallies.all.until, value.time);
                 tallies.push(value.sample(), &several, !value.own.is_nan(), may_be_seen);
                 if for_good.is_empty() {
@@ -145,7 +148,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         // Each instrument alone is judged over the same period.
         let asked = Requirement { period: Extent::Whole, ..self.asked.clone() };
         let mut judge = Judge { asked: &asked, period: judged.period, courses: &mut *self.courses, ..*self };
-        let (mut faults, mut faulty, mut members) = (Vec::new(), BTreeSet::new(), Vec::new());
+        let mut faults = Vec::new();
+        let mut faulty = BTreeSet::new();
+        let mut members = Vec::new();
         for id in ids {
             let record = records.iter().copied().find(|record| record.id == *id);
             let alone = judge.alone(id, record);
@@ -188,7 +193,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     ) -> Judged<'r, 't, 'a> {
         let records: Vec<&Record<'_, '_>> = inputs.iter().flat_map(|(_, records)| records).copied().collect();
         let mut tallies = self.begin(name, &records);
-        let (mut groups, mut causes, mut silent) = (Vec::new(), Vec::new(), Vec::new());
+        let mut groups = Vec::new();
+        let mut causes = Vec::new();
+        let mut silent = Vec::new();
         for ((ids, records), quantity) in inputs.iter().zip(&formula.names) {
             let spare = self.combination.max_faulty.min(ids.len().saturating_sub(1) / 2);
             groups.push(Group { records: records.clone(), needed: (ids.len() - spare).max(1) });
@@ -282,7 +289,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     /// Judges each instrument. The parts of an edited instrument are judged in time order, because each part
     /// continues from the previous one.
     pub(super) fn each<T>(&mut self, ids: &[&str], mut judge: impl FnMut(&mut Self, &str) -> T) -> Vec<T> {
-        let (mut order, stints) = (Vec::from_iter(0..ids.len()), self.carryover.stints.get(&self.asked.id));
+        let mut order = Vec::from_iter(0..ids.len());
+        let stints = self.carryover.stints.get(&self.asked.id);
         order.sort_by_key(|at| Some(stints?.get(ids[*at])?.start));
         BTreeMap::from_iter(order.into_iter().map(|at| (at, judge(self, ids[at])))).into_values().collect()
     }

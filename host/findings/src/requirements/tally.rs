@@ -118,8 +118,8 @@ impl Tallies<'_> {
             Moment { sample, several, states_accuracy, follows_held: self.holds, max_gap: self.max_gap };
         let lead_last = self.lead.as_ref().and_then(|lead| lead.last).filter(|_| self.is_joined);
         let is_far = lead_last.is_some_and(|last| last.time.abs_diff(sample.time) > self.max_gap);
-        let (limits, max_gap) =
-            (self.limits, if may_be_seen && !is_far { self.max_gap } else { TimeSpan::ZERO });
+        let limits = self.limits;
+        let max_gap = if may_be_seen && !is_far { self.max_gap } else { TimeSpan::ZERO };
         let add = |tally: &mut Tally, before: Option<Sample>| {
             let previous = tally.last.filter(|last| last.time == tally.until).or(before);
             let is_seen = tally.reach(sample.time, max_gap);
@@ -328,7 +328,8 @@ impl Tally {
     fn push(&mut self, limits: &Limits, previous: Option<Sample>, moment: &Moment<'_>) {
         let Moment { sample, states_accuracy, follows_held, .. } = *moment;
         let readings = moment.readings();
-        let (least, greatest) = (readings[0], readings[readings.len() - 1]);
+        let least = readings[0];
+        let greatest = readings[readings.len() - 1];
         let end_of_line =
             |from: Sample, to: Sample| if follows_held { Sample { time: to.time, ..from } } else { to };
         self.accuracy_is_known &= states_accuracy;
@@ -359,7 +360,8 @@ impl Tally {
         if self.greatest.is_none_or(|known| greatest.value > known.value) {
             self.greatest = Some(greatest);
         }
-        let (mut activity, mut state) = (limits.activity(least.value), self.state_at(limits, least.value));
+        let mut activity = limits.activity(least.value);
+        let mut state = self.state_at(limits, least.value);
         self.spread = (readings.len() > 1).then_some([least.value, greatest.value]);
         if self.spread.is_some() {
             activity = activity.midpoint(limits.activity(greatest.value));

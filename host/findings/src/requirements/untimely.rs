@@ -38,7 +38,8 @@ impl Judging<'_, '_> {
     ) -> usize {
         let Some(settled) = self.period.known_until else { return 0 };
         let id = self.record.id;
-        let (called, is_doubtful) = (called.get(id).copied(), self.doubt());
+        let called = called.get(id).copied();
+        let is_doubtful = self.doubt();
         let is_known = |point: &Point| Some(self.record.table.observed(point.row).time) <= called;
         // A file may be read again. If none of the judged readings is left to compare with, only readings
         // later than all judged ones are certainly new.
@@ -99,7 +100,8 @@ impl Judging<'_, '_> {
     /// `since`, but arrived after readings with later dates. This happens when a device restarts and counts
     /// from 1970 again.
     pub(super) fn backdated(&self, since: Timestamp) -> Option<Timestamp> {
-        let (points, is_doubtful) = (self.record.points(), self.doubt());
+        let points = self.record.points();
+        let is_doubtful = self.doubt();
         let (before, after) = points.split_at_time(since.min(self.period.from));
         let first_call =
             |points: Points<'_>| points.iter().map(|point| self.record.table.observed(point.row).time).min();

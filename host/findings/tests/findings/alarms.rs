@@ -97,10 +97,8 @@ impl Fridge {
 
     /// Replaces the requirement shortly before a minute, and goes on with one reading a minute.
     fn edited(mut self, minute: u64, asked: Requirement, values: &[f64]) -> Self {
-        let (after, at) = (
-            Plan { requirements: vec![asked], ..self.plan.clone() },
-            START + minute * MINUTE - TimeSpan::NANOSECOND,
-        );
+        let after = Plan { requirements: vec![asked], ..self.plan.clone() };
+        let at = START + minute * MINUTE - TimeSpan::NANOSECOND;
         let clock = Clock { since: self.since, now: at + self.plan.settling(), has_ended: false };
         self.memory = conclude_running(&self.plan, &self.kept, &[], clock, &self.memory)
             .1

@@ -271,7 +271,8 @@ fn each_instrument_has_its_last_reading_and_the_last_one_that_counts() {
     let observed = [of_series("a", temperatures(&[5.0, 5.5, 85.0], 0.1)), of_readings("b", vec![kelvin])];
     let finding = conclude(&plan, &observed, &[]);
     let [a, b] = finding.instruments.as_slice() else { panic!("two instruments") };
-    let (last, usable) = (a.latest[0].last, a.latest[0].usable.unwrap());
+    let last = a.latest[0].last;
+    let usable = a.latest[0].usable.unwrap();
     assert_eq!((last.time, last.value), (START + 120 * SECOND, 85.0));
     assert_eq!((usable.time, usable.value), (START + 60 * SECOND, 5.5));
     assert_eq!((b.latest[0].unit.as_str(), b.latest[0].usable), ("Cel", Some(b.latest[0].last)));

@@ -38,7 +38,9 @@ fn reading(second: i64, value: f64) -> Series {
 /// Returns the final finding. All readings are within the limits, except in the rounds for which `of_b`
 /// supplies a reading.
 fn run(plan: &Plan, of_b: impl Fn(i64) -> Option<Series>) -> Draft {
-    let (mut memory, mut kept, mut last) = (Carryover::default(), Vec::new(), None);
+    let mut memory = Carryover::default();
+    let mut kept = Vec::new();
+    let mut last = None;
     for round in 0..=ROUNDS {
         let now = shifted_by(START, round);
         for (id, series) in [("a", reading(round, 5.0)), ("b", of_b(round).unwrap_or(reading(round, 5.1)))] {

@@ -248,7 +248,8 @@ const KNOWN: [(&str, &str); 1] = [(
 /// Returns the difference between two numbers, relative to the expected one. Returns `None` if either answer
 /// is not a number.
 fn difference(expected: &Value, own: &Value) -> Option<f64> {
-    let (expected, own) = (expected.as_f64()?, own.as_f64()?);
+    let expected = expected.as_f64()?;
+    let own = own.as_f64()?;
     Some(if expected == own { 0.0 } else { (own - expected).abs() / expected.abs().max(1e-9) })
 }
 
@@ -286,7 +287,8 @@ fn row(case: &Value, figures: &[Row]) -> String {
         Some(off) => format!("{off:.0e}"),
         None => String::new(),
     };
-    let (id, source) = (text(&case["id"]), text(&case["source"]));
+    let id = text(&case["id"]);
+    let source = text(&case["source"]);
     format!("| `{id}` | {source} | {what} | {} | {} | {difference} |\n", shown(expected), shown(own))
 }
 

@@ -222,7 +222,8 @@ fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
             assert_eq!(subject.greatest.unwrap().value, 20.0);
         }
     }
-    let (after_two_days, at_the_end) = (sizes[96], sizes[sizes.len() - 1]);
+    let after_two_days = sizes[96];
+    let at_the_end = sizes[sizes.len() - 1];
     assert!(at_the_end < after_two_days * 11 / 10, "{after_two_days} bytes became {at_the_end}");
 }
 
@@ -238,7 +239,8 @@ fn what_comes_late_is_not_passed_over() {
     let mut plan = plan(&["a"]);
     plan.requirements = vec![Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) }];
     plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE);
-    let (mut memory, mut verdict) = (Carryover::default(), None);
+    let mut memory = Carryover::default();
+    let mut verdict = None;
     for round in 0..60_u64 {
         let now = START + round * MINUTE;
         let kept: Vec<f64> = (0..=round).map(|minute| minute as f64).collect();
@@ -317,7 +319,8 @@ proptest! {
         let until = course[course.len() - 1].0;
         let hours = (until / 60.0).ceil() as u64;
         // Remove an interval somewhere in the record that is longer than the maximum gap of 15 minutes.
-        let (start, end) = (from * until, from * until + 16.0);
+        let start = from * until;
+        let end = from * until + 16.0;
         let left: Vec<(f64, f64)> =
             course.iter().copied().filter(|(minute, _)| !(start..end).contains(minute)).collect();
         let (minutes, values): (Vec<f64>, Vec<f64>) = left.into_iter().unzip();

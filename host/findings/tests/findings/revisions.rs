@@ -11,7 +11,8 @@ use inquisitor_manifest::spec::{Allowance, Axiom, Requirement, Subject};
 use crate::common::{MINUTE, START, fridge, logger, plan, record};
 
 fn watching(ids: &[&str], asked: &Requirement) -> Plan {
-    let (from, until) = (Some(START), Some(START + 99 * MINUTE));
+    let from = Some(START);
+    let until = Some(START + 99 * MINUTE);
     Plan {
         requirements: vec![Requirement {
             id: "r".into(),
@@ -46,7 +47,8 @@ fn assert_answers(
 fn added_and_removed_instruments_answer_for_their_own_time_and_the_others_keep_their_totals() {
     let allow = vec![Allowance { up_to: Some(15.0), in_total: Some(30 * MINUTE), ..Allowance::default() }];
     let asked = Requirement { allow, ..fridge() };
-    let (twice, late) = (record(100, &[(5, 20, 11.0), (70, 20, 11.0)]), record(100, &[(0, 50, f64::NAN)]));
+    let twice = record(100, &[(5, 20, 11.0), (70, 20, 11.0)]);
+    let late = record(100, &[(0, 50, f64::NAN)]);
     assert_answers(
         watching(&["a", "old"], &asked),
         &watching(&["a", "new"], &asked),
@@ -98,8 +100,8 @@ fn no_edit_renews_an_allowance() {
         (&in_total, &[(5, 20, 11.0), (70, 11, 11.0)], DoesNotConform),
         (&in_total, &[(5, 20, 11.0), (70, 8, 11.0)], Conforms),
     ] {
-        let (asked, values) =
-            (Requirement { allow: vec![allowance.to_owned()], ..fridge() }, record(100, warm));
+        let asked = Requirement { allow: vec![allowance.to_owned()], ..fridge() };
+        let values = record(100, warm);
         let before = watching(&["a"], &asked);
         for (min, max) in [(1.0, 8.0), (2.0, 7.0), (2.0, 9.0)] {
             let after = watching(&["a"], &Requirement { min: Some(min), max: Some(max), ..asked.clone() });
@@ -110,7 +112,8 @@ fn no_edit_renews_an_allowance() {
                 &[("r", "a", decision), ("r (before edit 1)", "a", Conforms)],
             );
         }
-        let (mut slower, later) = (before.clone(), [&[f64::NAN; 50], &values[50..]].concat());
+        let mut slower = before.clone();
+        let later = [&[f64::NAN; 50], &values[50..]].concat();
         slower.instruments.get_mut("a").unwrap().probe_interval = Some(2 * MINUTE);
         assert_answers(
             before,

@@ -16,7 +16,9 @@ fn watch(asked: Requirement, values: &[f64]) -> Vec<Draft> {
     plan.requirements = vec![asked];
     plan.execution.history = HISTORY as u32;
     plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE));
-    let (mut memory, mut kept, mut findings) = (Carryover::default(), Vec::new(), Vec::new());
+    let mut memory = Carryover::default();
+    let mut kept = Vec::new();
+    let mut findings = Vec::new();
     for (minute, value) in (0..).zip(values) {
         let now = START + minute * MINUTE;
         if !value.is_nan() {

@@ -113,7 +113,8 @@ impl WorkerService {
     }
 
     async fn poll(&self, peer: &PeerIdentity, poll: Poll) -> HandlerResult {
-        let (format, newest) = (self.member.store().format(), poll.newest_format);
+        let format = self.member.store().format();
+        let newest = poll.newest_format;
         if newest < format {
             let why = format!(
                 "the cluster has data format {format}, and this worker reads up to {newest}; upgrade it"

@@ -51,7 +51,9 @@ type Claim = (Body, DropGuard);
 
 impl RemoteWorker {
     pub(super) fn new(member: Arc<dyn Member>) -> Self {
-        let (leases, orders, stored) = (BTreeMap::new(), Vec::new(), LruCache::sparse(MAX_STORED));
+        let leases = BTreeMap::new();
+        let orders = Vec::new();
+        let stored = LruCache::sparse(MAX_STORED);
         let state = State { reads: None, last_ticket: 0, leases, orders, stored };
         Self { member, state: Mutex::new(state), ordered: Notify::new() }
     }

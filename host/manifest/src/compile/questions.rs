@@ -252,7 +252,8 @@ impl<'a> Compiler<'a> {
 
     /// Report a history that drops readings while an axiom can still exclude them.
     fn settling(&mut self) {
-        let (history, needed) = (self.manifest.execution.history, self.manifest.history_needed());
+        let history = self.manifest.execution.history;
+        let needed = self.manifest.history_needed();
         if u64::from(history) >= needed {
             return;
         }

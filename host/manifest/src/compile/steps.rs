@@ -316,7 +316,8 @@ impl<'a> Compiler<'a> {
                 )
             }
             &Cycle::AgainstProtocol(unit, before) => {
-                let (name, other) = (sources[unit].name(), sources[before].name());
+                let name = sources[unit].name();
+                let other = sources[before].name();
                 let message = format!("steps wait for each other: {name} → {other} → {name}");
                 let help = if sources[before].work.rank() > sources[unit].work.rank() {
                     format!(
@@ -349,7 +350,8 @@ impl<'a> Compiler<'a> {
 
     /// Complain if the steps would be too many or too large once they are expanded.
     fn check_size(&mut self, sources: &[Source<'a>]) {
-        let (mut steps, mut memory) = (0_usize, 0_usize);
+        let mut steps = 0_usize;
+        let mut memory = 0_usize;
         for source in sources {
             let parts = self.parts(source);
             let parameters = source.step.and_then(|(_, step)| serde_json::to_vec(&step.parameters).ok());

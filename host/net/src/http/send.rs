@@ -71,12 +71,14 @@ pub fn send(
     let uri = request.uri();
     let default = if uri.scheme() == Some(&Scheme::HTTP) { 80 } else { HTTPS };
     let authority = uri.authority().ok_or(HttpError::InvalidUri)?;
-    let (host, port) = (authority.host().to_owned(), authority.port_u16().unwrap_or(default));
+    let host = authority.host().to_owned();
+    let port = authority.port_u16().unwrap_or(default);
     if !gate.allows_http(&host, port, default) {
         gate.deny(Denial::Http(format!("{host}:{port}")));
         return Err(HttpError::Denied);
     }
-    let (added, trust) = (gate.headers(&host, port), gate.trust(&host, port));
+    let added = gate.headers(&host, port);
+    let trust = gate.trust(&host, port);
     let expects_tls = port == HTTPS || trust.is_some();
     if !added.is_empty() && expects_tls && default != HTTPS {
         gate.deny(Denial::Other(format!("http {host}:{port} without TLS, to which secrets would be added")));
@@ -168,7 +170,8 @@ impl Route {
                 answer => break answer?,
             }
         };
-        let (kept, origin) = (kept.clone(), self.origin.clone());
+        let kept = kept.clone();
+        let origin = self.origin.clone();
         Ok((response.map(|body| self.body(body, move || kept.put(origin, link))), Connection(None)))
     }
 

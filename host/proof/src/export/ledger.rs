@@ -104,7 +104,8 @@ impl<'a> Ledger<'a> {
         attempts: BTreeSet<Attempt>,
     ) -> Result<()> {
         let (mut first_round, later): (BTreeSet<_>, _) = attempts.into_iter().partition(|one| one.round == 0);
-        let (mut from, mut is_submitted) = (0, false);
+        let mut from = 0;
+        let mut is_submitted = false;
         while !is_submitted || !first_round.is_empty() {
             let page = self.conductor.inquiry_entries(id, from, MAX_PAGE).await?;
             let Some((last, _)) = page.last() else { break };
@@ -155,7 +156,8 @@ impl<'a> Ledger<'a> {
             && let Said::RoundsRecorded { first, count, .. } = found.said
         {
             before = found.entry.index;
-            let (rounds, missing) = (self.conductor.gathered_entries(id, first, count).await?, wanted.len());
+            let rounds = self.conductor.gathered_entries(id, first, count).await?;
+            let missing = wanted.len();
             if rounds.len() as u64 != count {
                 break;
             }

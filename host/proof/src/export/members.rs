@@ -33,7 +33,8 @@ impl Members {
 
     /// Adds a member, unless there is one at this path.
     pub(super) async fn add(&mut self, path: impl Into<String>, bytes: impl Into<Bytes>) -> Result<()> {
-        let (path, bytes) = (path.into(), bytes.into());
+        let path = path.into();
+        let bytes = bytes.into();
         if !self.paths.insert(path.clone()) {
             return Ok(());
         }

@@ -20,7 +20,8 @@ pub(super) async fn check(
     judged: Archive,
     replayed: Archive,
 ) -> Result<()> {
-    let (mut promised, mut before) = (BTreeMap::new(), None);
+    let mut promised = BTreeMap::new();
+    let mut before = None;
     for ((inquiry, batch), entry) in &entries.committed {
         if before.replace((inquiry, *batch)).is_some_and(|(same, last)| same == inquiry && last + 1 != *batch)
         {
@@ -39,7 +40,9 @@ pub(super) async fn check(
         (Vec::from_iter(batches), replayed.without(&judged).readings())
     })
     .await?;
-    let (mut committed, mut unfounded, mut delay) = (0, 0, TimeSpan::ZERO);
+    let mut committed = 0;
+    let mut unfounded = 0;
+    let mut delay = TimeSpan::ZERO;
     for (commitment, unreplayed) in batches {
         match promised.get_mut(commitment.digest.as_str()) {
             Some((time, _, is_kept)) => {
@@ -49,7 +52,8 @@ pub(super) async fn check(
             None => unfounded += unreplayed,
         }
     }
-    let (found, readings) = (&mut audit.found, counted(all, "reading"));
+    let found = &mut audit.found;
+    let readings = counted(all, "reading");
     if committed > 0 {
         found.proved.push(format!(
             "A replay gave {} of the period's {readings}. The ledger committed to {committed} others, at most {} after their time.",

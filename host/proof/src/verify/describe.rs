@@ -24,7 +24,8 @@ pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
     found.plugins.extend(plugins);
     let settings = plan.steps.iter().filter_map(|step| {
         let Action::Observe { instrument: id, parameters, counts } = &step.action else { return None };
-        let (planned, source) = (plan.instruments.get(id)?, plan.source_of_id(id));
+        let planned = plan.instruments.get(id)?;
+        let source = plan.source_of_id(id);
         let own = parameters_in_words(planned.parameters.iter().chain(parameters))
             .map(|own| format!(" with {own}"));
         let source = source
@@ -48,7 +49,8 @@ pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
 pub(super) fn edits(replaced: &[Replaced], newest: &Plan) -> Vec<String> {
     let lines = replaced.iter().zip(1..).filter_map(|(Replaced { plan, until }, number)| {
         let next = replaced.get(number).map_or(newest, |next| &next.plan);
-        let (changes, when) = (inquisitor_manifest::changes(plan, next), time(whole_second(*until)));
+        let changes = inquisitor_manifest::changes(plan, next);
+        let when = time(whole_second(*until));
         (!changes.is_empty()).then(|| format!("edit {number}, at {when}: {}", changes.join("; ")))
     });
     lines.collect()
@@ -59,7 +61,8 @@ pub(super) fn values(
     Redrawn { finding, plan, edits, observed, .. }: &Redrawn,
     steps: &[StepOutcome],
 ) -> [Vec<String>; 3] {
-    let (never, times) = (AtomicBool::new(false), Times::of(steps, None));
+    let never = AtomicBool::new(false);
+    let times = Times::of(steps, None);
     let belief = finding.belief.iter().map(|belief| {
         format!("Was the state `{}` throughout, as manifest.yaml defines it?", belief.asserted)
     });

@@ -37,7 +37,9 @@ pub(super) struct Head {
 impl Recorded {
     /// Reads the finding, and checks it and its reports against the ledger.
     pub(super) fn read(audit: &mut Audit, entries: &Entries) -> Result<Self> {
-        let (concluded, entry, mut basis) = (&entries.concluded.said, &entries.concluded.member, None);
+        let concluded = &entries.concluded.said;
+        let entry = &entries.concluded.member;
+        let mut basis = None;
         let bytes = audit.pinned(FINDING, &concluded.finding, entry)?;
         for artifact in &concluded.artifacts {
             let bytes = audit.pinned(&layout::artifact(&artifact.name), &artifact.digest, entry)?;

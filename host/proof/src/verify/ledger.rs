@@ -49,7 +49,8 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
     let lacks = |what: &str| Difference::new("ledger/", format!("it has no entry of {what}"));
     let Stated { said: (entry, said), member } =
         entries.swap_remove(entries.iter().position(is_finding).ok_or_else(|| lacks("a finding"))?);
-    let (closer, mut committed) = (entry.inquiry.clone(), BTreeMap::new());
+    let closer = entry.inquiry.clone();
+    let mut committed = BTreeMap::new();
     let (inquiry, concluded, period) = match said {
         Said::PeriodClosed(closed) => (
             closed.judged_by,
@@ -59,8 +60,9 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
         Said::InquiryConcluded(concluded) => (entry.inquiry, concluded, None),
         _ => return Err(lacks("a finding")),
     };
-    let (concluded, mut submissions, mut attempts) =
-        (Stated { said: concluded, member }, BTreeMap::new(), BTreeMap::new());
+    let concluded = Stated { said: concluded, member };
+    let mut submissions = BTreeMap::new();
+    let mut attempts = BTreeMap::new();
     for Stated { said: (entry, said), member } in entries {
         match said {
             Said::InquirySubmitted(said) if !submissions.contains_key(&entry.inquiry) => {
@@ -84,8 +86,8 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
         }
     }
     let own = submissions.remove(&inquiry);
-    let (mut earlier, mut next) =
-        (Vec::new(), own.as_ref().and_then(|(_, own)| own.said.predecessor.clone()));
+    let mut earlier = Vec::new();
+    let mut next = own.as_ref().and_then(|(_, own)| own.said.predecessor.clone());
     while let Some((id, (at, before))) = next.and_then(|id| submissions.remove_entry(id.as_str())) {
         next = before.said.predecessor.clone();
         earlier.push((at, InquiryId::new(id), before));
@@ -113,7 +115,8 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
 
 /// Verifies the entry at an index. Returns it together with the per-round entries that it summarizes.
 fn proved(audit: &mut Audit, signed: &SignedCheckpoint, index: u64) -> Result<Vec<Stated<(Entry, Said)>>> {
-    let (path, proof_path) = (layout::entry(index), layout::proof(index));
+    let path = layout::entry(index);
+    let proof_path = layout::proof(index);
     let bytes = audit.member(&path)?;
     let proof: TlogProof = without_witnesses(&audit.text(&proof_path)?)
         .parse()
@@ -136,7 +139,8 @@ fn proved(audit: &mut Audit, signed: &SignedCheckpoint, index: u64) -> Result<Ve
     if let Said::RoundsRecorded { first, root, committed, .. } = &said
         && (committed.is_none() || audit.has(&layout::rounds(index)))
     {
-        let (member, mut tree) = (layout::rounds(index), Frontier::new());
+        let member = layout::rounds(index);
+        let mut tree = Frontier::new();
         for line in audit.text(&member)?.split_terminator('\n') {
             let number = first.saturating_add(tree.size());
             let round = Entry::parse(line.as_bytes(), number).map_err(|error| unreadable(&member, error))?;

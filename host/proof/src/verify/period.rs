@@ -82,7 +82,9 @@ fn replaced(
     entries: &Entries,
     basis: Option<&PeriodBasis>,
 ) -> Result<Option<Vec<Replaced>>> {
-    let (mut plans, mut edits, mut until) = (Vec::new(), Vec::new(), entries.began);
+    let mut plans = Vec::new();
+    let mut edits = Vec::new();
+    let mut until = entries.began;
     for (began, id, submitted) in &entries.earlier {
         let path = layout::earlier_plan(id);
         let plan = audit

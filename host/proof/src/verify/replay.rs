@@ -105,7 +105,9 @@ pub(super) async fn replay(
             Err(why) => return Ok(Shown::OtherRows(why)),
         },
     };
-    let (plan, started, reads_files) = (&question.plan, record.started, rows.is_some());
+    let plan = &question.plan;
+    let started = record.started;
+    let reads_files = rows.is_some();
     let replay = Replay {
         inquiry,
         plan,

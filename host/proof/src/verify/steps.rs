@@ -52,7 +52,10 @@ pub(super) async fn check(
     if let Some(missing) = entries.attempts.keys().find(|one| one.round == 0 && !attempts.contains(one)) {
         audit.differs(&missing.path(), "it is missing");
     }
-    let (mut steps, mut tally, mut open, mut position) = (Steps::default(), Tally::default(), None, 0);
+    let mut steps = Steps::default();
+    let mut tally = Tally::default();
+    let mut open = None;
+    let mut position = 0;
     let mut files = Files::default();
     for &attempt in &attempts {
         let path = attempt.path();
@@ -159,7 +162,8 @@ impl Tally {
     }
 
     fn tell(self, audit: &mut Audit) {
-        let (found, attempts) = (&mut audit.found, |count| counted(count, "attempt"));
+        let found = &mut audit.found;
+        let attempts = |count| counted(count, "attempt");
         if self.agreed > 0 {
             found.proved.push(format!(
                 "The plugins give the recorded results: {} replayed in the sandbox.",

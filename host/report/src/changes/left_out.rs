@@ -36,7 +36,8 @@ pub(super) fn excluded(finding: &Finding) -> Vec<(String, String)> {
             .exclusions
             .iter()
             .filter(|one| (&one.instrument, &one.rule) == (&count.instrument, &count.rule));
-        let (unit, mut found) = (listed.clone().next().map_or("1", |first| &first.unit), Extremes::default());
+        let unit = listed.clone().next().map_or("1", |first| &first.unit);
+        let mut found = Extremes::default();
         listed.filter(|one| one.unit == unit).filter_map(|one| one.value).for_each(|value| found.add(value));
         let values = if found.count == count.readings {
             format!(" of {}", found.in_words(unit))

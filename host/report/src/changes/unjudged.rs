@@ -24,16 +24,17 @@ pub(super) fn readings(
     numbers: &Numbers<'_>,
     times: &Times,
 ) -> Vec<(String, String)> {
-    let (limited, mut lines) =
-        (BTreeSet::from_iter(plan.requirements.iter().map(|asked| asked.quantity.as_str())), Vec::new());
+    let limited = BTreeSet::from_iter(plan.requirements.iter().map(|asked| asked.quantity.as_str()));
+    let mut lines = Vec::new();
     if limited.is_empty() {
         return lines;
     }
     let judged: BTreeSet<&str> =
         runs(numbers.observed()).filter(|run| limited.contains(run.of[1])).map(|run| run.of[0]).collect();
     for (quantity, unit) in numbers.quantities() {
-        let (is_limited, mut periods, mut parts) =
-            (limited.contains(quantity), BTreeMap::new(), BTreeMap::new());
+        let is_limited = limited.contains(quantity);
+        let mut periods = BTreeMap::new();
+        let mut parts = BTreeMap::new();
         for one in numbers.of(quantity).filter(|one| is_limited || !judged.contains(one.instrument)) {
             let own = periods.entry(one.instrument).or_insert_with(|| {
                 judged_times(plan, stints, one.instrument, is_limited.then_some(quantity))
@@ -118,7 +119,8 @@ fn judged_times<'p>(plan: &'p Plan, stints: &Stints, id: &str, limited: Option<&
     };
     let mut periods = Periods::new();
     for asked in plan.requirements.iter().filter(holds) {
-        let (from, until) = (asked.from.unwrap_or(Timestamp::MIN), asked.until.unwrap_or(Timestamp::MAX));
+        let from = asked.from.unwrap_or(Timestamp::MIN);
+        let until = asked.until.unwrap_or(Timestamp::MAX);
         let (requirement, period) = match stints.get(&asked.id) {
             None => (asked.id.as_str(), Some(from..=until)),
             Some(held) => (

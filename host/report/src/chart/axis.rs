@@ -118,7 +118,8 @@ impl TimeAxis {
     /// Returns ticks at round times of the local clock. The larger part of the date is shown only where it
     /// changes.
     pub(super) fn ticks(&self, times: &Times) -> Vec<Tick> {
-        let (start, length) = (times.zoned(self.first), seconds(self.first, self.last));
+        let start = times.zoned(self.first);
+        let length = seconds(self.first, self.last);
         if length == 0.0 {
             return vec![Tick { at: self.at(self.first), label: times.at(self.first), below: String::new() }];
         }

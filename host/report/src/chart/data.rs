@@ -125,7 +125,8 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
     /// Plots the readings by index if each instrument gave all of its readings at one moment. This happens
     /// because rows without times get the time of their step.
     pub(super) fn numbered_if_simultaneous(self) -> Self {
-        let (mut moments, mut readings) = (HashMap::new(), 0);
+        let mut moments = HashMap::new();
+        let mut readings = 0;
         let is_simultaneous = self.readings().all(|one| {
             readings += 1;
             *moments.entry(one.instrument).or_insert(one.time) == one.time
@@ -184,8 +185,10 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
     /// Reads the records in one pass. A derived quantity has no readings, so its curve comes from the
     /// finding.
     pub(super) fn records(&self) -> Records<'a> {
-        let (mut series, mut incomparable) = (Vec::<Series<'a>>::new(), 0);
-        let (has_times, mut current) = (self.has_times(), 0);
+        let mut series = Vec::<Series<'a>>::new();
+        let mut incomparable = 0;
+        let has_times = self.has_times();
+        let mut current = 0;
         let mut add = |name: &'a str, time: Timestamp, value: f64, is_excluded: bool| {
             if !value.is_finite() {
                 incomparable += 1;

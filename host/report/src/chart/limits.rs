@@ -58,8 +58,8 @@ impl<'a> Limits<'a> {
             label: format!("{word} {}", self.scale.limit(value)),
             pen,
         };
-        let (limit, bound) =
-            (Pen::new(Ink::Bad, 1.1).dashed(6.0, 4.0), Pen::new(Ink::Open, 1.1).dashed(1.0, 3.5));
+        let limit = Pen::new(Ink::Bad, 1.1).dashed(6.0, 4.0);
+        let bound = Pen::new(Ink::Open, 1.1).dashed(1.0, 3.5);
         let mut levels: Vec<Level> = self.asked.max.map(|max| level("max", max, limit)).into_iter().collect();
         levels.extend(self.asked.min.map(|min| level("min", min, limit)));
         let [least, greatest] = self.extremes().map(|extreme| extreme.map(|one| one.value));
@@ -81,7 +81,8 @@ impl<'a> Limits<'a> {
 
     /// Shades the intervals of excursions, and hatches the gaps in the record.
     pub(super) fn draw_stretches(&self, frame: &mut Frame, x: &TimeAxis) {
-        let (top, bottom) = (frame.top, frame.bottom);
+        let top = frame.top;
+        let bottom = frame.bottom;
         for decision in [Decision::Conforms, Decision::Undecided, Decision::DoesNotConform] {
             let subjects = self.subjects.iter().filter(|subject| subject.decision == decision);
             let excursions =
@@ -159,10 +160,11 @@ impl<'a> Limits<'a> {
             if !((x.first..=x.last).contains(&extreme.time) && (frame.top..=frame.bottom).contains(&at.1)) {
                 continue;
             }
-            let (style, label) =
-                (LABEL.with_ink(Ink::Text).bold(), format!("{of}{}", self.scale.value(extreme.value)));
+            let style = LABEL.with_ink(Ink::Text).bold();
+            let label = format!("{of}{}", self.scale.value(extreme.value));
             let half = style.width(&label) / 2.0 + 2.0;
-            let (middle, baseline) = (at.0.min(frame.right - half).max(frame.left + half), at.1 + offset);
+            let middle = at.0.min(frame.right - half).max(frame.left + half);
+            let baseline = at.1 + offset;
             frame.drawing.area(
                 (middle - half, baseline - 10.0),
                 (middle + half, baseline + 2.5),
@@ -205,7 +207,8 @@ fn merged(x: &TimeAxis, stretches: impl Iterator<Item = (Timestamp, Timestamp)>)
     all.sort_unstable();
     let mut merged: Vec<(f64, f64)> = Vec::new();
     for (from, until) in all {
-        let (left, right) = (x.at(from.max(x.first)), x.at(until.min(x.last)));
+        let left = x.at(from.max(x.first));
+        let right = x.at(until.min(x.last));
         let wider = (MIN_WIDTH - (right - left)).max(0.0) / 2.0;
         match merged.last_mut() {
             Some(last) if left - wider <= last.1 => last.1 = last.1.max(right + wider),
@@ -225,7 +228,8 @@ fn beyond(line: &[Point], level: f64, direction: f64) -> Vec<Vec<Point>> {
         }
         None => (outside.0, level),
     };
-    let (mut polygons, mut start) = (Vec::new(), 0_usize);
+    let mut polygons = Vec::new();
+    let mut start = 0_usize;
     for run in line.chunk_by(|a, b| is_beyond(a) == is_beyond(b)) {
         if is_beyond(&run[0]) {
             let first = crossing(run[0], line[..start].last());

@@ -35,7 +35,9 @@ pub(super) fn draw(
     mark: Mark,
     times: &Times,
 ) -> Drawing {
-    let (records, limits, has_times) = (selection.records(), Limits::all(selection), selection.has_times());
+    let records = selection.records();
+    let limits = Limits::all(selection);
+    let has_times = selection.has_times();
     let mark = if has_times { mark } else { Mark::Dots };
     let estimate = selection
         .common_estimate()

@@ -93,7 +93,8 @@ impl Plot {
         let mut selection =
             Selection::of_quantity(Some(quantity), None, finding, numbers).numbered_if_simultaneous();
         selection.period = period;
-        let (mut records, has_times) = (selection.records(), selection.has_times());
+        let mut records = selection.records();
+        let has_times = selection.has_times();
         let points = ALL_POINTS / records.series.len().max(ALL_POINTS / MAX_POINTS);
         for series in &mut records.series {
             series.usable.shorten(points);

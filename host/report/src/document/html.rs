@@ -57,7 +57,9 @@ fn write(block: &Block, page: &mut String) -> fmt::Result {
             format!("<dt>{}</dt><dd>{}</dd>", inline(name), inline(value))
         }),
         Block::Figures(figures) => list(page, "dl", "figures", figures, |one| {
-            let (name, value, note) = (inline(&one.name), inline(&one.value.text), inline(&one.note));
+            let name = inline(&one.name);
+            let value = inline(&one.value.text);
+            let note = inline(&one.note);
             format!("<div><dt>{name}</dt><dd{}>{value}</dd><dd>{note}</dd></div>", class("", one.value.tone))
         }),
         Block::List(items) => list(page, "ul", "", items, |item| format!("<li>{}</li>", inline(item))),

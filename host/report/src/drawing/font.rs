@@ -61,13 +61,14 @@ impl Weight {
         let (levels, stretches) = ParagraphBidiInfo::new(text, Some(Level::ltr())).visual_runs(0..text.len());
         let mut runs = Vec::new();
         for stretch in stretches {
-            let (is_right_to_left, first) = (levels[stretch.start].is_rtl(), runs.len());
+            let is_right_to_left = levels[stretch.start].is_rtl();
+            let first = runs.len();
             let with_font =
                 |letter: char| (letter, (!self.has(letter)).then(|| installed::with(letter)).flatten());
             let letters: Vec<(char, Option<&'static Font>)> = text[stretch].chars().map(with_font).collect();
             for part in letters.chunk_by(|a, b| a.1.map(std::ptr::from_ref) == b.1.map(std::ptr::from_ref)) {
-                let (letters, font) =
-                    (part.iter().map(|(letter, _)| *letter), part[0].1.unwrap_or(self.font()));
+                let letters = part.iter().map(|(letter, _)| *letter);
+                let font = part[0].1.unwrap_or(self.font());
                 let glyphs = match (part[0].1, is_right_to_left) {
                     (Some(_), _) => font.shaped(&letters.collect::<String>(), is_right_to_left),
                     (None, true) => letters.rev().map(|letter| font.glyph(letter)).collect(),

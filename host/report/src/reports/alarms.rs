@@ -72,7 +72,8 @@ impl Report<'_, '_> {
     fn pause(&self, pause: &Pause) -> String {
         let subjects =
             if pause.subjects.is_empty() { "all instruments".to_owned() } else { pause.subjects.join(", ") };
-        let (from, until) = (self.second(pause.from), self.second(pause.until));
+        let from = self.second(pause.from);
+        let until = self.second(pause.until);
         sentence(&format!(
             "from {from} until {until}, for {subjects}. Planned {}",
             self.signed(&pause.signature)

@@ -44,7 +44,8 @@ impl Report<'_, '_> {
     /// Where the data came from, and how each file was read.
     pub(super) fn sources(&mut self) {
         let accounts = files::accounts(self.input.steps, self.times);
-        let (mut seen, mut blocks) = (BTreeSet::new(), Vec::new());
+        let mut seen = BTreeSet::new();
+        let mut blocks = Vec::new();
         for source in self.input.plan.sources() {
             let sentence = match source {
                 Substrate::Synthetic { generator, .. } => format!("Rows of the generator {generator}."),

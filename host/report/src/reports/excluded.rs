@@ -17,7 +17,8 @@ impl Report<'_, '_> {
     /// Adds the section on how many readings were excluded, by which rule, and whether they contradict the
     /// answer.
     pub(super) fn excluded(&mut self) {
-        let (finding, axioms) = (self.finding, &self.input.plan.falsification.axioms);
+        let finding = self.finding;
+        let axioms = &self.input.plan.falsification.axioms;
         let excluded: usize = finding.exclusion_counts.iter().map(|one| one.readings).sum();
         let given: usize = finding.instruments.iter().map(|one| one.readings).sum();
         if excluded == 0 && axioms.is_empty() {

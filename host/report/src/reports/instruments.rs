@@ -15,9 +15,11 @@ use crate::wording::difference_unit;
 
 impl Report<'_, '_> {
     pub(super) fn instruments(&mut self) {
-        let (finding, observed) = (self.finding, self.numbers.observed());
+        let finding = self.finding;
+        let observed = self.numbers.observed();
         let spans = spans(observed);
-        let (mut rows, mut details) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut details = Vec::new();
         for (id, planned) in &self.input.plan.instruments {
             let summary = finding.instruments.iter().find(|summary| summary.instrument == *id);
             let records = finding.requirements.iter().flat_map(|asked| &asked.records);

@@ -138,7 +138,8 @@ impl Report<'_, '_> {
             let used = if least == most { least } else { format!("{least} to {most}") };
             format!("{used} of {}", format::elapsed_in_full(permitted))
         };
-        let (mut rows, mut has_ranges) = (Vec::new(), false);
+        let mut rows = Vec::new();
+        let mut has_ranges = false;
         for subject in &asked.subjects {
             let name = if asked.subjects.len() > 1 { subject.subject.as_str() } else { "" };
             for used in subject.allowances.iter().filter(|used| used.total.1 > TimeSpan::ZERO) {

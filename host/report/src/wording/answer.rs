@@ -70,7 +70,8 @@ pub fn short(finding: &RequirementFinding, reader: Reader<'_>) -> String {
 
 /// How far a value lies beyond the nearer limit.
 fn depth(finding: &RequirementFinding, value: f64) -> f64 {
-    let (above, below) = (finding.max.map(|max| value - max), finding.min.map(|min| min - value));
+    let above = finding.max.map(|max| value - max);
+    let below = finding.min.map(|min| min - value);
     above.into_iter().chain(below).fold(f64::NEG_INFINITY, f64::max)
 }
 
@@ -81,7 +82,8 @@ fn outside_pauses(finding: &RequirementFinding, subject: &SubjectFinding) -> Opt
     // reading interval.
     let interval = subject.assessed / subject.readings.unwrap_or(1).saturating_sub(1).max(1);
     let is_paused = |one: &&Excursion| {
-        let (from, until) = ((one.from + interval).min(one.until), (one.until - interval).max(one.from));
+        let from = (one.from + interval).min(one.until);
+        let until = (one.until - interval).max(one.from);
         subject.paused.iter().any(|pause| pause.from <= from && until <= pause.until)
     };
     let (paused, others): (Vec<Excursion>, Vec<Excursion>) = subject.excursions.iter().partition(is_paused);

@@ -16,7 +16,8 @@ fn report(format: ArtifactFormat) -> Vec<u8> {
         |reason: &str| Signature { key: "k7".into(), name: "Ada".into(), reason: reason.into(), at: at(3) };
     let alarm = |id, cause, limit, closing, acknowledgement| {
         let topic = Topic { requirement: "storage".into(), subject: "shelf".into(), cause };
-        let (quantity, unit) = ("temperature".into(), "Cel".into());
+        let quantity = "temperature".into();
+        let unit = "Cel".into();
         let incident =
             Incident { topic, quantity, unit, limit, value: Some(9.4), since: at(1), raised: at(2) };
         Alarm { id, inquiry: "q".into(), opened: at(2), incident, closing, acknowledgement, progress: None }

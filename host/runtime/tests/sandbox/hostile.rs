@@ -29,8 +29,10 @@ async fn an_endless_loop_ends_at_the_wall_limit() {
 
 #[tokio::test] // One thread: the loop must not keep it from everyone else.
 async fn an_endless_loop_leaves_the_thread_to_others() {
-    let (hostile, request) = (hostile().await, request());
-    let (step, cancel) = (parameters(json!({"behaviour": "endless-loop"})), request.cancel.clone());
+    let hostile = hostile().await;
+    let request = request();
+    let step = parameters(json!({"behaviour": "endless-loop"}));
+    let cancel = request.cancel.clone();
     let other = async {
         for _ in 0..10 {
             tokio::time::sleep(Duration::from_millis(1)).await;

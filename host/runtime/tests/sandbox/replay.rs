@@ -70,7 +70,8 @@ async fn a_replay_has_the_limits_of_the_recorded_step() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn rows_on_the_tape_need_no_source() {
-    let (tape, step) = (Tape::recording(1 << 20), parameters(json!({})));
+    let tape = Tape::recording(1 << 20);
+    let step = parameters(json!({}));
     let substrate = Arc::new(Numbers { rows: 1000, blocking: false });
     let live =
         SessionRequest { tape: tape.clone(), tapes_rows: true, substrate: Some(substrate), ..request() };

@@ -78,7 +78,8 @@ async fn a_key_is_shown_once_works_and_stops_working() {
         .await;
     assert_eq!(created.status, 201);
     assert_eq!(created.header("cache-control"), "no-store");
-    let (secret, id) = (created.body["secret"].as_str().unwrap(), created.body["id"].as_str().unwrap());
+    let secret = created.body["secret"].as_str().unwrap();
+    let id = created.body["id"].as_str().unwrap();
     assert!(secret.starts_with("inq_") && secret.len() == 47, "{secret}");
     assert_eq!(created.header("location"), format!("/v1/keys/{id}"));
 

@@ -97,7 +97,8 @@ async fn a_manifest_waits_while_its_large_plugin_is_compiled() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_manifest_waits_for_a_shipped_plugin_that_failed_to_load() {
-    let (directory, manifest) = (Directory::new(), once("a", "hello"));
+    let directory = Directory::new();
+    let manifest = once("a", "hello");
     directory.write("a.yaml", &manifest);
     let setup = Setup { compiler: Some("kill -9 $$".to_owned()), ..with_plugin(&directory, "echo") };
     let host = setup.start_unready(Arc::new(tempfile::tempdir().unwrap())).await;
@@ -107,7 +108,8 @@ async fn a_manifest_waits_for_a_shipped_plugin_that_failed_to_load() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_manifest_waits_for_an_uploaded_plugin_that_this_member_has_not_loaded() {
-    let (directory, manifest) = (Directory::new(), once("a", "hello"));
+    let directory = Directory::new();
+    let manifest = once("a", "hello");
     let host = directory.setup().shipping(&[]).start().await;
     // The registry has the plugin, but these bytes never load.
     let plugin = Box::new(PluginRecord {

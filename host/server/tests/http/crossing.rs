@@ -123,7 +123,8 @@ async fn nothing_of_another_tenant_is_there() {
                     };
                     TestResponse::of(request).await
                 };
-                let (one, other) = (ask(&of_them).await, ask(&of_nobody).await);
+                let one = ask(&of_them).await;
+                let other = ask(&of_nobody).await;
                 let name = |filled: &str| filled.split('/').nth(3).unwrap().to_owned();
                 assert_eq!(
                     plain(&one, &name(&of_them)),

@@ -270,8 +270,8 @@ async fn one_tenant_leaves_streams_to_the_others() {
     let host = Setup::new().configure(|config| config.max_event_streams = 4).start().await;
     let id = submit(&host, &endless("watched")).await;
     host.tenant("other", json!({})).await;
-    let (greedy, other) =
-        (host.key("submitter", Some("default")).await, host.key("submitter", Some("other")).await);
+    let greedy = host.key("submitter", Some("default")).await;
+    let other = host.key("submitter", Some("other")).await;
     let path = format!("/v1/inquiries/{id}/events");
     let open = async |key: &str| host.with_key(key, Method::GET, &path).send().await.unwrap();
     let mut streams = Vec::new();

@@ -110,8 +110,8 @@ async fn a_limited_key_pushes_to_its_manifest_and_learns_of_no_other() {
     }
 
     let running = submit(&host, &manifest("running")).await;
-    let (stopped, removed) =
-        (submit(&host, &manifest("stopped")).await, submit(&host, &manifest("removed")).await);
+    let stopped = submit(&host, &manifest("stopped")).await;
+    let removed = submit(&host, &manifest("removed")).await;
     for id in [&stopped, &removed] {
         TestResponse::of(host.admin(Method::POST, &format!("/v1/inquiries/{id}/cancel"))).await;
         ended(&host, id).await;

@@ -38,7 +38,8 @@ async fn a_host_without_the_plugins_that_came_with_it_is_not_ready_until_it_has_
     std::fs::create_dir(&plugins).unwrap();
     std::fs::copy(plugin("echo"), plugins.join("echo.wasm")).unwrap();
     // The compiler is killed, as if memory had run out.
-    let (enough, program) = (folder.path().join("enough"), std::env::current_exe().unwrap());
+    let enough = folder.path().join("enough");
+    let program = std::env::current_exe().unwrap();
     let compiler = format!(
         "[ -e {} ] || kill -9 $$; exec {} {}",
         enough.display(),

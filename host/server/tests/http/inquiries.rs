@@ -343,7 +343,8 @@ async fn an_inquiry_of_another_tenant_is_not_there() {
     let host = Setup::new().start().await;
     host.tenant("one", json!({})).await;
     host.tenant("two", json!({})).await;
-    let (own, other) = (host.key("submitter", Some("one")).await, host.key("admin", Some("two")).await);
+    let own = host.key("submitter", Some("one")).await;
+    let other = host.key("admin", Some("two")).await;
     let answer = TestResponse::of(submission(
         host.with_key(&own, Method::POST, "/v1/inquiries"),
         &echoing("mine", 1, 0),
@@ -451,7 +452,10 @@ async fn readings_say_what_became_of_them() {
     let mut reader = csv::Reader::from_reader(csv.as_bytes());
     let header = reader.headers().unwrap().clone();
     let column = |name: &str| header.iter().position(|one| one == name).unwrap();
-    let (step, round, index, used) = (column("step"), column("round"), column("index"), column("use"));
+    let step = column("step");
+    let round = column("round");
+    let index = column("index");
+    let used = column("use");
     let rows: Vec<csv::StringRecord> = reader.records().map(|row| row.unwrap()).collect();
     assert_eq!(rows.len() as u64, expected);
     let unlisted = rows.iter().filter(|row| &row[used] == "unlisted").count();
@@ -493,8 +497,8 @@ async fn readings_say_what_became_of_them() {
 #[tokio::test]
 async fn an_inquiry_that_has_ended_is_removed_and_its_proofs_verify() {
     let host = Setup::new().start().await;
-    let (gone, kept) =
-        (submit(&host, &echoing("gone", 1, 0)).await, submit(&host, &echoing("kept", 1, 0)).await);
+    let gone = submit(&host, &echoing("gone", 1, 0)).await;
+    let kept = submit(&host, &echoing("kept", 1, 0)).await;
     let running = submit(&host, &endless("slow")).await;
     for id in [&gone, &kept] {
         ended(&host, id).await;
@@ -535,7 +539,9 @@ async fn a_full_quota_allows_a_retry_and_has_room_at_once_after_a_removal() {
         let request = host.with_key(&key, Method::POST, "/v1/inquiries").header("idempotency-key", once);
         TestResponse::of(submission(request, &echoing("only", 1, 0)))
     };
-    let (first, again, other) = (send("a").await, send("a").await, send("b").await);
+    let first = send("a").await;
+    let again = send("a").await;
+    let other = send("b").await;
     assert_eq!((first.status, again.status, other.status), (201, 200, 403));
     let id = first.body["id"].as_str().unwrap();
     assert_eq!(again.body["id"], id);

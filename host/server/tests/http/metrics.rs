@@ -243,7 +243,9 @@ fn documented(is_measured: bool) -> BTreeSet<String> {
     let page = std::fs::read_to_string(path).unwrap();
     let rows = page.lines().filter_map(|line| {
         let mut cells = line.strip_prefix("| `")?.split('|').map(str::trim);
-        let (name, kind, labels) = (cells.next()?.trim_end_matches('`'), cells.next()?, cells.next()?);
+        let name = cells.next()?.trim_end_matches('`');
+        let kind = cells.next()?;
+        let labels = cells.next()?;
         let is_metric = name.starts_with("inquisitor_") || name.starts_with("process_");
         let labels: BTreeSet<&str> =
             labels.split('`').filter(|part| part.contains(char::is_alphabetic)).collect();

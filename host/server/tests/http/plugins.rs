@@ -205,7 +205,8 @@ async fn a_plugin_of_a_tenant_is_there_for_it_alone() {
     let host = Setup::new().shipping(&["echo"]).start().await;
     host.tenant("one", json!({})).await;
     host.tenant("two", json!({})).await;
-    let (one, two) = (host.key("author", Some("one")).await, host.key("author", Some("two")).await);
+    let one = host.key("author", Some("one")).await;
+    let two = host.key("author", Some("two")).await;
     let bytes = component("thermal-probe");
     let uploaded = upload_with(&host, &one, "", bytes.clone()).await;
     assert_eq!((uploaded.status, &uploaded.body["tenant"]), (201, &json!("one")), "{uploaded:?}");

@@ -282,7 +282,8 @@ pub(crate) struct TestResponse {
 impl TestResponse {
     pub(crate) async fn of(request: RequestBuilder) -> Self {
         let response = request.send().await.unwrap();
-        let (status, headers) = (response.status().as_u16(), response.headers().clone());
+        let status = response.status().as_u16();
+        let headers = response.headers().clone();
         let bytes = response.bytes().await.unwrap();
         let body = match serde_json::from_slice(&bytes) {
             Ok(body) => body,

@@ -52,7 +52,10 @@ impl Connector for Files {
                 context.host.descriptors.take(Some(context.tenant()), named.len(), "open files");
             shares.push(descriptors.map_err(unavailable)?);
         }
-        let (mut files, mut stops, mut written, mut bytes) = (Vec::new(), Vec::new(), None, 0_u64);
+        let mut files = Vec::new();
+        let mut stops = Vec::new();
+        let mut written = None;
+        let mut bytes = 0_u64;
         let parameters = context.parameters()?;
         for file in named {
             let data = read_one(context, file, parameters.clone()).await?;
@@ -81,7 +84,8 @@ async fn read_one(
     NamedFile { path, sent }: NamedFile,
     parameters: Parameters,
 ) -> Result<Data, ReadError> {
-    let (host, inquiry) = (context.host, context.request.inquiry);
+    let host = context.host;
+    let inquiry = context.request.inquiry;
     let name = match sent {
         Some(_) => path.clone(),
         None => context.secrets.text(&path).map_err(|error| invalid_at("path", error))?,
@@ -96,7 +100,8 @@ async fn read_one(
         }
         None => {
             let file = host.open_file(inquiry, &name, format)?;
-            let (written, original) = (modified(&file), Original::of(inquiry, &name, &file));
+            let written = modified(&file);
+            let original = Original::of(inquiry, &name, &file);
             let is_growing = inquiry.plan.is_continuous()
                 && written.is_some_and(|written| Timestamp::now().since(written) < GROWS);
             (file, written, original, if is_growing { Origin::Growing } else { Origin::Finished })

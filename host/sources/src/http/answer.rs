@@ -117,7 +117,8 @@ impl JoinedPages {
             return Ok(Page { damage: damage.filter(|_| next.is_some()), ..Page::default() });
         }
         let salvaged = envelope::salvage(&json, &api.rows, error.is_eof()).ok_or_else(|| {
-            let (rows, text) = (pointer(&api.rows), shown(&String::from_utf8_lossy(text)));
+            let rows = pointer(&api.rows);
+            let text = shown(&String::from_utf8_lossy(text));
             io::Error::other(format!("the answer {text} has no rows at `{rows}`, and is not JSON: {error}"))
         })?;
         self.file.write_all(&json[salvaged.rows])?;
@@ -128,7 +129,9 @@ impl JoinedPages {
 
     /// Writes each item of a list on a line of its own, so that the line of a loss is the number of its row. Returns the number of items.
     fn write(&self, rows: &RawValue) -> io::Result<u64> {
-        let (mut file, mut count, mut result) = (BufWriter::new(&self.file), 0, Ok(()));
+        let mut file = BufWriter::new(&self.file);
+        let mut count = 0;
+        let mut result = Ok(());
         let mut write = |row: &RawValue| {
             count += 1;
             // Removing line breaks is safe: they occur only between tokens, because inside strings they are
@@ -154,7 +157,8 @@ mod tests {
     use super::*;
 
     fn collected(parameters: &Value, pages: &[&str], is_cut: bool) -> io::Result<String> {
-        let (api, mut answer) = (Api::new(parameters.as_object().unwrap()).unwrap(), JoinedPages::new()?);
+        let api = Api::new(parameters.as_object().unwrap()).unwrap();
+        let mut answer = JoinedPages::new()?;
         for page in pages {
             let mut body = tempfile::tempfile()?;
             body.write_all(page.as_bytes())?;

@@ -50,7 +50,8 @@ impl Cache {
         let mut answers = self.answers.lock();
         let cached = answers.get_mut(key)?;
         cached.used = Instant::now();
-        let (file, tag) = (cached.rows.try_clone().ok()?, Some(cached.tag.clone()));
+        let file = cached.rows.try_clone().ok()?;
+        let tag = Some(cached.tag.clone());
         Some(Fetched { file, is_json: cached.is_json, missing: Vec::new(), total: None, tag })
     }
 

@@ -96,7 +96,9 @@ impl Client<'_, '_> {
         if !self.context.secrets.redactor().is_empty() {
             return Err(partial("a source with secrets must send them all at once"));
         }
-        let (mut part, mut asked, mut count) = (Some(part), None, length);
+        let mut part = Some(part);
+        let mut asked = None;
+        let mut count = length;
         for _ in 0..MAX_PAGES {
             asked = remainder(part.as_ref(), asked.as_ref(), Some(0), Some(count))
                 .map_err(|why| partial(&why))?;

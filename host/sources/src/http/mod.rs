@@ -134,14 +134,15 @@ async fn count_rows(
     file: &File,
     parameters: &Parameters,
 ) -> Result<u64, ReadError> {
-    let (file, table) =
-        (file.try_clone().map_err(unavailable)?, Table::of(NAME, parameters).map_err(table_problems)?);
+    let file = file.try_clone().map_err(unavailable)?;
+    let table = Table::of(NAME, parameters).map_err(table_problems)?;
     let input =
         Input { file, name: NAME.to_owned(), parameters: parameters.clone(), origin: Origin::Live, table };
     let data = parse(context, input).await?;
     let source = data.rows.clone();
     let counted = context.host.threads.spawn_blocking(move || {
-        let (mut rows, mut count) = (source.open(&Selection::default())?, 0);
+        let mut rows = source.open(&Selection::default())?;
+        let mut count = 0;
         while let Some(batch) = rows.next(MAX_BATCH_ROWS)? {
             count += batch.rows as u64;
         }

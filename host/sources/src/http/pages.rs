@@ -51,11 +51,14 @@ impl Fetch<'_, '_> {
         let timeout = self.client.context.request.timeout;
         let deadline = Instant::now() + timeout.saturating_sub(timeout / TIME_RESERVE);
         let mut answer = JoinedPages::new().map_err(unavailable)?;
-        let (mut missing, mut total, mut tag) = (Vec::new(), None, None);
+        let mut missing = Vec::new();
+        let mut total = None;
+        let mut tag = None;
         let failure = loop {
             let get = pager.get();
             let get = Get { tag: self.tag.as_ref().filter(|_| get.is_first), ..get };
-            let (shown, is_first) = (get.shown.to_owned(), get.is_first);
+            let shown = get.shown.to_owned();
+            let is_first = get.is_first;
             let mut body = tokio::fs::File::from_std(tempfile::tempfile().map_err(unavailable)?);
             let download = self.client.page(get, &mut body);
             let head = match self.is_last_try {

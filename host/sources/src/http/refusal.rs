@@ -33,7 +33,8 @@ pub async fn error_text(answer: &mut StreamedResponse, redactor: &Redactor) -> S
     // Redact before truncating, because truncation could leave part of a secret that would no longer be
     // recognized.
     redactor.redact_bytes(&mut body);
-    let (status, text) = (answer.head.status(), summary(&String::from_utf8_lossy(&body)));
+    let status = answer.head.status();
+    let text = summary(&String::from_utf8_lossy(&body));
     if text.is_empty() { status.to_string() } else { format!("{status}: {text}") }
 }
 

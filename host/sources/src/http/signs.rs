@@ -143,7 +143,8 @@ impl Signs {
         pointer: Option<&[String]>,
         is_first: bool,
     ) -> Self {
-        let (mut value, mut has_parent) = (pointer.map(|_| document), true);
+        let mut value = pointer.map(|_| document);
+        let mut has_parent = true;
         for name in pointer.unwrap_or_default() {
             has_parent = value.is_some();
             if value.is_some_and(is_unset) {
@@ -171,7 +172,8 @@ impl Signs {
     pub(super) fn of_headers(headers: &HeaderMap) -> Self {
         let mut found = Found { describes_a_page: true, ..Found::default() };
         for (name, value) in headers {
-            let (name, value) = (name.as_str(), String::from_utf8_lossy(value.as_bytes()));
+            let name = name.as_str();
+            let value = String::from_utf8_lossy(value.as_bytes());
             let whole = plain(name);
             if name.len() > MAX_NAME || NOT_PAGING.iter().any(|word| whole.contains(word)) {
                 continue;

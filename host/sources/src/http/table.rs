@@ -60,7 +60,8 @@ impl Layout {
 
     /// Appends the rows of a later page, and returns whether it has any.
     pub(super) fn append(self, rows: &mut File, mut page: File) -> Result<bool, String> {
-        let (first, later) = (self.head(rows)?, self.head(&mut page)?);
+        let first = self.head(rows)?;
+        let later = self.head(&mut page)?;
         // An empty page may lack the header too.
         let is_first = first.header.is_empty() && !first.has_rows;
         if !is_first && !later.header.is_empty() && later.header != first.header {
@@ -92,7 +93,9 @@ impl Layout {
             return Err(CANNOT_JOIN.to_owned());
         }
         let mut rest = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&bytes);
-        let (mut preamble, mut lines, mut header) = (self.preamble, self.header, Vec::new());
+        let mut preamble = self.preamble;
+        let mut lines = self.header;
+        let mut header = Vec::new();
         while !rest.is_empty() && (preamble > 0 || lines > 0) {
             let (line, after) = rest.split_at(memchr::memchr2(b'\r', b'\n', rest).unwrap_or(rest.len()));
             rest = after.strip_prefix(b"\r\n").or(after.get(1..)).unwrap_or_default();

@@ -143,7 +143,8 @@ impl Client {
         id: &str,
         is_clean: bool,
     ) -> Result<(Self, bool), Failure> {
-        let (url, keep_alives) = (&endpoint.url, asked.keep_alives());
+        let url = &endpoint.url;
+        let keep_alives = asked.keep_alives();
         let try_with =
             |version, keep_alive| Self::try_login(endpoint, asked, id, is_clean, version, keep_alive);
         // An older broker should refuse the version. Some misread the packet, close the connection, or wait for more.
@@ -226,7 +227,8 @@ impl Client {
     /// Waits until the broker has confirmed all subscriptions, or until the messages that arrived in the
     /// meantime total `max_bytes`.
     async fn confirmations(&mut self, url: &str, max_bytes: usize) -> Result<(), Failure> {
-        let (asked, mut bytes) = (self.unconfirmed, 0);
+        let asked = self.unconfirmed;
+        let mut bytes = 0;
         for _ in 0..MAX_EARLY {
             if self.unconfirmed == 0 || bytes >= max_bytes {
                 return Ok(());

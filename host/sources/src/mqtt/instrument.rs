@@ -42,7 +42,8 @@ struct Instrument {
 
 /// Returns the broker and the topics of the instrument whose source is being read.
 pub(super) fn of_step(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {
-    let (inquiry, source) = (context.request.inquiry, context.request.source);
+    let inquiry = context.request.inquiry;
+    let source = context.request.source;
     // Compare by pointer, because the sources of two instruments may be equal.
     let mut instruments = inquiry.plan.instruments.values();
     let instrument = instruments.find(|one| one.source.as_ref().is_some_and(|own| std::ptr::eq(own, source)));
@@ -109,7 +110,8 @@ fn read(parameters: Parameters) -> Result<(String, Topics), Failure> {
     let own: Instrument = serde_json::from_value(parameters.into()).map_err(|error| wrong("", error))?;
     own.check()?;
     let seconds = |seconds: f64| Duration::from_secs_f64(seconds.clamp(0.0, MAX_SECONDS));
-    let (timeout, mut known) = (own.timeout.map_or(TIMEOUT, seconds), HashSet::new());
+    let timeout = own.timeout.map_or(TIMEOUT, seconds);
+    let mut known = HashSet::new();
     let filters = own.topics.iter().map(|entry| &entry.topic).filter(|filter| known.insert(*filter));
     let asked = Topics {
         topics: filters.cloned().collect(),

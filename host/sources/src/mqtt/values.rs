@@ -41,7 +41,9 @@ pub(super) struct Values(pub(super) Vec<Entry>);
 
 impl Decode for Values {
     fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem> {
-        let (topic, is_retained, mut rows) = (&message.topic, message.delivery.is_retained, Rows::default());
+        let topic = &message.topic;
+        let is_retained = message.delivery.is_retained;
+        let mut rows = Rows::default();
         let mut entries =
             Vec::from_iter(self.0.iter().enumerate().filter(|(_, entry)| delivers(&entry.topic, topic)));
         if entries.is_empty() {

@@ -66,7 +66,8 @@ impl Connector for MySql {
             client.write_all(&first).await?;
             tokio::io::copy_bidirectional(&mut client, &mut server).await
         }));
-        let (url, offset) = (context.url().to_owned(), query.current_offset());
+        let url = context.url().to_owned();
+        let offset = query.current_offset();
         let job = Job { url, database, port, query, offset, timeout: context.request.timeout };
         // The job has a password, so it is not passed in the child's environment.
         let mut input = tempfile::tempfile().map_err(unavailable)?;
@@ -96,7 +97,8 @@ impl Drop for NoteFirstRow<'_, '_> {
 
 /// A connection to the server, and the first byte that the server sent.
 async fn greeting(context: &Context<'_>) -> Result<(Box<dyn Stream>, [u8; 1]), Failure> {
-    let (mut server, authority) = (context.connect(Encryption::None, None, None).await?, context.authority());
+    let mut server = context.connect(Encryption::None, None, None).await?;
+    let authority = context.authority();
     let mut first = [0];
     let read = tokio::time::timeout(CONNECT_TIMEOUT, server.read_exact(&mut first)).await;
     let read = read.map_err(|_| unavailable(format!("{authority} accepts connections and says nothing")))?;

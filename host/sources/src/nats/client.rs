@@ -201,8 +201,8 @@ impl Decoder for Codec {
                 if from.len() < whole {
                     return Ok(None);
                 }
-                let (subject, id) =
-                    ((*subject).to_owned(), words.get(1).and_then(|id| id.parse().ok()).unwrap_or(0));
+                let subject = (*subject).to_owned();
+                let id = words.get(1).and_then(|id| id.parse().ok()).unwrap_or(0);
                 let mut payload = from.split_to(whole).freeze();
                 payload.advance(end + 1);
                 payload.truncate(length);
@@ -226,7 +226,8 @@ mod tests {
 
     /// Feeds the bytes to the codec one at a time, and returns the frames.
     fn frames(bytes: &[u8]) -> Result<Vec<Frame>, String> {
-        let (mut buffer, mut frames) = (BytesMut::new(), Vec::new());
+        let mut buffer = BytesMut::new();
+        let mut frames = Vec::new();
         for byte in bytes {
             buffer.extend_from_slice(&[*byte]);
             frames.extend(Codec.decode(&mut buffer).map_err(|error| error.to_string())?);

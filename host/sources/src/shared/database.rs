@@ -104,7 +104,8 @@ fn zone(parameters: &Parameters) -> Option<TimeZone> {
 
 /// An offset as ISO 8601 writes it, such as `-03:30`.
 pub(crate) fn offset_text(seconds: i32) -> String {
-    let (sign, minutes) = (if seconds < 0 { '-' } else { '+' }, seconds.unsigned_abs() / 60);
+    let sign = if seconds < 0 { '-' } else { '+' };
+    let minutes = seconds.unsigned_abs() / 60;
     format!("{sign}{:02}:{:02}", minutes / 60, minutes % 60)
 }
 

@@ -38,7 +38,8 @@ pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Dat
         let _memory = context.reserve_memory(tables::memory_mib(&file, table.format)?).await;
         file = tables::convert(file, table, context.request.convert_timeout).await?;
     }
-    let (bytes, stop) = (unpacked_size(&file), StopOnDrop::default());
+    let bytes = unpacked_size(&file);
+    let stop = StopOnDrop::default();
     let flag = stop.flag();
     let parsed = context.host.threads.spawn_blocking(move || {
         let opened = Opened::new(file, &name, origin).until(flag);

@@ -201,7 +201,8 @@ impl Delimited {
     /// only remarks follow. Otherwise all these records count as rows, and their faults are reported when
     /// their cells are read.
     fn is_trailer(&mut self, first: &Record) -> Result<bool, SourceError> {
-        let (before, mut bytes) = (self.skipped, 0);
+        let before = self.skipped;
+        let mut bytes = 0;
         let mut record = Record::default();
         while let Some(is_remark) = self.next(&mut record, true)? {
             bytes += record.size() + size_of::<Record>();
@@ -274,7 +275,8 @@ impl Delimited {
     /// Returns whether the current line is a complete row, which an unclosed quote must not swallow. If it
     /// is, the line is kept for the next record.
     fn holds_row(&mut self) -> bool {
-        let (line, mut row) = (self.lines.line(), Record::default());
+        let line = self.lines.line();
+        let mut row = Record::default();
         let is_row = memchr::memchr_iter(b'"', line).count().is_multiple_of(2)
             && !row.split(line, self.layout.delimiter)
             && self.layout.shape.is_plain_row(&row);

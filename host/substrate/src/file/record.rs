@@ -391,7 +391,8 @@ mod tests {
         for number in 0..BYTES.len().pow(5) {
             let mut line = b"2025-".to_vec();
             line.extend((0..5).map(|place| BYTES[number / BYTES.len().pow(place) % BYTES.len()]));
-            let (mut quick, mut plain) = (Record::default(), Record::default());
+            let mut quick = Record::default();
+            let mut plain = Record::default();
             let length = quick.split_first_line(&[&line[..], b"\r\nnext,line\n"].concat(), b',');
             assert_eq!(length, (!line.contains(&b'"') && !line.contains(&b'\r')).then_some(12));
             length.map(|_| plain.split(&line, Delimiter::COMMA));

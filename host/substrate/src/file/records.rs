@@ -275,7 +275,8 @@ impl Records for FileRecords {
 
     /// A row that might meet the condition is treated as a match, so that its loss is not overlooked.
     fn matches(&mut self, filter: usize, column: usize, wanted: &Wanted) -> Result<bool, SourceError> {
-        let (info, has_label) = (&self.dialect.columns[column].info, !self.record.trimmed(column).is_empty());
+        let info = &self.dialect.columns[column].info;
+        let has_label = !self.record.trimmed(column).is_empty();
         match &self.record.fault {
             Some(_) if info.kind != ColumnType::Text => return Ok(true),
             Some(_) if has_label => return Ok(self.is_match(column, wanted).unwrap_or(true)),
@@ -346,7 +347,8 @@ impl Records for FileRecords {
 
     #[inline(always)]
     fn gather(&mut self, column: usize, target: &mut Gathering) -> Result<usize, SourceError> {
-        let (of, numbers) = (&self.dialect.columns[column], &self.dialect.numbers);
+        let of = &self.dialect.columns[column];
+        let numbers = &self.dialect.numbers;
         let kind = of.info.kind;
         let is_numeric = matches!(kind, ColumnType::Number | ColumnType::Integer);
         if self.void.is_some() {

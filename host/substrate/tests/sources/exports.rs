@@ -155,7 +155,8 @@ fn placeholders_and_overloads_are_counted() {
     let (log, description) = export(text, "Temp", &json!({})).unwrap();
     let values: Vec<&str> = log.rows.iter().map(|row| row.split_once(' ').unwrap().1).collect();
     assert_eq!(values, ["4.5", "-", "9.9e37", "-9.9e37", "-", "-"]);
-    let (name, unit) = ("Temp".to_owned(), Some("Cel".to_owned()));
+    let name = "Temp".to_owned();
+    let unit = Some("Cel".to_owned());
     let counted = ColumnRead {
         name,
         unit,
@@ -244,7 +245,8 @@ fn units_that_change_are_converted_or_refused() {
     let long = "kind,value,unit\nheat,41.5,°F\ndamp,40,%\nheat,42,°F\n";
     assert!(read(long).unwrap_err().contains("line 3"));
     let (_folder, source) = open_text("a.csv", long, &json!({}));
-    let (source, where_equal) = (source.unwrap(), vec![("kind".to_owned(), Scalar::Text("heat".into()))]);
+    let source = source.unwrap();
+    let where_equal = vec![("kind".to_owned(), Scalar::Text("heat".into()))];
     assert_eq!(
         log_of(&*source, "value", Selection { where_equal, ..Selection::default() }).unwrap().rows,
         ["41.5", "42"]

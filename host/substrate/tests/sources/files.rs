@@ -247,7 +247,8 @@ fn paths() {
 #[test]
 fn what_takes_the_place_of_the_file_is_not_read() {
     let (folder, source) = open_text("a.csv", "a\n1\n", &json!({}));
-    let (path, other) = (folder.path().join("a.csv"), folder.path().join("b.csv"));
+    let path = folder.path().join("a.csv");
+    let other = folder.path().join("b.csv");
     std::fs::write(&other, "a\n2\n").unwrap();
     std::fs::remove_file(&path).unwrap();
     std::os::unix::fs::symlink(&other, &path).unwrap();

@@ -265,7 +265,8 @@ fn a_good_value_is_read_from_a_long_line_beside_a_stray_byte_and_after_an_open_q
 
 #[test]
 fn an_odd_point_with_a_declared_value_leaves_a_marker() {
-    let (tank, level) = (json!({ "measurement": "tank" }), json!(["level"]));
+    let tank = json!({ "measurement": "tank" });
+    let level = json!(["level"]);
     for (odd, rows, labels, columns) in [
         ("tank level=9 0", 2, &tank, &level),
         ("tank level=\"open\"", 2, &tank, &level),

@@ -76,7 +76,8 @@ async fn attempt(
 /// change, so any version of it is recent enough.
 async fn until_known(node: &Node, inquiry: &InquiryId, applied: Option<u64>) -> Result<(), Lost> {
     let is_known = async || {
-        let (state, inquiry) = (node.state.clone(), inquiry.to_owned());
+        let state = node.state.clone();
+        let inquiry = inquiry.to_owned();
         let read = crate::storage::blocking::blocking(move || read::has_inquiry(&state, &inquiry)).await;
         read.map_err(|error| Lost::new(error.to_string()))
     };

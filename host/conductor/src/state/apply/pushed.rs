@@ -106,7 +106,8 @@ pub(super) fn read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Resu
             }
         }
     }
-    let (prefix, end) = (inquiry_prefix(inquiry), numbered_key(&[inquiry], needed(&reading)));
+    let prefix = inquiry_prefix(inquiry);
+    let end = numbered_key(&[inquiry], needed(&reading));
     if needed(&reading) > before {
         for (key, pushed) in rows.range(Table::Pushed, &prefix, &end, usize::MAX, false)? {
             reading.unread = reading.unread.saturating_sub(pushed.len() as u64);

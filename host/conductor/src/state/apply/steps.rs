@@ -101,7 +101,9 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
     let Change::Record { inquiry, step, round, term, attempt, record, facts, is_final } = change else {
         return Err(ConductorError::damaged("a command in the log", "it is no record"));
     };
-    let (step, round, attempt) = (*step, *round, *attempt);
+    let step = *step;
+    let round = *round;
+    let attempt = *attempt;
     let Some(mut row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if step >= row.steps {
         return refused(Refusal::NoSuchStep { step: step as usize });

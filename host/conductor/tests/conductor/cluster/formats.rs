@@ -20,7 +20,8 @@ fn marker(dir: &Path) -> u16 {
 
 /// Makes a backup. Returns its format version, the format version of the snapshot in it, and its bytes.
 async fn backup(member: &Conductor) -> ((u32, u8), Vec<u8>) {
-    let (mut backup, mut bytes) = (member.backup(Timestamp::from_nanos(1)).await.unwrap(), Vec::new());
+    let mut backup = member.backup(Timestamp::from_nanos(1)).await.unwrap();
+    let mut bytes = Vec::new();
     while let Some(piece) = backup.next().await.unwrap() {
         bytes.extend_from_slice(&piece);
     }

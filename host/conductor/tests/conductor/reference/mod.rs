@@ -255,7 +255,8 @@ impl Model {
                 if running && let Some(step) = missing {
                     return Err(Refusal::StepsMissing { step });
                 }
-                let (finding, artifacts) = (finding.clone(), artifacts.clone());
+                let finding = finding.clone();
+                let artifacts = artifacts.clone();
                 end(inquiry, Status::Concluded { finding, artifacts, at: *at })
             }
             Command::Abort { reason, at, .. } => {

@@ -12,7 +12,8 @@ struct Table {
 fn find(page: &str, name: &str) -> Table {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(page);
     let text = std::fs::read_to_string(&path).unwrap();
-    let (begin, end) = (format!("<!-- {name} -->\n"), format!("<!-- end of {name} -->\n"));
+    let begin = format!("<!-- {name} -->\n");
+    let end = format!("<!-- end of {name} -->\n");
     let from = text.find(&begin).unwrap_or_else(|| panic!("{page} has no `{begin}`")) + begin.len();
     let until = text.find(&end).unwrap_or_else(|| panic!("{page} has no `{end}`"));
     Table { path, text, range: from..until }

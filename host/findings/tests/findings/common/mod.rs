@@ -224,7 +224,8 @@ pub fn noise(seed: u64) -> impl Iterator<Item = f64> {
 pub fn normal(seed: u64) -> impl Iterator<Item = f64> {
     let mut uniform = noise(seed);
     std::iter::from_fn(move || {
-        let (radius, angle) = (uniform.next()?, uniform.next()?);
+        let radius = uniform.next()?;
+        let angle = uniform.next()?;
         Some(
             (-2.0 * libm::log(radius.max(f64::MIN_POSITIVE))).sqrt()
                 * libm::cos(std::f64::consts::TAU * angle),

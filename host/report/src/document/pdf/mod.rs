@@ -44,7 +44,9 @@ pub(crate) struct Attachment {
 impl Document {
     pub(crate) fn pdf(&self, properties: &Properties<'_>) -> Result<Vec<u8>, ReportError> {
         let laid_out = Pages::of(self);
-        let (mut pdf, mut next, mut painter) = (Pdf::new(), Ref::new(1), Painter::default());
+        let mut pdf = Pdf::new();
+        let mut next = Ref::new(1);
+        let mut painter = Painter::default();
         // `appendix` relies on these numbers.
         let [catalog, tree, resources, outline, info] = [(); 5].map(|()| next.bump());
         let pages: Vec<Ref> = laid_out.pages.iter().map(|_| next.bump()).collect();
@@ -113,7 +115,8 @@ fn bookmarks(pdf: &mut Pdf, outline: Ref, next: &mut Ref, laid_out: &Pages<'_>, 
 }
 
 fn attach(pdf: &mut Pdf, next: &mut Ref, attachment: &Attachment) -> Ref {
-    let (specification, content) = (next.bump(), next.bump());
+    let specification = next.bump();
+    let content = next.bump();
     {
         let mut file = pdf.embedded_file(content, &attachment.deflated);
         file.subtype(Name(attachment.media_type.as_bytes())).filter(Filter::FlateDecode);

@@ -76,7 +76,8 @@ pub(crate) fn with_core_module(component: &[u8], module: &str) -> Vec<u8> {
         number(bytes, content.len());
         bytes.extend_from_slice(content);
     }
-    let (mut depth, mut modules) = (0, 0);
+    let mut depth = 0;
+    let mut modules = 0;
     for payload in wasmparser::Parser::new(0).parse_all(component) {
         match payload.unwrap() {
             wasmparser::Payload::Version { .. } => depth += 1,

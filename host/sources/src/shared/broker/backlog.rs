@@ -80,7 +80,8 @@ mod tests {
     /// Returns the span of the last loss. `pings` gives the number of messages that arrive between each ping
     /// and its answer. A ping takes one unit of time.
     fn loss(max_in_flight: u64, delivery: Delivery, pings: &[u64]) -> Option<(i64, i64)> {
-        let (mut backlog, mut losses) = (Backlog::new(100, max_in_flight), Vec::new());
+        let mut backlog = Backlog::new(100, max_in_flight);
+        let mut losses = Vec::new();
         for (now, messages) in (0..).zip(pings) {
             backlog.pinged();
             losses

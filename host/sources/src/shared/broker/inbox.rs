@@ -251,7 +251,8 @@ mod tests {
 
     #[test]
     fn rows_and_losses_stay_until_they_are_acknowledged() {
-        let (mut inbox, memory) = (Inbox::default(), memory());
+        let mut inbox = Inbox::default();
+        let memory = memory();
         inbox.push(heard("a", false), Timestamp::from_nanos(1), &memory, "acme");
         assert_eq!(take(&mut inbox, Timestamp::from_nanos(2)).0, "a");
         assert!(inbox.is_behind());

@@ -128,7 +128,8 @@ fn no_rows(endpoint: &Endpoint, asked: &Topics, so_far: RowsSoFar) -> Failure {
     unavailable(match so_far {
         RowsSoFar::Retained(hint) | RowsSoFar::Unused(hint) => format!("{url}: {hint}"),
         RowsSoFar::Silence | RowsSoFar::Rows => {
-            let (topics, seconds) = (asked.topics.join("`, `"), asked.window.as_secs_f64());
+            let topics = asked.topics.join("`, `");
+            let seconds = asked.window.as_secs_f64();
             format!("{url} passed on no message of `{topics}` within {seconds} s")
         }
     })

@@ -169,8 +169,11 @@ impl Listener {
         asked: &Topics,
         session: Option<String>,
     ) -> Result<(), Failure> {
-        let (host, tenant) = (context.host, context.tenant());
-        let (inbox, memory, owner) = (self.inbox.clone(), context.pools.messages.clone(), tenant.to_owned());
+        let host = context.host;
+        let tenant = context.tenant();
+        let inbox = self.inbox.clone();
+        let memory = context.pools.messages.clone();
+        let owner = tenant.to_owned();
         let buffer = memory.take(
             Some(tenant),
             (asked.max_message >> 10) + 2 * RESERVED,
@@ -181,10 +184,13 @@ impl Listener {
         let mut subscription = Subscription::<P>::open(endpoint, asked, session).await?;
         inbox.lock().connected(Timestamp::now(), subscription.is_resumed, asked.max_queued);
 
-        let (stop, caught_up) = (CancellationToken::new(), CancellationToken::new());
-        let (stopped, catching_up) = (stop.clone(), caught_up.clone().drop_guard());
+        let stop = CancellationToken::new();
+        let caught_up = CancellationToken::new();
+        let stopped = stop.clone();
+        let catching_up = caught_up.clone().drop_guard();
         let (reread, mut rereads) = mpsc::channel(1);
-        let (has_enough, mut wanted) = (self.has_enough.clone(), asked.enough.clone());
+        let has_enough = self.has_enough.clone();
+        let mut wanted = asked.enough.clone();
         let collect = async move {
             let _held = held;
             let mut take = |heard: Heard| {

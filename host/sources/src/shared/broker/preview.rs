@@ -47,7 +47,8 @@ pub(crate) async fn preview<P: Protocol>(
     mut grants: Grants,
     viewer: Viewer,
 ) -> Result<BoxFuture<'static, ()>, Failure> {
-    let (mut parameters, authority) = (source.parameters().clone(), source.authority().unwrap_or_default());
+    let mut parameters = source.parameters().clone();
+    let authority = source.authority().unwrap_or_default();
     parameters.insert("types".to_owned(), serde_json::json!({ "value": "number" }));
     let (asked, tls) = Topics::of_source(&parameters).map_err(problems)?;
     grants.trust.extend(

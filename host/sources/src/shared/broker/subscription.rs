@@ -57,7 +57,8 @@ impl<P: Protocol> Subscription<P> {
         asked: &Topics,
         session: Option<String>,
     ) -> Result<Self, Failure> {
-        let (own, asked) = (endpoint.clone(), asked.clone());
+        let own = endpoint.clone();
+        let asked = asked.clone();
         let subscribe = async move {
             let (broker, is_resumed) = P::subscribe(&own, &asked, session.as_deref()).await?;
             let ping_every = broker.keep_alive() / 3;
@@ -81,8 +82,10 @@ impl<P: Protocol> Subscription<P> {
 
     /// Reads the next packet.
     pub(super) async fn next(&mut self) -> Result<Heard, Failure> {
-        let (packet, mut heard) = (self.packet().await?, Heard::default());
-        let (backlog, now) = (self.backlog.as_mut(), self.alive_at);
+        let packet = self.packet().await?;
+        let mut heard = Heard::default();
+        let backlog = self.backlog.as_mut();
+        let now = self.alive_at;
         match packet {
             Incoming::Message(message) => {
                 heard.delivery = Some(message.delivery);

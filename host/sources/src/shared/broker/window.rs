@@ -78,7 +78,8 @@ impl Window {
         &mut self,
         subscription: &mut Subscription<impl Protocol>,
     ) -> Result<Result<(), Failure>, Failure> {
-        let (mut last, mut bytes) = (Vec::new(), 0);
+        let mut last = Vec::new();
+        let mut bytes = 0;
         let keep = |mut heard: Heard| {
             bytes +=
                 size_of::<Heard>() + heard.rows.lines.len() + heard.rows.hint.as_ref().map_or(0, String::len);

@@ -23,7 +23,8 @@ use crate::words::words;
 
 /// The text and the line of the start that a preamble states: in one line, or as a date and a time in two.
 pub(super) fn stated_start(preamble: &[Record]) -> Option<(String, u64)> {
-    let (mut date, mut start) = (None, None);
+    let mut date = None;
+    let mut start = None;
     for line in preamble {
         let (key, value) = match line.filled() {
             1 => line

@@ -148,7 +148,8 @@ fn channel(line: &Record) -> Option<String> {
 }
 
 fn unused(name: &str, taken: &mut HashSet<String>) -> String {
-    let (mut candidate, mut number) = (name.to_owned(), 1);
+    let mut candidate = name.to_owned();
+    let mut number = 1;
     while !taken.insert(candidate.clone()) {
         number += 1;
         candidate = format!("{name} ({number})");
@@ -362,7 +363,8 @@ impl Table<'_> {
             times.filter(|times| times.format == Format::Written && self.options.times.order.is_none());
         let dated = dated.and_then(|times| times.columns.first().filter(is_open)).copied();
         let is_joined = !self.join.is_empty() && dated == Some(self.columns.len() - 1);
-        let (mut votes, mut fractional) = (Votes::default(), Vec::new());
+        let mut votes = Votes::default();
+        let mut fractional = Vec::new();
         let mut see = |row: &Record, is_sampled: bool| {
             if let Some(column) = dated.filter(|_| is_sampled || votes.is_open()) {
                 votes.see(row.trimmed(column), is_joined, row.line);
@@ -467,7 +469,8 @@ impl Table<'_> {
 
     /// Writes the roles of the columns, and what else the header tells a person.
     fn describe_roles(&self, description: &mut Description) {
-        let (search, names) = (self.search(), self.names());
+        let search = self.search();
+        let names = self.names();
         let sampled = |(column, Column { info, .. }): (usize, &'_ Column)| {
             let is_numeric = is_numeric(&self.columns[column]);
             let of_name = Role::of_numbers(&info.name, info.unit.is_some());

@@ -210,7 +210,8 @@ impl<'a> Reading<'a> {
     }
 
     fn find_run(&mut self, mut head: &Head, mends_numbers: bool) {
-        let (mut current, mut best_values) = (None::<(usize, usize)>, 0);
+        let mut current = None::<(usize, usize)>;
+        let mut best_values = 0;
         let mut follows_blank = false;
         while !head.is_empty() && self.run.len() < ENOUGH_ROWS {
             let is_comment = is_comment(&head[0].1, self.delimiter, self.options.comment);
@@ -230,7 +231,8 @@ impl<'a> Reading<'a> {
             };
             let looks = (0..record.len().min(MAX_COLUMNS + 1)).map(look).collect();
             let line = Line { record, looks, follows_blank: std::mem::take(&mut follows_blank) };
-            let (position, values) = (self.lines.len(), line.values());
+            let position = self.lines.len();
+            let values = line.values();
             current = match current {
                 // A line without values ends the run only if it could be a header.
                 _ if values == 0 => {
@@ -364,7 +366,8 @@ impl<'a> Reading<'a> {
     /// Finds a header above rows that were logged before the logger's clock was set. Such rows have the same
     /// width as the others, and contain values.
     fn header_above_untimed_rows(&self, first_row: usize) -> Option<usize> {
-        let (time, width) = (self.shape.time?, self.lines.get(first_row)?.looks.len());
+        let time = self.shape.time?;
+        let width = self.lines.get(first_row)?.looks.len();
         let header = self.lines[..first_row]
             .iter()
             .rposition(|line| line.looks.len() != width || line.values() == 0)?;

@@ -77,7 +77,8 @@ pub(super) fn dialect(
 ) -> Result<Dialect, Refusal> {
     content.encoding = encoding(content, options, description)?;
     let skip_rows = options.skip_rows.unwrap_or(0);
-    let (input, mut start) = (Lines::skip(content.open(), skip_rows)?.0, Vec::new());
+    let input = Lines::skip(content.open(), skip_rows)?.0;
+    let mut start = Vec::new();
     input.take(BUFFER_BYTES as u64).read_to_end(&mut start).map_err(|error| unreadable(&error))?;
     description.first_lines = shown_lines(format::lines(&start));
     let format = format::of_file(&start, options, &mut description.parameters)?;
@@ -124,7 +125,9 @@ fn delimited(
 /// The first lines, and the first ones after `skip_rows`.
 fn head(content: &Content, skip_rows: u64) -> Result<Vec<(u64, Vec<u8>)>, Refusal> {
     let mut lines = Lines::after(content.open(), 0)?;
-    let (mut head, mut count, mut bytes) = (Vec::new(), 0, 0);
+    let mut head = Vec::new();
+    let mut count = 0;
+    let mut bytes = 0;
     loop {
         if lines.number() == skip_rows {
             (count, bytes) = (0, 0);

@@ -27,7 +27,10 @@ impl Sample {
     /// Rows with a fault are left out.
     pub(super) fn read(content: &Content, syntax: &mut Syntax) -> Result<Self, Refusal> {
         let mut reader = syntax.rows(content.open())?;
-        let (mut rows, mut bytes, mut has_more, mut first_fault) = (Vec::new(), 0, true, None);
+        let mut rows = Vec::new();
+        let mut bytes = 0;
+        let mut has_more = true;
+        let mut first_fault = None;
         let mut record = Record::default();
         while has_more && reader.count < SAMPLE_ROWS as u64 && bytes < SAMPLE_BYTES {
             has_more = match reader.read(&mut record, &[]) {

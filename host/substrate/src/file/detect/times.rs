@@ -392,7 +392,8 @@ impl Search<'_> {
         has_start: bool,
         assumptions: &mut Vec<Explanation>,
     ) -> Option<(&'static str, bool)> {
-        let (name, mut values) = (self.name(column), self.values(column)?);
+        let name = self.name(column);
+        let mut values = self.values(column)?;
         let rises = self.rises(column);
         values.sort_by(f64::total_cmp);
         let middle = values[values.len() / 2];

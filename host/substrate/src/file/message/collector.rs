@@ -45,7 +45,8 @@ impl<'a> Reading<'a> {
         source: usize,
         target: &Declared,
     ) -> Result<(Json, Option<i64>), Unreadable> {
-        let (info, numbers) = (&self.dialect.columns[source].info, &self.dialect.numbers);
+        let info = &self.dialect.columns[source].info;
+        let numbers = &self.dialect.numbers;
         // If no unit is declared, the reader that runs during the round takes the unit from the cells.
         let needs_unit = target.info.unit.is_none() && info.kind == ColumnType::Number;
         if needs_unit && matches!(numbers.value(record.trimmed(source)), Value::Number(_, Some(_))) {
@@ -125,7 +126,8 @@ impl<'a> Collector<'a> {
 
     /// Returns the value of a column that comes from the broker's topic instead of the message body.
     fn of_topic(&self, column: &Declared) -> Option<&'a str> {
-        let (topic, rest) = (self.message.topic?, column.info.name.strip_prefix(TOPIC)?);
+        let topic = self.message.topic?;
+        let rest = column.info.name.strip_prefix(TOPIC)?;
         if rest.is_empty() {
             return Some(topic);
         }
@@ -137,7 +139,8 @@ impl<'a> Collector<'a> {
     fn row(&self, record: &Record, reading: &mut Reading<'_>) -> Row<'a> {
         let mut row = Row::default();
         for (position, (column, sources)) in self.schema.columns.iter().zip(reading.sources).enumerate() {
-            let (name, is_time) = (&column.info.name, self.schema.time == Some(position));
+            let name = &column.info.name;
+            let is_time = self.schema.time == Some(position);
             let stored = match self.of_topic(column) {
                 Some(text) => Ok((text.into(), None)),
                 None if name == RECEIVED && self.message.topic.is_some() => continue,

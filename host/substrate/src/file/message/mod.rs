@@ -141,8 +141,8 @@ impl Decoder {
         };
         let mut collector = Collector::new(&self.schema, message);
         let format = self.format(&text, message.format);
-        let (json, points) =
-            (Notation::Json { is_growing: false }, Notation::Points { unit: message.precision });
+        let json = Notation::Json { is_growing: false };
+        let points = Notation::Points { unit: message.precision };
         let names = match format {
             _ if text.trim_ascii().is_empty() => Vec::new(),
             None => self.read_value(&text, message.topic, &mut collector).map(|()| Vec::new())?,
@@ -182,7 +182,8 @@ impl Decoder {
         notation: Notation,
         collector: &mut Collector<'_>,
     ) -> Result<Vec<String>, Refused> {
-        let (content, dialect) = (Content::of(text), &self.schema.dialect);
+        let content = Content::of(text);
+        let dialect = &self.schema.dialect;
         let Syntax::Named { members, .. } = &dialect.syntax else { return Ok(Vec::new()) };
         let syntax = |members| Syntax::Named { notation, skip_rows: 0, members };
         read_rows(&content, &syntax(members.clone()), Reading::new(dialect, &self.sources), collector)?;
@@ -199,7 +200,8 @@ impl Decoder {
     /// Reads delimited text as a file would be read. Returns the names of its columns.
     fn read_table(&self, body: &[u8], collector: &mut Collector<'_>) -> Result<Vec<String>, Refused> {
         let options = Options { format: Some(TextFormat::Delimited), ..self.schema.options.clone() };
-        let (mut content, mut description) = (Content::of(body), Description::default());
+        let mut content = Content::of(body);
+        let mut description = Description::default();
         let dialect = match detect::dialect(&mut content, &options, Origin::Live, &mut description) {
             Ok(dialect) => dialect,
             Err(refusal) => {
@@ -261,8 +263,8 @@ impl Decoder {
         names.truncate(MAX_FIELDS);
         let list =
             |names: &mut dyn Iterator<Item = &String>| names.map(|name| shown(name)).collect::<Vec<_>>();
-        let (wanted, arrived) =
-            (list(&mut values().take(MAX_FIELDS)).join(" or "), list(&mut names.iter()).join(", "));
+        let wanted = list(&mut values().take(MAX_FIELDS)).join(" or ");
+        let arrived = list(&mut names.iter()).join(", ");
         let notice = match names.is_empty() {
             true => format!("no row has {wanted}, and no field arrived"),
             false => format!("no row has {wanted}; the fields that arrived are {arrived}"),
@@ -277,7 +279,8 @@ fn read_rows(
     mut reading: Reading<'_>,
     collector: &mut Collector<'_>,
 ) -> Result<(), Refused> {
-    let (mut rows, mut record) = (syntax.rows(content.open()), Record::default());
+    let mut rows = syntax.rows(content.open());
+    let mut record = Record::default();
     loop {
         match rows
             .as_mut()

@@ -62,7 +62,8 @@ impl PointRows {
         self.line_length()?;
         record.reset(self.members.names.len(), self.window.line);
         let point = Point::parse(self.window.rest(), &self.members);
-        let (text, time) = (point.text, time_of(&point, self.unit));
+        let text = point.text;
+        let time = time_of(&point, self.unit);
         let fault = point.fault.as_ref().or(time.as_ref().err()).cloned();
         fill(record, &point, time.ok().flatten(), &mut self.members, fault.is_none());
         if let Some(why) = fault {

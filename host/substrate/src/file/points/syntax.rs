@@ -229,7 +229,8 @@ fn unescaped<'a>(text: &'a [u8], escaped: &[u8]) -> Cow<'a, str> {
     if !text.contains(&b'\\') {
         return decoded(text);
     }
-    let (mut plain, mut bytes) = (Vec::with_capacity(text.len()), text.iter().copied().peekable());
+    let mut plain = Vec::with_capacity(text.len());
+    let mut bytes = text.iter().copied().peekable();
     while let Some(byte) = bytes.next() {
         plain.push(bytes.next_if(|next| byte == b'\\' && escaped.contains(next)).unwrap_or(byte));
     }

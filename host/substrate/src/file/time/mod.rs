@@ -215,7 +215,9 @@ fn scaled(text: &[u8], unit: i64) -> Option<i64> {
         Some(at) => (&digits[..at], std::str::from_utf8(&digits[at + 1..]).ok()?.parse::<i8>().ok()?),
         None => (digits, 0),
     };
-    let (mut total, mut decimals, mut has_digits) = (0_i128, None, false);
+    let mut total = 0_i128;
+    let mut decimals = None;
+    let mut has_digits = false;
     for byte in digits {
         match (byte, decimals) {
             // Ignore decimals after the 18th. Programs write seconds with floating-point noise, such as
@@ -230,8 +232,8 @@ fn scaled(text: &[u8], unit: i64) -> Option<i64> {
         }
     }
     let power = i32::from(exponent) - decimals.unwrap_or(0);
-    let (total, scale) =
-        (total.checked_mul(sign * i128::from(unit))?, 10_i128.checked_pow(power.unsigned_abs())?);
+    let total = total.checked_mul(sign * i128::from(unit))?;
+    let scale = 10_i128.checked_pow(power.unsigned_abs())?;
     i64::try_from(if power < 0 { total / scale } else { total.checked_mul(scale)? })
         .ok()
         .filter(|_| has_digits)
@@ -270,7 +272,8 @@ mod tests {
     fn the_quick_way_reads_the_same_moments() {
         let zone = NamedZone::parse("Europe/Berlin");
         let clock = Clock { format: Format::Written, order: None, zone, since: 0 };
-        let (mut quick, mut general) = (History::default(), History::default());
+        let mut quick = History::default();
+        let mut general = History::default();
         for text in [
             "2026-02-28T23:59:59Z",
             "2026-02-29 00:00:00",

@@ -48,8 +48,9 @@ pub(super) fn transition(
                 acknowledgement: None,
                 progress: None,
             };
-            let (tenant, lineage, manifest_id) =
-                (row.tenant.clone(), link.lineage.clone(), row.manifest_id.clone());
+            let tenant = row.tenant.clone();
+            let lineage = link.lineage.clone();
+            let manifest_id = row.manifest_id.clone();
             (
                 StoredAlarm { tenant, lineage, manifest_id, alarm },
                 Standing { is_open: true, at: incident.raised },

@@ -45,7 +45,8 @@ pub(super) fn close(rows: &mut RowWriter, id: &str, closed: &ClosedPeriod) -> Re
     if lineage.closed.as_ref().is_some_and(|(_, until)| *until > period.from) {
         return already_done();
     }
-    let (first, end) = (text_key(&[id]), numbered_key(&[id], *chunks_until));
+    let first = text_key(&[id]);
+    let end = numbered_key(&[id], *chunks_until);
     for (key, chunk) in rows.range(Table::Chunks, &first, &end, usize::MAX, false)? {
         lineage.open_readings =
             lineage.open_readings.saturating_sub(decode::<Chunk>("a chunk", &chunk)?.readings);
