@@ -222,8 +222,8 @@ def test_the_dashboards_use_metrics_that_exist_and_leave_none_out() -> None:
 
 
 def test_the_list_of_metrics_knows_all_that_the_host_counts() -> None:
-    server = chart.REPOSITORY / "host" / "server" / "src"
-    sources = [*(server / "metrics").glob("*.rs"), server / "queries" / "measurements" / "series.rs"]
+    app = chart.REPOSITORY / "host" / "app" / "src"
+    sources = [*(app / "metrics").glob("*.rs"), app / "queries" / "measurements" / "series.rs"]
     names = {name for path in sources for name in re.findall(r'"(inquisitor_[a-z_]*[a-z])"', path.read_text())}
     listed = {re.sub("_(bucket|sum|count)$", "", name) for name in metrics()}
     assert names and names <= listed | {"inquisitor_server"}

@@ -38,7 +38,7 @@ fn installed() -> Installed {
     Installed(vec![Arc::new(PluginInfo {
         name: "thermal".into(),
         version: "1.0.0".into(),
-        digest: "a".repeat(64),
+        digest: inquisitor_values::Digest::from_hex("a".repeat(64)),
         aliases: Vec::new(),
         parameters_schema: schema.clone().into(),
         step_parameters_schema: schema.into(),

@@ -12,6 +12,7 @@ use inquisitor_conductor::{ClusterConfig, Conductor, ConductorConfig, Credential
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_policy::{Bounds, Origin};
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use crate::PAYLOAD_BYTES;
 use crate::load::Client;
@@ -21,7 +22,7 @@ const SECRET: &[u8] = b"the-secret-of-the-cluster-in-benchmarks";
 pub(crate) struct Conductors {
     members: Vec<Arc<Conductor>>,
     /// The manifest's blob, which all submissions refer to.
-    manifest: String,
+    manifest: Digest,
     _folder: tempfile::TempDir,
 }
 
@@ -33,9 +34,9 @@ pub(crate) struct Proposer {
 }
 
 enum What {
-    Submits(String),
+    Submits(Digest),
     /// Linearizable reads of an inquiry.
-    Reads(String),
+    Reads(InquiryId),
 }
 
 impl Conductors {
@@ -57,7 +58,7 @@ impl Conductors {
             };
             members.push(Arc::new(Conductor::open(config).await.unwrap()));
         }
-        let mut conductors = Self { members, manifest: String::new(), _folder: folder };
+        let mut conductors = Self { members, manifest: Digest::default(), _folder: folder };
         conductors.leader().await;
         conductors.manifest = conductors.members[0].put_blob(b"manifest".to_vec()).await.unwrap();
         let mut first = conductors.submits(&[0], 0).remove(0);
@@ -128,12 +129,12 @@ impl Client for Proposer {
     }
 }
 
-fn inquiry(client: usize, number: u64) -> String {
-    format!("{client:020}-{number:012}")
+fn inquiry(client: usize, number: u64) -> InquiryId {
+    InquiryId::new(format!("{client:020}-{number:012}"))
 }
 
 /// A submission of one step. Its name is padded to the size of the payload.
-fn submit(inquiry: String, manifest: String) -> Command {
+fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
     let plan = Plan {
         requirements: Vec::new(),
         derived: Vec::new(),
@@ -141,7 +142,7 @@ fn submit(inquiry: String, manifest: String) -> Command {
         monitoring: None,
         manifest_id: "load".into(),
         name: "x".repeat(PAYLOAD_BYTES / 2),
-        manifest_digest: manifest.clone(),
+        manifest_digest: manifest.to_string(),
         tenant: None,
         author: None,
         kind: None,
@@ -177,6 +178,6 @@ fn submit(inquiry: String, manifest: String) -> Command {
         origin: Origin::Local,
         idempotency_key: None,
         takeover: None,
-        at: 1_000_000_001,
+        at: Timestamp::from_nanos(1_000_000_001),
     }
 }

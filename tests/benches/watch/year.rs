@@ -7,9 +7,8 @@ use inquisitor_conductor::{Conductor, ConductorConfig};
 use inquisitor_findings::reading::{Observation, Observed, Series};
 use inquisitor_journal::lineage::{Chunk, ChunkData, LineageChange};
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Inquiry, Journal as _};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
-const MINUTE: i64 = 60_000_000_000;
 /// The id of the inquiry that has the readings.
 pub(crate) const ID: &str = "01900000-0000-7000-8000-000000000000";
 
@@ -17,13 +16,13 @@ pub(crate) const ID: &str = "01900000-0000-7000-8000-000000000000";
 pub(crate) async fn fill(data: &Path, like: &str) {
     let conductor = Conductor::open_existing(ConductorConfig::new(data, "local")).await.unwrap();
     let Inquiry { mut plan, manifest, base_dir, bounds, origin, .. } =
-        conductor.inquiry(like).await.unwrap().unwrap();
+        conductor.inquiry(&InquiryId::new(like)).await.unwrap().unwrap();
     "year".clone_into(&mut plan.manifest_id);
     // Otherwise the host would first close a year of periods.
     plan.monitoring = None;
     let text = String::from_utf8(conductor.blob(&manifest).await.unwrap()).ok();
     let (at, instruments) =
-        (Timestamp::now() - 365 * 1440 * MINUTE, Vec::from_iter(plan.instruments.keys().cloned()));
+        (Timestamp::now() - TimeSpan::from_days(365), Vec::from_iter(plan.instruments.keys().cloned()));
     let (plan, bounds) = (Box::new(plan), Box::new(bounds));
     let submit = Command::Submit {
         inquiry: ID.into(),
@@ -41,7 +40,7 @@ pub(crate) async fn fill(data: &Path, like: &str) {
     for batch in 0..365 {
         let mut day = Archive::default();
         instruments.iter().for_each(|id| {
-            day.add_round(readings(id, at + batch as i64 * 1440 * MINUTE), Provenance::default(), false);
+            day.add_round(readings(id, at + TimeSpan::from_days(batch)), Provenance::default(), false);
         });
         let bytes = day.encode(conductor.format()).unwrap();
         let chunk = Chunk {
@@ -66,11 +65,11 @@ pub(crate) async fn fill(data: &Path, like: &str) {
 }
 
 /// One day, with a few milliseconds of jitter and one decimal.
-fn readings(instrument: &str, from: i64) -> Observed {
-    let reading = |minute: i64| {
-        let time = from + minute * MINUTE;
-        let noise = time.cast_unsigned().swap_bytes().wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 42;
-        (time + noise.cast_signed(), (46 + noise % 8) as f64 / 10.0)
+fn readings(instrument: &str, from: Timestamp) -> Observed {
+    let reading = |minute: u64| {
+        let time = from + TimeSpan::from_mins(minute);
+        let noise = time.as_nanos().cast_unsigned().swap_bytes().wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 42;
+        (time + TimeSpan::from_nanos(noise), (46 + noise % 8) as f64 / 10.0)
     };
     let (times, values) = (0..1440).map(reading).unzip();
     let series = Series {
@@ -85,7 +84,7 @@ fn readings(instrument: &str, from: i64) -> Observed {
     Observed {
         instrument: instrument.into(),
         step: format!("execution/{instrument}"),
-        time: from + 1440 * MINUTE,
+        time: from + TimeSpan::DAY,
         observation: Observation { readings: Vec::new(), series: vec![series] },
     }
 }

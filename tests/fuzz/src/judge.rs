@@ -62,7 +62,7 @@ fn observed() -> [Observed; 1] {
             Timestamp::from_nanos(1),
             Timestamp::from_nanos(2),
             Timestamp::from_nanos(3),
-            i64::MAX,
+            Timestamp::MAX,
         ],
         values: numbers.to_vec(),
         uncertainties: Vec::new(),
