@@ -284,11 +284,7 @@ impl Observer for Hub {
 }
 
 fn cut(text: &mut String) {
-    if text.len() > MAX_LIVE_TEXT {
-        let end = (0..=MAX_LIVE_TEXT).rev().find(|end| text.is_char_boundary(*end)).unwrap_or(0);
-        text.truncate(end);
-        text.push('…');
-    }
+    inquisitor_values::text::truncate(text, MAX_LIVE_TEXT);
 }
 
 #[cfg(test)]

@@ -174,6 +174,15 @@ fn with_related_crates(directive: &str, filter: &str) -> String {
             directives.push_str(&format!(",{name}={level}"));
         }
     }
+    // Released filters may name a module of the server that is now in another crate.
+    if let Some(rest) = directive.strip_prefix("inquisitor_server::") {
+        let moved = match rest.split([':', '=', '[']).next() {
+            Some("notices" | "pages") => format!("inquisitor_{rest}"),
+            Some("setup") => format!("inquisitor_pages::{rest}"),
+            _ => format!("inquisitor_app::{rest}"),
+        };
+        directives.push_str(&format!(",{moved}"));
+    }
     directives
 }
 
@@ -197,6 +206,14 @@ mod tests {
         assert!(
             filtered("inquisitor_executor=off,inquisitor_engine=debug").contains("inquisitor_executor=off")
         );
+    }
+
+    #[test]
+    fn a_level_for_a_module_follows_it_into_its_crate() {
+        let filtered =
+            filter("inquisitor_server::notices=off,inquisitor_server::gate=debug").unwrap().to_string();
+        assert!(filtered.contains("inquisitor_notices=off"), "{filtered}");
+        assert!(filtered.contains("inquisitor_app::gate=debug"), "{filtered}");
     }
 
     #[test]

@@ -217,7 +217,7 @@ async fn a_worker_reads_the_inputs_of_its_lease_and_nothing_else() {
         assert!(refusals.iter().all(|error| error.to_string().contains("holds no lease")), "{refusals:?}");
         with_state(Some(store.put_blob(b"state".into()).await.unwrap()))
     };
-    let record = setup.lease(vec![Digest::from_hex(own.to_string())], work).await.unwrap();
+    let record = setup.lease(vec![own.clone()], work).await.unwrap();
     assert_eq!(journal.blob(record.state.unwrap().blob().unwrap()).await.unwrap(), b"state");
 
     let afterwards = &setup.worker.store;

@@ -1,5 +1,6 @@
 //! Numbers with units: sizes in bytes and lengths of time.
 
+pub use inquisitor_values::show_duration;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 /// Units of sizes, with their bytes. Includes those of Kubernetes (`Mi`).
@@ -63,14 +64,6 @@ pub fn duration(text: &str) -> Option<TimeSpan> {
 /// Bytes in the largest unit that gives a whole number, as [`size`] reads them.
 pub fn show_size(bytes: u64) -> String {
     in_units(bytes, &[("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("B", 1)])
-}
-
-/// A length of time in the largest unit that gives a whole number, as [`duration`] reads them.
-pub fn show_duration(span: TimeSpan) -> String {
-    const SECOND: u64 = TimeSpan::SECOND.as_nanos();
-    let long = [("d", 86_400 * SECOND), ("h", 3600 * SECOND), ("min", 60 * SECOND), ("s", SECOND)];
-    let short = [("ms", 1_000_000), ("us", 1000), ("ns", 1)];
-    if span.is_zero() { "0s".to_owned() } else { in_units(span.as_nanos(), &[&long[..], &short].concat()) }
 }
 
 fn in_units(amount: u64, units: &[(&str, u64)]) -> String {

@@ -111,7 +111,7 @@ impl Audience {
             return None;
         }
         if self == Self::SensorForm {
-            return Some(sensor_form::remedy(setting));
+            return Some(sensor_form::remedy(setting, asked));
         }
         let is_beside = finding.requirements.len() > 1 && asked.quantity == "humidity";
         let accuracy = self.option(if is_beside { "humidity-accuracy" } else { "accuracy" });

@@ -1,5 +1,6 @@
 //! The words of the forms for sensors, whose readers have never seen the manifest of their watch.
 
+use inquisitor_findings::finding::RequirementFinding;
 use inquisitor_values::{Parameter, Setting};
 
 /// The label of the field for a sensor's accuracy.
@@ -31,11 +32,16 @@ pub(crate) fn setting(setting: &Setting) -> String {
 }
 
 /// What the reader does for a setting that would settle a requirement.
-pub(crate) fn remedy(setting: &Setting) -> String {
-    match setting {
-        Setting::SimpleAcceptance => format!("leave {} empty", parameter(Parameter::Accuracy)),
-        _ => filled_field(setting).unwrap_or_else(|| "have the watch's manifest changed".to_owned()),
-    }
+pub(crate) fn remedy(setting: &Setting, asked: &RequirementFinding) -> String {
+    // The form changes `max_loss` only while that equals `max_gap`. Otherwise it would change the silence alone.
+    let has_field_for_losses =
+        asked.max_loss.is_some() && asked.records.iter().all(|record| record.max_gap == asked.max_loss);
+    let field = match setting {
+        Setting::SimpleAcceptance => Some(format!("leave {} empty", parameter(Parameter::Accuracy))),
+        Setting::MaxLoss { .. } if !has_field_for_losses => None,
+        _ => filled_field(setting),
+    };
+    field.unwrap_or_else(|| "have the watch's manifest changed".to_owned())
 }
 
 /// The label of a field with the value to type. `None` if no field has this setting.
@@ -48,6 +54,7 @@ fn filled_field(setting: &Setting) -> Option<String> {
 mod tests {
     use inquisitor_findings::finding::Finding;
     use inquisitor_findings::loss::Cause;
+    use inquisitor_values::{Setting, TimeSpan};
     use serde::de::DeserializeOwned;
     use serde_json::Value;
 
@@ -80,6 +87,20 @@ mod tests {
             lines.push(crate::losses::cause(&cause, audience));
         }
         lines.join("\n")
+    }
+
+    #[test]
+    fn the_field_for_silences_is_advised_for_a_loss_only_if_it_sets_both() {
+        let mut asked = cases::<Finding>("Finding").requirements.remove(0);
+        let setting = Setting::MaxLoss { length: TimeSpan::HOUR };
+        asked.max_loss = None;
+        assert_eq!(super::remedy(&setting, &asked), "have the watch's manifest changed");
+
+        asked.max_loss = Some(TimeSpan::MINUTE);
+        for record in &mut asked.records {
+            record.max_gap = asked.max_loss;
+        }
+        assert_eq!(super::remedy(&setting, &asked), "“Alarm after a silence of” 1h");
     }
 
     #[test]

@@ -37,9 +37,9 @@ impl MemoryJournal {
 
     pub fn submit(&self, id: &str, tenant: &str, plan: Plan) {
         let inquiry = Inquiry {
-            id: InquiryId::new(id.to_owned()),
+            id: InquiryId::new(id),
             plan,
-            manifest: Digest::from_hex(String::new()),
+            manifest: Digest::default(),
             base_dir: None,
             bounds: Bounds { tenant: tenant.to_owned(), ..Bounds::of_host() },
             origin: Origin::Key { key: "k".to_owned() },
@@ -49,7 +49,7 @@ impl MemoryJournal {
             interim: None,
             steps: BTreeMap::new(),
         };
-        self.inquiries().insert(InquiryId::new(id.to_owned()), inquiry);
+        self.inquiries().insert(InquiryId::new(id), inquiry);
     }
 
     pub fn get(&self, id: &str) -> Inquiry {

@@ -24,5 +24,5 @@ pub use self::digest::{Digest, MAX_BLOB_BYTES};
 pub use self::failure::Failure;
 pub use self::inquiry_id::InquiryId;
 pub use self::setting::{Parameter, Setting};
-pub use self::time_span::TimeSpan;
+pub use self::time_span::{TimeSpan, show_duration};
 pub use self::timestamp::Timestamp;

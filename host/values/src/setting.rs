@@ -5,7 +5,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::time_span::TimeSpan;
+use crate::time_span::{TimeSpan, show_duration};
 use crate::timestamp::Timestamp;
 
 /// A parameter with a value. It displays as its line in a manifest, such as `max_gap: 2h`.
@@ -274,19 +274,24 @@ impl Setting {
             | Self::InTotal { length }
             | Self::MaxGap { length }
             | Self::MaxLoss { length }
-            | Self::Frozen { length } => duration(*length),
+            | Self::Frozen { length } => show_duration(*length),
             Self::From { time } | Self::Until { time } | Self::Since { time: Some(time) } => moment(*time),
             Self::Since { time: None } => "TIME".to_owned(),
             Self::OfEachInstrument => "each_instrument".to_owned(),
             Self::OfConsensus => "consensus".to_owned(),
-            Self::Instruments { ids } => format!("{ids:?}"),
+            Self::Instruments { ids } => {
+                let ids: Vec<String> = ids.iter().map(|id| quoted(id)).collect();
+                format!("[{}]", ids.join(", "))
+            }
             Self::MaxFaulty { count } => count.to_string(),
             Self::FrozenAxiom { quantity, length } => {
-                format!("{{ axioms: [{{ quantity: {quantity}, frozen: {} }}] }}", duration(*length))
+                format!("{{ axioms: [{{ quantity: {quantity}, frozen: {} }}] }}", show_duration(*length))
             }
             Self::BoundAxiom { quantity, unit, bound, is_upper } => {
                 let side = if *is_upper { "max" } else { "min" };
-                format!("[{{ quantity: {quantity:?}, unit: {unit:?}, {side}: {} }}]", number(*bound))
+                let quantity = quoted(quantity);
+                let unit = quoted(unit);
+                format!("[{{ quantity: {quantity}, unit: {unit}, {side}: {} }}]", number(*bound))
             }
             Self::Unit { unit } => unit.clone(),
             Self::OnChange => "true".to_owned(),
@@ -297,12 +302,12 @@ impl Setting {
             Self::TimeZone { zone: Some(text) } | Self::TimestampFormat { format: text } => scalar(text),
             Self::TimeZone { zone: None } => "AREA/CITY".to_owned(),
             Self::DateOrder { order } => scalar(order),
-            Self::Sheet { name } => format!("{name:?}"),
+            Self::Sheet { name } => quoted(name),
             Self::Join => "[DATE, TIME]".to_owned(),
             Self::DecimalComma => "comma".to_owned(),
             Self::DecimalPoint => "point".to_owned(),
-            Self::TextColumn { column } => format!("{{ {column:?}: text }}"),
-            Self::NumberColumn { column } => format!("{{ {column:?}: number }}"),
+            Self::TextColumn { column } => format!("{{ {}: text }}", quoted(column)),
+            Self::NumberColumn { column } => format!("{{ {}: number }}", quoted(column)),
         }
     }
 }
@@ -317,7 +322,12 @@ impl fmt::Display for Setting {
 fn scalar(text: &str) -> String {
     let is_name = text.starts_with(|first: char| first.is_ascii_alphabetic())
         && text.chars().all(|letter| letter.is_ascii_alphanumeric() || matches!(letter, '_' | '/'));
-    if is_name { text.to_owned() } else { format!("{text:?}") }
+    if is_name { text.to_owned() } else { quoted(text) }
+}
+
+/// A text in double quotes. A JSON string is valid YAML.
+fn quoted(text: &str) -> String {
+    serde_json::Value::from(text).to_string()
 }
 
 /// A number with at most six significant digits.
@@ -329,26 +339,6 @@ fn number(value: f64) -> String {
         format!("{rounded:e}")
     } else {
         rounded.to_string()
-    }
-}
-
-/// A length of time in the largest unit that keeps it whole.
-fn duration(length: TimeSpan) -> String {
-    const UNITS: [(&str, TimeSpan); 6] = [
-        ("d", TimeSpan::DAY),
-        ("h", TimeSpan::HOUR),
-        ("min", TimeSpan::MINUTE),
-        ("s", TimeSpan::SECOND),
-        ("ms", TimeSpan::MILLISECOND),
-        ("us", TimeSpan::from_nanos(1000)),
-    ];
-    if length.is_zero() {
-        return "0s".to_owned();
-    }
-    let nanoseconds = length.as_nanos();
-    match UNITS.iter().find(|(_, unit)| nanoseconds.is_multiple_of(unit.as_nanos())) {
-        Some((name, unit)) => format!("{}{name}", nanoseconds / unit.as_nanos()),
-        None => format!("{nanoseconds}ns"),
     }
 }
 
@@ -381,5 +371,11 @@ mod tests {
         ] {
             assert_eq!(setting(json).to_string(), line);
         }
+    }
+
+    #[test]
+    fn a_name_is_quoted_as_yaml_reads_it() {
+        let sheet = Setting::Sheet { name: "Raum\u{a0}\"1\"".to_owned() };
+        assert_eq!(sheet.to_string(), "sheet: \"Raum\u{a0}\\\"1\\\"\"");
     }
 }

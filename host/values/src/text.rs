@@ -5,11 +5,15 @@ pub const MAX_MESSAGE_BYTES: usize = 2 << 10;
 
 /// Truncates a text that is longer than [`MAX_MESSAGE_BYTES`], and appends `…` to it.
 pub fn bounded(mut text: String) -> String {
-    if text.len() > MAX_MESSAGE_BYTES {
-        text.truncate(text.floor_char_boundary(MAX_MESSAGE_BYTES));
-        text.push('…');
-    }
+    truncate(&mut text, MAX_MESSAGE_BYTES);
     text
+}
+
+/// Truncates a text that is longer than `bytes`, and appends `…` to it.
+pub fn truncate(text: &mut String, bytes: usize) {
+    if text.len() > bytes {
+        *text = cut(text, bytes);
+    }
 }
 
 /// Escapes control characters and truncates the text to `bytes` bytes, with a mark at the cut. Line breaks

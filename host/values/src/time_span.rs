@@ -121,6 +121,25 @@ impl TimeSpan {
     }
 }
 
+/// Writes a length of time as a manifest does, in the largest unit that gives a whole number: `90min`.
+pub fn show_duration(span: TimeSpan) -> String {
+    const UNITS: [(&str, TimeSpan); 6] = [
+        ("d", TimeSpan::DAY),
+        ("h", TimeSpan::HOUR),
+        ("min", TimeSpan::MINUTE),
+        ("s", TimeSpan::SECOND),
+        ("ms", TimeSpan::MILLISECOND),
+        ("us", TimeSpan::from_nanos(1000)),
+    ];
+    if span.is_zero() {
+        return "0s".to_owned();
+    }
+    match UNITS.iter().find(|(_, unit)| span.0.is_multiple_of(unit.0)) {
+        Some((name, unit)) => format!("{}{name}", span.0 / unit.0),
+        None => format!("{}ns", span.0),
+    }
+}
+
 impl Add for TimeSpan {
     type Output = Self;
 

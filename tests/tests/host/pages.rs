@@ -4,6 +4,13 @@ use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::http::{self, Request};
 use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
 
+/// A watch of pushed rows.
+const TANK: &str = r#"{
+    "id": "tank",
+    "substrate": { "source": { "type": "push", "parameters": { "types": { "level": "number" }, "units": { "level": "m" } } } },
+    "instruments": [{ "type": "table", "id": "gauge", "probeInterval": "200ms", "parameters": { "value": "level" } }]
+}"#;
+
 #[test]
 fn every_member_takes_the_cookie_and_says_what_it_cannot_know() {
     let mut cluster = Cluster::start(3);
@@ -43,12 +50,7 @@ fn a_key_that_only_pushes_rows_opens_no_page() {
         http::ask(server.url().trim_start_matches("http://"), &request, PATIENCE).unwrap()
     };
     let as_admin = [("x-inquisitor-key", API_KEY), ("content-type", "application/json")];
-    let manifest = r#"{
-        "id": "tank",
-        "substrate": { "source": { "type": "push", "parameters": { "types": { "level": "number" }, "units": { "level": "m" } } } },
-        "instruments": [{ "type": "table", "id": "gauge", "probeInterval": "200ms", "parameters": { "value": "level" } }]
-    }"#;
-    let own = ask("POST", "/v1/inquiries", &as_admin, manifest).json();
+    let own = ask("POST", "/v1/inquiries", &as_admin, TANK).json();
     let key = ask("POST", "/v1/keys", &as_admin, r#"{ "name": "gateway", "push_to": "tank" }"#).json();
     let key = key["secret"].as_str().unwrap();
 
@@ -59,4 +61,27 @@ fn a_key_that_only_pushes_rows_opens_no_page() {
     let as_form = [("content-type", "application/x-www-form-urlencoded")];
     let signed_in = ask("POST", "/sign-in", &as_form, &format!("key={key}"));
     assert_eq!((signed_in.status, signed_in.header("set-cookie")), (403, None));
+}
+
+#[test]
+fn the_page_says_why_the_latest_push_gave_no_reading() {
+    let server = Server::start();
+    let ask = |method, path: &str, body: &str| {
+        let headers = [("x-inquisitor-key", API_KEY), ("content-type", "application/json")];
+        let request = Request { method, path, headers: &headers, body: body.as_bytes() };
+        http::ask(server.url().trim_start_matches("http://"), &request, PATIENCE).unwrap()
+    };
+    let inquiry = ask("POST", "/v1/inquiries", TANK).json();
+    let id = inquiry["id"].as_str().unwrap();
+    let rows = format!("/v1/inquiries/{id}/rows");
+    let page = || {
+        let answer = ask("GET", &format!("/inquiries/{id}"), "");
+        assert_eq!(answer.status, 200);
+        String::from_utf8(answer.body).unwrap()
+    };
+
+    assert_eq!(ask("POST", &rows, r#"{"tank":{"level":1}}"#).status, 200);
+    assert!(page().contains("gave no reading") && page().contains("tank.level"));
+    assert_eq!(ask("POST", &rows, r#"{"level":1}"#).status, 200);
+    assert!(!page().contains("gave no reading"));
 }

@@ -95,7 +95,7 @@ fn no_round_is_forgotten_before_the_summary_has_it_when_a_silent_instrument_come
             history
                 .update(
                     &plan,
-                    Occasion { now: now, ..Occasion::default() },
+                    Occasion { now, ..Occasion::default() },
                     &std::sync::atomic::AtomicBool::new(false),
                 )
                 .unwrap();

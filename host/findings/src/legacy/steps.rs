@@ -1,8 +1,13 @@
 //! The messages of failed steps.
 
+use super::losses::SOURCE_FAILED;
+
+/// Released programs recognize an unreadable row by these words, which follow [`SOURCE_FAILED`].
+pub const UNREADABLE_ROW: &str = "a row cannot be read: ";
+
 /// Whether a step's message says that the host could not parse a row. Members that knew no losses recorded only this message.
 pub fn is_of_unreadable_row(message: &str) -> bool {
-    message.starts_with("substrate: a row cannot be read: ")
+    message.strip_prefix(SOURCE_FAILED).is_some_and(|rest| rest.starts_with(UNREADABLE_ROW))
 }
 
 /// A step's message without the name of its outcome, such as `failed`. The API has always put that name first.

@@ -169,10 +169,7 @@ impl Cause {
             similar.truncate(MAX_SIMILAR);
         }
         for text in self.texts() {
-            if text.len() > MAX_WHY {
-                text.truncate(text.floor_char_boundary(MAX_WHY));
-                text.push('…');
-            }
+            inquisitor_values::text::truncate(text, MAX_WHY);
         }
     }
 

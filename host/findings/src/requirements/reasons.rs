@@ -85,7 +85,6 @@ impl SubjectReasons<'_, '_, '_> {
             }
             Cause::TooLong { used, permitted, is_total, is_certain } => {
                 let counted = if is_total { Counted::InTotal } else { Counted::PerExcursion };
-                let permitted = permitted;
                 let (least, most) = if is_total { used.total } else { used.longest };
                 if is_certain {
                     // An excursion may have gone on during a gap.

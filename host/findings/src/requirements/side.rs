@@ -70,7 +70,7 @@ pub(super) struct Spell {
 
 impl Spell {
     pub(super) fn add(&mut self, lasted: TimeSpan, goes_on: bool) {
-        self.total = self.total + lasted;
+        self.total += lasted;
         let current = self.current + lasted;
         self.longest = self.longest.max(current);
         self.current = if goes_on { current } else { TimeSpan::ZERO };

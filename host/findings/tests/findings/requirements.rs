@@ -109,7 +109,7 @@ fn what_a_running_inquiry_forgets_stays_in_its_summary() {
     let mut last = None;
     for round in 0..600_u64 {
         // The excursion lasts for the whole second hour. Each evaluation sees only the last 30 readings.
-        let kept: Vec<u64> = ((round - 29).max(0)..=round).collect();
+        let kept: Vec<u64> = (round.saturating_sub(29)..=round).collect();
         let values: Vec<f64> = kept.iter().map(|i| if (60..120).contains(i) { 12.0 } else { 5.0 }).collect();
         let minutes: Vec<f64> = kept.iter().map(|i| *i as f64).collect();
         let clock = Clock { since: START, now: START + round * MINUTE, has_ended: false };
@@ -196,7 +196,7 @@ fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
     let mut last = None;
     // The finding is computed every half hour, from the readings of the last hour.
     for round in (0..=total).step_by(180) {
-        let kept = (round - KEPT + 1).max(0)..=round;
+        let kept = (round + 1).saturating_sub(KEPT)..=round;
         let observed = ids.map(|id| {
             let mut series = temperatures(&kept.clone().map(temperature).collect::<Vec<_>>(), 0.17);
             series.times = kept.clone().map(|round| START + round * INTERVAL).collect();
@@ -460,7 +460,7 @@ fn instruments_with_different_intervals_keep_a_complete_summary() {
         // ten minutes.
         let kept = |interval: u64| {
             let last = round * 30 / interval;
-            let seconds: Vec<u64> = ((last - 59).max(0)..=last).map(|i| i * interval).collect();
+            let seconds: Vec<u64> = (last.saturating_sub(59)..=last).map(|i| i * interval).collect();
             at(&seconds.iter().map(|s| *s as f64 / 60.0).collect::<Vec<_>>(), &vec![5.0; seconds.len()])
         };
         let observed = [of_series("quick", kept(10)), of_series("slow", kept(30))];

@@ -1,7 +1,8 @@
 //! Data that were not read.
 
 use inquisitor_findings::format::{counted_as, elapsed};
-use inquisitor_findings::loss::{Cause, Loss, LostData, Part};
+use inquisitor_findings::loss::{Cause, Loss, LostData, MAX_WHY, Part};
+use inquisitor_values::text::escape;
 
 use super::reader::Reader;
 
@@ -35,7 +36,7 @@ pub(super) fn unreadable_rows(count: u64, first: Option<&LostData>, reader: Read
 pub(super) fn cause(loss: &Loss, reader: Reader<'_>) -> String {
     match &loss.cause {
         // Only such a sentence can have times and advice that are not fields.
-        Cause::Sentence { text } => reader.stored_sentence(text),
+        Cause::Sentence { text } => reader.stored_sentence(&escape(text, MAX_WHY)),
         cause => crate::losses::cause(cause, reader.audience),
     }
 }

@@ -1,7 +1,8 @@
 //! The sentences of a finding, worded from its types for the [`Reader`] at hand.
 //!
 //! [`word`] writes the sentences that a finding stores. Reports, the terminal and pages call [`reasons`], [`remarks`] and [`advice`] with
-//! their own reader. No program reads these sentences back, so rewording one changes nothing but the text.
+//! their own reader. Rewording a sentence changes no verdict and no alarm.
+//! Only a program that does not know a finding's codes sorts its sentences by their words, to lay out a report.
 //!
 //! | module | words |
 //! |---|---|

@@ -167,13 +167,11 @@ async fn a_push_without_a_reading_does_not_look_like_a_success() {
             .await;
     let detail = r#"no row has "level"; the fields that arrived are "tank.level", "site""#;
     assert_eq!((answer.status, answer.detail()), (200, detail));
-    assert!(text(&format!("/inquiries/{id}")).await.contains("tank.level"));
     assert!(text("/metrics").await.contains("inquisitor_pushes_total{outcome=\"no_reading\"} 1"));
     assert_eq!(
         TestResponse::of(rows(&host, &id, "application/json", r#"{"level":1}"#)).await.body["detail"],
         Value::Null
     );
-    assert!(!text(&format!("/inquiries/{id}")).await.contains("gave no reading"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

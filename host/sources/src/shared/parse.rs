@@ -4,6 +4,7 @@ use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
+use inquisitor_findings::legacy::steps::UNREADABLE_ROW;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::OpenError;
@@ -50,7 +51,7 @@ pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Dat
     let is_continuous = context.request.inquiry.plan.is_continuous();
     let rows = parsed.map_err(|error| match &error {
         OpenError::Malformed { is_row: true, .. } if is_continuous => {
-            ReadError::unreadable(failed(format!("a row cannot be read: {error}")))
+            ReadError::unreadable(failed(format!("{UNREADABLE_ROW}{error}")))
         }
         _ => unavailable(error).into(),
     })?;

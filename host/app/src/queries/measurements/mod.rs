@@ -107,7 +107,7 @@ mod tests {
         Summary {
             id: InquiryId::new(sequence.to_string()),
             sequence,
-            manifest: Digest::from_hex(String::new()),
+            manifest: Digest::default(),
             manifest_digest: String::new(),
             manifest_id: manifest.to_owned(),
             name: String::new(),

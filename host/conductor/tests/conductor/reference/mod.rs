@@ -64,9 +64,7 @@ impl Model {
             | Command::Update { inquiry, .. }
             | Command::Conclude { inquiry, .. }
             | Command::Abort { inquiry, .. }
-            | Command::CloseRounds { inquiry, .. } => {
-                self.gathered.entry(InquiryId::new(inquiry.to_string())).or_default()
-            }
+            | Command::CloseRounds { inquiry, .. } => self.gathered.entry(inquiry.clone()).or_default(),
             _ => {
                 self.entries += 1;
                 return;
@@ -97,8 +95,7 @@ impl Model {
         let state = inquiry.steps.get(step).filter(|state| state.record.is_none())?;
         let token = Token { term, attempt: *attempt };
         let is_his = (state.token, state.round, &state.executor) == (token, *round, executor);
-        let is_over =
-            self.records.contains_key(&(InquiryId::new(inquiry.id.to_string()), *step, *round, *attempt));
+        let is_over = self.records.contains_key(&(inquiry.id.clone(), *step, *round, *attempt));
         (is_his && !is_over).then_some(token)
     }
 
@@ -185,7 +182,7 @@ impl Model {
             self.made.insert((bounds.tenant.clone(), key.clone()), id.to_owned());
         }
         let inquiry = Inquiry {
-            id: InquiryId::new(id.to_owned()),
+            id: id.clone(),
             plan: plan.clone(),
             manifest: Digest::from_hex(manifest.to_owned()),
             base_dir: base_dir.clone(),
@@ -376,7 +373,7 @@ impl Model {
         let mut seen = vec![plugin.tenant.clone()];
         seen.extend(plugin.tenant.is_some().then_some(None));
         for tenant in &seen {
-            if self.plugins.contains_key(&(tenant.clone(), Digest::from_hex(plugin.digest.to_string()))) {
+            if self.plugins.contains_key(&(tenant.clone(), plugin.digest.clone())) {
                 return Ok(Applied::AlreadyDone);
             }
         }
@@ -392,8 +389,7 @@ impl Model {
                 });
             }
         }
-        self.plugins
-            .insert((plugin.tenant.clone(), Digest::from_hex(plugin.digest.to_string())), plugin.clone());
+        self.plugins.insert((plugin.tenant.clone(), plugin.digest.clone()), plugin.clone());
         Ok(Applied::Done)
     }
 

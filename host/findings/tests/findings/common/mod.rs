@@ -141,7 +141,7 @@ pub fn bounds(quantity: &str, unit: &str, min: f64, max: f64) -> Axiom {
 }
 
 pub fn rate(quantity: &str, max_rate: f64, per: TimeSpan) -> Axiom {
-    Axiom::Rate { quantity: quantity.to_owned(), unit: None, max_rate, per: per }
+    Axiom::Rate { quantity: quantity.to_owned(), unit: None, max_rate, per }
 }
 
 pub fn agreement(quantity: &str, agree_within: f64) -> Axiom {
