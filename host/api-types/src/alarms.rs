@@ -27,7 +27,7 @@ pub struct Alarm {
     /// `above`, `below` or `no_data`.
     #[schema(value_type = String, example = "above")]
     pub cause: AlarmCause,
-    /// The cause in words.
+    /// A readable description of the cause.
     #[schema(example = "temperature 9.4 °C, above 8 °C")]
     pub summary: String,
     /// Name of the quantity.
@@ -47,7 +47,7 @@ pub struct Alarm {
     /// When the excursion or the silence began.
     #[schema(value_type = String)]
     pub since: Rfc3339,
-    /// When its delay was over.
+    /// When the alarm's delay had passed, so that the alarm was due.
     #[schema(value_type = String)]
     pub raised: Rfc3339,
     /// When the host opened the alarm. That is later than `raised` if the readings arrived late.
@@ -56,17 +56,20 @@ pub struct Alarm {
     /// When it ended; `null` while it is open.
     #[schema(value_type = Option<String>)]
     pub until: Option<Rfc3339>,
-    /// The reading that closed it. A closed alarm without one is no longer watched, so its incident may still last.
+    /// The reading that closed the alarm. If a closed alarm has no such reading, the host has stopped
+    /// monitoring its subject, and the incident may still be going on.
     pub closing_value: Option<f64>,
-    /// `null` until somebody acknowledges it.
+    /// Who acknowledged the alarm, when and why; `null` until somebody acknowledges it.
     pub acknowledgement: Option<Signature>,
-    /// Who was told, oldest first. Of a receiver's reminders, only the latest is listed. Absent if nobody was told.
+    /// The notices that receivers have accepted, oldest first. Only the latest reminder to each receiver is
+    /// listed. Absent if no receiver was notified.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub told: Vec<Told>,
     /// The receivers that have not accepted a notice of this alarm. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub undelivered: Vec<FailingReceiver>,
-    /// The end of the host's outage that caused this silence. Absent for any other alarm.
+    /// If an outage of the host caused this silence, the time when the outage ended. Absent for any other
+    /// alarm.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub outage: Option<Rfc3339>,
@@ -75,16 +78,16 @@ pub struct Alarm {
 /// A notice that a receiver has accepted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Told {
-    /// The receiver in words.
+    /// A readable description of the receiver.
     pub receiver: String,
-    /// What it was told.
+    /// The kind of notice that the receiver accepted.
     pub notice: Notice,
-    /// When (RFC 3339).
+    /// When the receiver accepted the notice (RFC 3339).
     #[schema(value_type = String)]
     pub at: Rfc3339,
 }
 
-/// Who did something, when and why.
+/// The API key, time and reason of an action, such as an acknowledgement.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Signature {
     /// Id of the API key.
@@ -93,7 +96,7 @@ pub struct Signature {
     pub name: String,
     /// The reason that was given.
     pub reason: String,
-    /// When (RFC 3339).
+    /// When the action was taken (RFC 3339).
     #[schema(value_type = String)]
     pub at: Rfc3339,
 }
@@ -142,9 +145,9 @@ impl From<StoredAlarm> for Alarm {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// Only those of this inquiry, its predecessors and its successors.
+    /// Lists only the alarms of this inquiry, its predecessors and its successors.
     pub inquiry: Option<String>,
-    /// Only those of this tenant.
+    /// Lists only the alarms of this tenant.
     #[param(max_length = 63)]
     pub tenant: Option<String>,
     /// Also list the alarms that are both closed and acknowledged.
@@ -152,7 +155,7 @@ pub struct ListQuery {
     /// Items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     pub cursor: Option<String>,
 }
 

@@ -9,10 +9,11 @@ use crate::inquiries::{InquirySummary, LogItem};
 /// entry lacks are left out. The whole entry is at `GET /v1/ledger/entries?from=INDEX&limit=1`.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, ToSchema)]
 pub struct DurableEvent {
-    /// Position in the ledger. Left out for later rounds of a continuous inquiry, which share entries `rounds-recorded`.
+    /// Index of the entry in the ledger. Absent for later rounds of a continuous inquiry, because several of
+    /// these rounds share one `rounds-recorded` entry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
-    /// When (RFC 3339).
+    /// Time of the event (RFC 3339).
     pub time: String,
     /// Name of the step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -38,14 +39,14 @@ pub struct DurableEvent {
     /// Whether the step gets no further attempt.
     #[serde(default, rename = "final", skip_serializing_if = "Option::is_none")]
     pub is_final: Option<bool>,
-    /// Readings that the attempt brought.
+    /// Number of readings that the attempt returned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub readings: Option<u64>,
-    /// Records, findings and pushed rows that an entry `rounds-recorded` stands for.
+    /// Number of records, findings and pushed rows that a `rounds-recorded` entry covers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stands_for: Option<u64>,
-    /// The last value of each quantity that the attempt brought, for at most 20 quantities. Left out if the readings were
-    /// too large for the record (16 KiB), or if the record of the round is no longer kept.
+    /// The last value of each quantity that the attempt returned, for at most 20 quantities. Absent if the
+    /// readings were too large for the record (16 KiB), or if the round's record has been removed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub values: Vec<EventValue>,
     /// Verdict of a finding.
@@ -60,7 +61,7 @@ pub struct DurableEvent {
     /// The action that was asked for, such as `inquiry.cancel`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub action: Option<String>,
-    /// Whether it was allowed.
+    /// Whether the action was allowed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub allowed: Option<bool>,
     /// Id of the alarm that was opened, closed or acknowledged.
@@ -110,9 +111,9 @@ pub struct LogEvent {
 pub struct ProgressEvent {
     /// Name of the step.
     pub step: String,
-    /// 0 to 1.
+    /// The completed fraction of the work, from 0 to 1.
     pub fraction: f64,
-    /// What is being done.
+    /// A description of the current activity.
     pub message: String,
 }
 

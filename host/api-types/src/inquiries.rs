@@ -35,47 +35,51 @@ pub struct InquirySummary {
     pub kind: Option<String>,
     /// The manifest's tags.
     pub tags: Vec<String>,
-    /// Who asked for it.
+    /// The origin of the submission.
     pub origin: InquiryOrigin,
     /// When it was submitted (RFC 3339).
     #[schema(value_type = String)]
     pub submitted: Rfc3339,
     /// Its state.
     pub status: InquiryStatus,
-    /// The answer in a word, once it is concluded: `VERIFIED`, `FALSIFIED`, `INCONCLUSIVE` or `MEASURED`.
+    /// The verdict, once the inquiry is concluded: `VERIFIED`, `FALSIFIED`, `INCONCLUSIVE` or `MEASURED`.
     #[schema(value_type = Option<String>, example = "VERIFIED")]
     pub verdict: Option<Verdict>,
-    /// The worst present state of a running continuous inquiry: `ok`, `warning`, `no_data` or `alarm`. Only the list and the
-    /// details have it.
+    /// The worst current state of a running continuous inquiry: `ok`, `warning`, `no_data` or `alarm`. This
+    /// field appears only in the list of inquiries and in an inquiry's details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "ok")]
     pub state: Option<State>,
-    /// Why there is no verdict, once it is aborted: `cancelled`, `timed-out`, `preflight`, `broken` or `no-finding`.
+    /// Why the inquiry was aborted, if it was: `cancelled`, `timed-out`, `preflight`, `broken` or
+    /// `no-finding`.
     pub reason: Option<String>,
     /// When it ended (RFC 3339).
     #[schema(value_type = Option<String>)]
     pub ended: Option<Rfc3339>,
-    /// Steps of the plan.
+    /// Number of steps in the plan.
     pub steps: u32,
-    /// Steps that have their final record; in a continuous inquiry, that of the first round.
+    /// Number of steps that have a final record. In a continuous inquiry, the final record of a step's first
+    /// round counts.
     pub recorded: u32,
-    /// Whether it observes again and again until somebody asks for its end.
+    /// Whether the inquiry repeats its observations until it is cancelled.
     pub continuous: bool,
-    /// Whether somebody asked for its end.
+    /// Whether cancellation of the inquiry was requested.
     pub cancel_requested: bool,
     /// Rounds that were missed, over all steps.
     pub missed: u64,
-    /// Whether it waits for its turn. Its status is `running` then, but no step has begun.
+    /// Whether the inquiry is waiting in the queue. A queued inquiry has the status `running`, but none of
+    /// its steps has begun.
     pub queued: bool,
 }
 
-/// An inquiry that was taken in.
+/// An inquiry that the host has just accepted.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct SubmittedInquiry {
     /// The inquiry.
     #[serde(flatten)]
     pub inquiry: InquirySummary,
-    /// An earlier inquiry with the same manifest id that goes on beside it. `replace=true` would have taken over from it.
+    /// Id of an earlier inquiry with the same manifest id that is still running. With `replace=true`, the new
+    /// inquiry would have taken over from that inquiry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub also_running: Option<String>,
     /// The inquiry that it took over from.
@@ -96,7 +100,7 @@ pub struct SubmittedInquiry {
 pub struct Predecessor {
     /// Its id.
     pub id: String,
-    /// A line for each difference between the two, as the ledger has them.
+    /// One line for each difference between the predecessor and its successor, as recorded in the ledger.
     #[schema(example = json!(["requirements.storage.max: 8 → 7"]))]
     pub changes: Vec<String>,
 }
@@ -114,7 +118,7 @@ pub struct BroughtFile {
     pub path: String,
     /// SHA-256 of its content, lower-case hex.
     pub sha256: String,
-    /// Bytes.
+    /// Size of the file in bytes.
     pub size: usize,
 }
 
@@ -129,13 +133,14 @@ pub struct ValidationReport {
     pub warnings: usize,
     /// How many diagnostics were left out, beyond the first 1000.
     pub omitted: usize,
-    /// What is wrong, in the order of the text.
+    /// The errors and warnings, in the order in which they occur in the manifest.
     pub diagnostics: Vec<Diagnostic>,
-    /// What the tenant's policy or the host's configuration does not allow in it, one by one.
+    /// One entry for each thing in the manifest that the tenant's policy or the host's configuration forbids.
     pub violations: Vec<Violation>,
-    /// The commands that would allow it: at most one for the tenant's policy and one for the host's configuration.
+    /// The commands that would make the manifest allowed: at most one for the tenant's policy and one for the
+    /// host's configuration.
     pub remedies: Vec<Remedy>,
-    /// What would run; `null` if there are errors.
+    /// The plan that would run; `null` if there are errors.
     pub plan: Option<PlanSummary>,
 }
 
@@ -154,11 +159,11 @@ pub struct PlanSummary {
     pub kind: Option<String>,
     /// Tags for search.
     pub tags: Vec<String>,
-    /// Whether it would observe again and again until somebody asks for its end.
+    /// Whether the inquiry would repeat its observations until it is cancelled.
     pub continuous: bool,
     /// Instruments by id.
     pub instruments: BTreeMap<String, InquiryInstrument>,
-    /// Steps, each after those that it waits for.
+    /// The steps. Each step is listed after the steps that it waits for.
     pub steps: Vec<PlanStep>,
 }
 
@@ -181,7 +186,7 @@ pub struct InquiryInstrument {
 /// A step of a plan.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PlanStep {
-    /// Position in the plan, from 0. Paths name the step by it.
+    /// Position in the plan, from 0. URL paths identify the step by this position.
     pub position: usize,
     /// Name, unique in the plan.
     pub name: String,
@@ -198,12 +203,13 @@ pub struct PlanStep {
 /// An inquiry with its instruments, steps and finding.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct InquiryDetails {
-    /// As in the list.
+    /// The same fields as in the list of inquiries.
     #[serde(flatten)]
     pub inquiry: InquirySummary,
-    /// Why it was aborted, or what it waits for, in a sentence.
+    /// A sentence that explains why the inquiry was aborted, or what it is waiting for.
     pub message: Option<String>,
-    /// If it is queued: how many inquiries of its tenant are ahead of it. At most 1,000 are looked at.
+    /// For a queued inquiry, the number of its tenant's inquiries that are ahead of it. The host examines at
+    /// most 1,000 inquiries for this count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub queued_before: Option<usize>,
     /// The finding, once it is concluded.
@@ -230,7 +236,7 @@ pub struct InquiryDetails {
     pub artifacts: Vec<String>,
     /// Instruments by id.
     pub instruments: BTreeMap<String, InquiryInstrument>,
-    /// Steps in the plan's order. `steps` of the summary is their number.
+    /// The steps, in the plan's order. The field `steps` holds their number.
     pub step_details: Vec<StepDetails>,
 }
 
@@ -240,7 +246,7 @@ pub struct InterimFinding {
     /// The finding.
     #[schema(value_type = BTreeMap<String, serde_json::Value>)]
     pub finding: Finding,
-    /// When it was drawn (RFC 3339).
+    /// When the finding was computed (RFC 3339).
     #[schema(value_type = String)]
     pub at: Rfc3339,
 }
@@ -248,15 +254,16 @@ pub struct InterimFinding {
 /// A step with its results.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct StepDetails {
-    /// As in the plan.
+    /// The same fields as the step has in the plan.
     #[serde(flatten)]
     pub step: PlanStep,
-    /// `not run`, `running`, `waiting` for another attempt, `completed`, `skipped`, the name of a failure, such as
-    /// `memory-limit`, or `removed` if the step's records are no longer kept.
+    /// The step's status: `not run`, `running`, `waiting` (for another attempt), `completed`, `skipped`,
+    /// `removed` (the step's records have been deleted), or the name of a failure, such as `memory-limit`.
     pub outcome: String,
-    /// What went wrong, if anything. If there will be another attempt, what went wrong in the last one.
+    /// The error message, if there is one. If the step will be retried, this is the error of the last
+    /// attempt.
     pub message: Option<String>,
-    /// When another attempt begins, if one is waited for (RFC 3339).
+    /// When the next attempt begins, if the step is waiting for a retry (RFC 3339).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub next_attempt: Option<Rfc3339>,
@@ -266,25 +273,25 @@ pub struct StepDetails {
     pub round: u32,
     /// Rounds that were missed, because their time had passed.
     pub missed: u64,
-    /// Earlier rounds whose records are kept.
+    /// Number of earlier rounds whose records are kept.
     pub history: usize,
     /// The member that holds or held the last lease.
     pub executor: Option<String>,
-    /// Readings that the current round brought.
+    /// Number of readings in the current round.
     pub readings: usize,
     /// How the step read each file of its source: columns, units, rows, period, time zone and skipped lines.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>)]
     pub files: Vec<inquisitor_findings::files::FileRead>,
-    /// When the attempt that runs, or else the last one, began (RFC 3339).
+    /// When the running attempt began, or the last attempt if none is running (RFC 3339).
     #[schema(value_type = Option<String>)]
     pub started: Option<Rfc3339>,
     /// When it ended (RFC 3339); `null` while it runs.
     #[schema(value_type = Option<String>)]
     pub ended: Option<Rfc3339>,
-    /// What that attempt used.
+    /// The resources that the attempt used.
     pub usage: Option<StepUsage>,
-    /// What the instrument asked for and was refused.
+    /// The instrument's requests that the host denied.
     pub denials: Vec<String>,
     /// SHA-256 of the transcript of that attempt, lower-case hex, as the ledger has it.
     pub transcript: Option<String>,
@@ -309,10 +316,10 @@ impl InquiryDetails {
     }
 }
 
-/// What an attempt used.
+/// The resources that an attempt used.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct StepUsage {
-    /// Seconds of wall time in calls.
+    /// Wall-clock time spent in calls to the plugin, in seconds.
     pub wall_seconds: f64,
     /// Fuel consumed, if the manifest limits fuel.
     pub fuel: Option<u64>,
@@ -322,24 +329,24 @@ pub struct StepUsage {
     pub host_calls: u64,
     /// Rows pulled from the substrate.
     pub rows: u64,
-    /// Log lines dropped over the limit.
+    /// Number of log lines that were dropped because they exceeded the limit.
     pub dropped_log_lines: u64,
 }
 
-/// A finding, and what is needed to check it.
+/// A finding, with the information needed to verify it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct FindingDocument {
     /// Id of the inquiry.
     pub inquiry: String,
     /// Whether the inquiry goes on and the finding will be replaced.
     pub interim: bool,
-    /// When it was drawn (RFC 3339).
+    /// When the finding was computed (RFC 3339).
     #[schema(value_type = String)]
     pub at: Rfc3339,
     /// The finding.
     #[schema(value_type = BTreeMap<String, serde_json::Value>)]
     pub finding: Finding,
-    /// Its place in the ledger.
+    /// Where the ledger records the finding.
     pub provenance: Provenance,
 }
 
@@ -350,25 +357,25 @@ pub struct StoredFindingDocument {
     pub inquiry: String,
     /// Whether the finding will be replaced.
     pub interim: bool,
-    /// When it was drawn.
+    /// When the finding was computed.
     pub at: Rfc3339,
     /// The finding.
     pub finding: Box<RawValue>,
-    /// Its place in the ledger.
+    /// Where the ledger records the finding.
     pub provenance: Provenance,
 }
 
-/// Where the ledger has a finding.
+/// The location of a finding in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Provenance {
-    /// Position of the entry that committed it. `GET /v1/ledger/proofs/inclusion` proves it. `null` for an interim finding
-    /// that equals the one before.
+    /// Index of the ledger entry that committed the finding. `GET /v1/ledger/proofs/inclusion` proves that
+    /// the entry is in the ledger. `null` for an interim finding that equals the previous finding.
     pub index: Option<u64>,
     /// SHA-256 of the finding in that entry, lower-case hex.
     pub finding_digest: Option<String>,
     /// SHA-256 of the manifest's text, lower-case hex.
     pub manifest_digest: String,
-    /// Size and root of the ledger when this was answered.
+    /// Size and root hash of the ledger at the time of this response.
     pub checkpoint: LedgerCheckpoint,
 }
 
@@ -450,29 +457,29 @@ impl From<SubjectState> for RequirementState {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// Only those in this state.
+    /// Lists only inquiries in this state.
     #[param(inline)]
     pub state: Option<InquiryStatus>,
-    /// Only those with this verdict.
+    /// Lists only inquiries with this verdict.
     #[param(value_type = Option<String>, example = "VERIFIED")]
     pub verdict: Option<Verdict>,
-    /// Only those with this tag.
+    /// Lists only inquiries with this tag.
     pub tag: Option<String>,
-    /// Only those of this tenant.
+    /// Lists only inquiries of this tenant.
     #[param(max_length = 63)]
     pub tenant: Option<String>,
-    /// Only those of manifests with this id.
+    /// Lists only inquiries whose manifest has this id.
     pub manifest: Option<String>,
-    /// Only those of this type of inquiry.
+    /// Lists only inquiries of this type.
     pub kind: Option<String>,
     /// Items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     pub cursor: Option<String>,
 }
 
-/// How far an inquiry is, in a word.
+/// The status of an inquiry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum InquiryStatus {

@@ -11,13 +11,14 @@ use crate::time::Rfc3339;
 pub struct Key {
     /// Identifier. The ledger names the key by it.
     pub id: String,
-    /// What it is for.
+    /// A name that describes the key's purpose.
     pub name: String,
-    /// What it may do.
+    /// The role, which decides what the key may do.
     pub role: Role,
-    /// Its tenant; null for a key above tenants.
+    /// The key's tenant; null if the key is not limited to one tenant.
     pub tenant: Option<String>,
-    /// The id of the manifest that it is limited to; null for a key that may do all that its role allows.
+    /// The id of the only manifest that the key may push rows to; null if the key may do everything that its
+    /// role allows.
     pub push_to: Option<String>,
     /// When it was created (RFC 3339).
     #[schema(value_type = String)]
@@ -28,7 +29,7 @@ pub struct Key {
     /// When it was revoked (RFC 3339).
     #[schema(value_type = Option<String>)]
     pub revoked: Option<Rfc3339>,
-    /// Whether it works now.
+    /// Whether the key is currently valid.
     pub works: bool,
 }
 
@@ -43,14 +44,14 @@ pub struct ListQuery {
     /// Keys on a page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
-    /// Where to go on: `next` of the page before.
+    /// The `next` value of the previous page.
     pub cursor: Option<String>,
 }
 
 /// A key that was just created.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CreatedKey {
-    /// The key itself. It is shown this once and kept nowhere.
+    /// The secret of the key. Only this response contains it, and the host does not store it.
     #[schema(example = "inq_4fW1c0p8Qm6ZrT2bYs9dXvKj3LhNgEu7AaRoCtPiVwB")]
     pub secret: String,
     /// The key as it is stored, without the secret.
@@ -62,18 +63,19 @@ pub struct CreatedKey {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewKey {
-    /// What it is for.
+    /// A name that describes the key's purpose.
     #[schema(example = "nightly calibration", min_length = 1, max_length = 100)]
     pub name: String,
-    /// What it may do. Required, except with `push_to`, where it can only be `submitter`.
+    /// The role, which decides what the key may do. Required unless `push_to` is set. With `push_to`, the
+    /// only allowed role is `submitter`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub role: Option<Role>,
     /// The id of a manifest. The key may then push rows to that manifest, and do nothing else. The manifest need not exist yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "fridge", min_length = 1, max_length = 256)]
     pub push_to: Option<String>,
-    /// Its tenant. If left out, it is the tenant of the key that sends this request. A key above tenants then creates
-    /// another key above tenants, or with `push_to` a key of the tenant `default`.
+    /// The new key's tenant. The default is the tenant of the key that sends this request. If that key has no
+    /// tenant, the new key has none either, except that a key with `push_to` gets the tenant `default`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tenant: Option<String>,
     /// When it expires (RFC 3339). If left out, it never does.

@@ -33,14 +33,14 @@ pub struct InclusionProof {
     pub entry: Option<serde_json::Value>,
     /// Audit path (RFC 6962, section 2.1.1), lowest first, lower-case hex.
     pub proof: Vec<String>,
-    /// For an entry `rounds-recorded`: the inquiry's own entries that it stands for, as long as all of them are kept. They
-    /// are the leaves of a tree whose root is in that entry.
+    /// For a `rounds-recorded` entry, the inquiry's own entries that it covers. Present only while all of
+    /// them are kept. They are the leaves of a Merkle tree whose root is in the `rounds-recorded` entry.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>)]
     pub rounds: Vec<serde_json::Value>,
 }
 
-/// Proof that a ledger is the beginning of a later one.
+/// Proof that an earlier state of the ledger is a prefix of a later state.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConsistencyProof {
     /// The earlier size.
@@ -58,7 +58,8 @@ pub struct ConsistencyProof {
 /// The name of a ledger, and the keys that verify its checkpoints.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LedgerKeys {
-    /// The first line of its signed checkpoints. A restored backup has another one.
+    /// The ledger's name, which is the first line of its signed checkpoints. A ledger that was restored from
+    /// a backup has a different name.
     pub origin: String,
     /// The verifier keys, the current one first. There are several during a rotation.
     pub keys: Vec<String>,
@@ -75,6 +76,6 @@ pub struct EntriesQuery {
     /// Items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
-    /// `next` of the page before; the same as `from`.
+    /// The `next` value of the previous page. It has the same meaning as `from`.
     pub cursor: Option<u64>,
 }

@@ -15,11 +15,12 @@ use crate::time::Rfc3339;
 pub enum State {
     /// Its inquiry runs.
     Running,
-    /// Its inquiry has ended and is not to run again.
+    /// The file's inquiry has ended and will not run again.
     Ended,
-    /// Its inquiry is to be submitted; `message` says what it waits for.
+    /// The file's inquiry has not been submitted yet. `message` gives the reason for the wait.
     Pending,
-    /// It cannot be used; `message` and `diagnostics` say why. An inquiry that already runs for it continues.
+    /// The file cannot be used, and `message` and `diagnostics` explain why. If an inquiry is already running
+    /// for the file, that inquiry continues.
     Broken,
 }
 
@@ -37,21 +38,21 @@ pub struct DeclaredManifest {
     pub manifest: Option<String>,
     /// SHA-256 of the text, lower-case hex; `null` if the file cannot be read.
     pub digest: Option<String>,
-    /// Id of its inquiry: the one that runs, or the last one.
+    /// Id of the file's running inquiry, or of its last inquiry if none is running.
     pub inquiry: Option<String>,
     /// Why it is pending or broken.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// Errors in the manifest.
+    /// Number of errors in the manifest.
     pub errors: usize,
-    /// Warnings about the manifest.
+    /// Number of warnings about the manifest.
     pub warnings: usize,
     /// The first 20 errors and warnings, each with its line, as `inquisitor validate` prints them.
     #[schema(value_type = Vec<Object>)]
     pub diagnostics: Vec<Diagnostic>,
 }
 
-/// The declared manifests, a page of them.
+/// A page of declared manifests.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct DeclaredManifests {
     /// Sorted by file name.
@@ -66,7 +67,7 @@ pub struct DeclaredManifests {
     /// When the directory was last read (RFC 3339); `null` before the first time.
     #[schema(value_type = Option<String>)]
     pub read: Option<Rfc3339>,
-    /// What is wrong with the directory as a whole.
+    /// An error that affects the whole directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
 }
@@ -76,11 +77,11 @@ pub struct DeclaredManifests {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// Only those in this state.
+    /// Lists only files in this state.
     pub state: Option<State>,
     /// Items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     pub cursor: Option<String>,
 }

@@ -18,7 +18,7 @@ pub struct Pause {
     /// Its end (RFC 3339).
     #[schema(value_type = String)]
     pub until: Rfc3339,
-    /// The instruments or other subjects that it covers. If this is empty, it covers all.
+    /// The instruments or other subjects that the pause covers. An empty list covers all subjects.
     pub subjects: Vec<String>,
     /// Who planned it, and why.
     pub planned: Signature,
@@ -33,7 +33,7 @@ impl From<alarm::Pause> for Pause {
 /// The pauses of an inquiry, its predecessors and its successors.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Pauses {
-    /// The 500 that end last, in the order of their ends.
+    /// The 500 pauses that end last, sorted by end time.
     pub items: Vec<Pause>,
 }
 
@@ -48,10 +48,11 @@ pub struct NewPause {
     /// Its end.
     #[schema(example = "2030-01-01T10:00:00Z", format = DateTime)]
     pub until: String,
-    /// Why there are to be no alarms.
+    /// The reason for the pause.
     #[schema(example = "Cleaning", max_length = 1000)]
     pub reason: String,
-    /// The instruments that it covers; also `consensus`, or the name of a derived quantity. By default it covers all.
+    /// The subjects that the pause covers: instrument ids, `consensus`, or names of derived quantities. By
+    /// default the pause covers all subjects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subjects: Vec<String>,
 }

@@ -28,7 +28,8 @@ pub struct Period {
     pub readings: u64,
     /// How many alarms its reports list.
     pub alarms: u64,
-    /// The bytes that its compressed readings take. It is `null` while the period runs, and after retention has removed them.
+    /// Size of the period's compressed readings in bytes. `null` while the period is running, and after
+    /// retention has removed the readings.
     pub readings_bytes: Option<u64>,
     /// Names of its reports.
     pub artifacts: Vec<String>,
@@ -53,7 +54,7 @@ impl From<lineage::Period> for Period {
 /// A period with its finding.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct PeriodDetails {
-    /// As in the list.
+    /// The same fields as in the list of periods.
     #[serde(flatten)]
     pub period: Period,
     /// Its finding.
@@ -69,7 +70,7 @@ pub struct ListQuery {
     /// Items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     pub cursor: Option<String>,
 }
 

@@ -10,7 +10,7 @@ use crate::time::Rfc3339;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PluginSource {
-    /// A file of this host.
+    /// The plugin ships with this host as a file.
     Shipped,
     /// Somebody uploaded it.
     Uploaded,
@@ -19,7 +19,7 @@ pub enum PluginSource {
 /// An installed plugin.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Plugin {
-    /// The plugin's own name: what manifests give as `type`.
+    /// The plugin's own name, which manifests give as `type`.
     #[schema(example = "thermal-probe")]
     pub name: String,
     /// Semantic version.
@@ -31,13 +31,14 @@ pub struct Plugin {
     pub summary: String,
     /// Other names under which manifests may ask for it.
     pub aliases: Vec<String>,
-    /// What it may give readings of.
+    /// The quantities that the plugin can measure.
     pub quantities: Vec<PluginQuantity>,
-    /// The access that it would like. It gets only what a manifest asks for and the tenant's policy allows.
+    /// The capabilities that the plugin requests. The plugin gets only the capabilities that a manifest asks
+    /// for and the tenant's policy allows.
     pub capabilities: Vec<PluginCapability>,
     /// Where it comes from.
     pub source: PluginSource,
-    /// The only tenant that has it; `null` if all tenants have it.
+    /// The only tenant that can use the plugin; `null` if all tenants can use it.
     pub tenant: Option<String>,
     /// Bytes of the component; `null` if its file cannot be read.
     pub size: Option<u64>,
@@ -48,10 +49,10 @@ pub struct Plugin {
     /// Id of the key that uploaded it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uploaded_by: Option<String>,
-    /// Where in a registry it came from, with the digest of its OCI manifest.
+    /// The registry reference that the plugin was pulled from, with the digest of its OCI manifest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// Those of the policy's `signers` who have signed it.
+    /// The names of the policy's `signers` that have signed the plugin.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub signers: Vec<String>,
     /// In the answer to an upload: the running inquiries that use an older version.
@@ -71,24 +72,25 @@ pub struct Outdated {
     /// After a rollout: the inquiry that has taken over.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub successor: Option<String>,
-    /// After a rollout: why it keeps its version.
+    /// After a rollout, the reason why the inquiry keeps its old version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }
 
-/// Access that a plugin would like.
+/// A capability that a plugin requests.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PluginCapability {
     /// `http`, `tcp`, `read-files` or `write-files`.
     pub capability: String,
-    /// The authority, address or directory; `*` if the parameters decide.
+    /// The HTTP authority, address or directory to access; `*` if the target depends on the instrument's
+    /// parameters.
     pub target: String,
 }
 
 /// A plugin with its whole description.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct PluginDetails {
-    /// As in the list.
+    /// The same fields as in the list of plugins.
     #[serde(flatten)]
     pub plugin: Plugin,
     /// JSON Schema of the parameters of a session.
@@ -114,7 +116,7 @@ impl Plugin {
     }
 }
 
-/// How far an upload is.
+/// The status of an upload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum UploadStatus {
@@ -122,30 +124,30 @@ pub enum UploadStatus {
     Pending,
     /// It is installed.
     Done,
-    /// It is not; `problem` says why.
+    /// The plugin was not installed. `problem` gives the reason.
     Failed,
 }
 
-/// An upload that its client did not wait for.
+/// An asynchronous upload, whose client did not wait for the result.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Upload {
     /// Identifier.
     pub id: String,
-    /// How far it is.
+    /// The status of the upload.
     pub status: UploadStatus,
     /// SHA-256 of the component, lower-case hex.
     pub digest: String,
     /// Bytes of the component.
     pub size: u64,
-    /// What was installed, once it is done.
+    /// The installed plugin, once the upload is done.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub plugin: Option<Plugin>,
-    /// Why it was not, once it has failed.
+    /// Why the plugin was not installed, if the upload has failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem: Option<Problem>,
 }
 
-/// What became of a rollout.
+/// The result of a rollout.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Rollout {
     /// The inquiries that used an older version.
@@ -155,12 +157,12 @@ pub struct Rollout {
 /// A page of plugins.
 #[derive(Serialize, ToSchema)]
 pub struct PluginPage {
-    /// What is on this page.
+    /// The plugins on this page.
     pub items: Vec<Plugin>,
     /// The `cursor` that asks for the next page; `null` on the last page.
     pub next: Option<String>,
-    /// Names of plugins that ship with the host and are on no page yet, because it still compiles them. The first time that
-    /// takes a minute or two.
+    /// Names of built-in plugins that the host is still compiling. They do not appear on any page yet. The
+    /// first compilation takes a minute or two.
     pub loading: Vec<String>,
 }
 
@@ -172,13 +174,13 @@ pub struct ListQuery {
     /// Only plugins of this name or alias.
     #[param(max_length = 64)]
     pub name: Option<String>,
-    /// For keys above tenants: only what this tenant sees.
+    /// Lists only the plugins that this tenant can see. Meant for keys that are not limited to one tenant.
     #[param(max_length = 63)]
     pub tenant: Option<String>,
     /// Items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     pub cursor: Option<String>,
 }
 
@@ -187,18 +189,19 @@ pub struct ListQuery {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct OneQuery {
-    /// For keys above tenants: the name means what it would mean in a manifest of this tenant.
+    /// Resolves the plugin's name as in a manifest of this tenant. Meant for keys that are not limited to one
+    /// tenant.
     #[param(max_length = 63)]
     pub tenant: Option<String>,
 }
 
-/// A quantity that an instrument may give readings of.
+/// A quantity that an instrument can measure.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PluginQuantity {
-    /// Name in readings and axioms; `*` if the parameters decide.
+    /// The quantity's name in readings and axioms; `*` if the name depends on the instrument's parameters.
     pub name: String,
     /// UCUM code of the unit in which it is usually given.
     pub unit: String,
-    /// What it is, in a sentence.
+    /// A one-sentence description of the quantity.
     pub description: String,
 }

@@ -18,44 +18,51 @@ use utoipa::ToSchema;
     "rates": {"submissions_per_minute": 60, "unfinished_inquiries": 100}
 }))]
 pub struct Policy {
-    /// Kinds of inquiry; null: any, also inquiries without one.
+    /// The allowed kinds of inquiry. Null allows every kind, and also inquiries without a kind.
     pub kinds: Option<BTreeSet<String>>,
-    /// Plugins, as `name`, `name@version` or `sha256:…`; null: any that the tenant can see.
+    /// The allowed plugins, as `name`, `name@version` or `sha256:…`. Null allows every plugin that the tenant
+    /// can see.
     pub plugins: Option<BTreeSet<String>>,
-    /// Public keys in PEM, by the name of their owner. If there is any, uploaded plugins must be signed with one, and scripts are refused.
+    /// Public keys in PEM, by the name of their owner. If at least one key is listed, uploaded plugins must
+    /// be signed with one of the keys, and scripts are refused.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub signers: BTreeMap<String, String>,
     /// What manifests may grant to instruments.
     pub capabilities: Capabilities,
-    /// Folders and files of the host's substrate folder that file substrates may read, relative to it; `.` is all of it.
+    /// The folders and files that file substrates may read. Paths are relative to the host's substrate
+    /// folder, and `.` allows that whole folder.
     pub substrate_files: BTreeSet<String>,
-    /// Names of secrets that manifests may refer to for use by the host itself, such as in headers that it adds. The host
-    /// must allow them too.
-    /// `NAME@host:port` is sent to that address alone; a plain `NAME` to any host that `capabilities` has by name.
+    /// Names of the secrets that manifests may ask the host itself to use, for example in headers that the
+    /// host adds. The host's configuration must allow these secrets too. A secret listed as `NAME@host:port`
+    /// is sent only to that address. A plain `NAME` may be sent to any host that `capabilities` lists by
+    /// name.
     pub secrets: BTreeSet<String>,
     /// Names of secrets that manifests may give to a plugin, by plugin (named as in `plugins`). The plugin can do anything
     /// with them.
     pub plugin_secrets: BTreeMap<String, BTreeSet<String>>,
-    /// The most that a call may use.
+    /// The resource limits of one plugin call.
     pub limits: Limits,
-    /// How often and how much at once.
+    /// The limits on rates and on concurrent use.
     pub rates: Rates,
     /// How long ended inquiries are kept.
     pub retention: Retention,
-    /// How much may be stored. Measured each minute; beyond it no inquiry is submitted and no plugin uploaded.
+    /// The storage quota. Usage is measured every minute. A tenant that is over its quota cannot submit
+    /// inquiries or upload plugins.
     pub quota: Quota,
-    /// What is kept of the rows, files and answers that instruments saw. With `digests`, no step can be replayed.
+    /// How much the host keeps of the rows, files and responses that instruments read. With `digests`, no
+    /// step can be replayed.
     #[serde(skip_serializing_if = "Recordings::is_whole")]
     pub recordings: Recordings,
 }
 
-/// How much a tenant may have stored; null means as much as there is room.
+/// How much a tenant may store. A null field means that only the available space is the limit.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Quota {
-    /// Inquiries that are kept, ended or not.
+    /// Maximum number of stored inquiries, whether or not they have ended.
     pub inquiries: Option<u64>,
-    /// Size of these inquiries with all their data, and of uploaded plugins, such as `5GiB`.
+    /// Maximum total size of the stored inquiries with all their data, plus the uploaded plugins, such as
+    /// `5GiB`.
     #[schema(example = "5GiB")]
     pub bytes: Option<String>,
 }
@@ -65,13 +72,14 @@ pub struct Quota {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Retention {
-    /// Time since their end, as `90d`.
+    /// How long an inquiry is kept after it ends, such as `90d`.
     #[schema(example = "90d")]
     pub inquiries: Option<String>,
-    /// Time since their end for which their readings and logs are kept, as `30d`. The finding and the reports stay.
+    /// How long an inquiry's readings and logs are kept after it ends, such as `30d`. The finding and the
+    /// reports stay.
     #[schema(example = "30d")]
     pub readings: Option<String>,
-    /// How many ended inquiries are kept: those that ended last.
+    /// How many ended inquiries are kept. The host keeps the ones that ended most recently.
     pub keep: Option<u64>,
 }
 
@@ -105,14 +113,14 @@ fn yes() -> bool {
     true
 }
 
-/// The most that a call may use; null means as much as the host allows.
+/// The resource limits of one plugin call. A null field means that only the host's limit applies.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Limits {
     /// Linear memory, as `64MiB`.
     #[schema(example = "64MiB")]
     pub memory: Option<String>,
-    /// Fuel: instructions, roughly.
+    /// Fuel, which is roughly the number of instructions.
     pub fuel: Option<u64>,
     /// Wall time, as `10s`.
     #[schema(example = "10s")]

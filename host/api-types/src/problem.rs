@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use crate::violation::Remedy;
 
-/// What every problem's `type` begins with. The rest is [`ProblemKind::slug`].
+/// The prefix of every problem's `type`. [`ProblemKind::slug`] follows it.
 const TYPE_PREFIX: &str = "urn:inquisitor:problem:";
 
 /// An error as a client sees it (RFC 9457, `application/problem+json`).
@@ -17,11 +17,11 @@ const TYPE_PREFIX: &str = "urn:inquisitor:problem:";
     "detail": "there is no inquiry 0190b2f0-0000-7000-8000-000000000000"
 }))]
 pub struct Problem {
-    /// What kind of problem it is; stable, for programs.
+    /// A stable identifier of the kind of problem, for programs.
     #[serde(rename = "type")]
     #[schema(value_type = String)]
     pub kind: Box<str>,
-    /// The kind in words.
+    /// A readable name for the kind of problem.
     #[schema(value_type = String)]
     pub title: Box<str>,
     /// HTTP status.
@@ -32,14 +32,15 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub request: Option<Box<str>>,
-    /// Seconds after which asking again makes sense; also the header `Retry-After`.
+    /// Seconds to wait before retrying. The `Retry-After` header has the same value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry_after: Option<u32>,
-    /// What is wrong with a manifest, a component or a request, one by one.
+    /// The individual errors in a manifest, a component or a request.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     #[schema(value_type = Vec<Object>)]
     pub errors: Box<[serde_json::Value]>,
-    /// With 403, the commands that would allow it: at most one for each decision that refuses it.
+    /// With status 403, the commands that would make the request allowed. There is at most one command for
+    /// each decision that refused the request.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     #[schema(value_type = Vec<Remedy>)]
     pub remedies: Box<[Remedy]>,
@@ -55,7 +56,7 @@ pub enum ProblemKind {
     Unauthorized,
     /// 403: the key, the tenant's policy or the host's configuration does not allow it; `errors` says which.
     Forbidden,
-    /// 404: missing, or another tenant's.
+    /// 404: the resource does not exist, or belongs to another tenant.
     NotFound,
     /// 405: the path does not have this method.
     MethodNotAllowed,
@@ -63,7 +64,8 @@ pub enum ProblemKind {
     Timeout,
     /// 409: conflicts with something that exists.
     Conflict,
-    /// 409: needs a data format that some member of the cluster is not known to read.
+    /// 409: the request needs a data format, and not every member of the cluster is known to support that
+    /// format.
     UpgradeIncomplete,
     /// 413: too large.
     TooLarge,
@@ -79,14 +81,15 @@ pub enum ProblemKind {
     TooManyRequests,
     /// 500: a defect of this host.
     Internal,
-    /// 503: the host still loads its plugins. If it compiles them for the first time, that takes minutes.
+    /// 503: the host is still loading its plugins. Loading takes minutes if the host compiles them for the
+    /// first time.
     Loading,
     /// 503: the cluster cannot commit, or this host is stopping.
     Unavailable,
 }
 
 impl ProblemKind {
-    /// The end of the problem's `type`.
+    /// Returns the last part of the problem's `type`.
     pub fn slug(self) -> &'static str {
         self.into()
     }
@@ -148,7 +151,7 @@ impl Problem {
         }
     }
 
-    /// Whether the host will answer as soon as it has loaded its plugins.
+    /// Returns whether the request failed only because the host is still loading its plugins.
     pub fn is_loading(&self) -> bool {
         self.kind.strip_prefix(TYPE_PREFIX) == Some(ProblemKind::Loading.slug())
     }

@@ -4,36 +4,38 @@ use inquisitor_values::DataFormat;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// Who is to lead.
+/// A request to transfer leadership to another member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Transfer {
-    /// Name of the member. If left out, the member that gets this request hands over, if it leads, to the one with the
-    /// longest log.
+    /// Name of the new leader. If the name is left out and the member that receives this request is the
+    /// leader, that member hands over to the member with the longest log.
     #[schema(max_length = 253)]
     pub to: Option<String>,
 }
 
-/// What a member says of itself.
+/// A member's own report of its Raft status.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Raft {
-    /// Name for people.
+    /// The member's human-readable name.
     pub name: String,
     /// Id in the cluster, 16 hexadecimal digits.
     pub node_id: String,
     /// The cluster's id; empty before there is one.
     pub cluster: String,
-    /// `leader`, `follower`, `candidate`, `learner`, `shutdown`, or `joining` before it has found the others. A leader that has
-    /// lost contact with its majority is a `candidate`.
+    /// The member's role: `leader`, `follower`, `candidate`, `learner`, `shutdown`, or `joining` until it has
+    /// found the other members. A leader that has lost contact with the majority is reported as a
+    /// `candidate`.
     #[schema(example = "leader")]
     pub role: String,
-    /// Whether there is a leader that this member has heard lately.
+    /// Whether this member has heard from a leader recently.
     pub has_leader: bool,
-    /// Milliseconds since this member heard its leader or, if it leads itself, a majority.
+    /// Milliseconds since this member last heard from the leader. On the leader, milliseconds since it last
+    /// heard from a majority.
     pub last_contact_ms: Option<u64>,
     /// All members, by name.
     pub members: Vec<Member>,
-    /// What keeps this member from working; empty if all is well.
+    /// The problems that keep this member from working; empty if there are none.
     pub obstacles: Vec<String>,
     /// The current term.
     pub term: u64,
@@ -47,8 +49,8 @@ pub struct Raft {
     pub snapshot_index: Option<u64>,
     /// Index of the last log entry purged.
     pub purged_index: Option<u64>,
-    /// Hash over everything that was ever written to the state up to `applied_index`: two members with equal indexes and
-    /// different hashes have drifted apart.
+    /// A hash of all writes to the state up to `applied_index`. If two members have the same index but
+    /// different hashes, their states have diverged.
     pub state_hash: String,
     /// The cluster's data format. A member can be rolled back to any release that reads it.
     #[serde(default = "unannounced_format")]
@@ -58,7 +60,7 @@ pub struct Raft {
     pub newest_format: u16,
 }
 
-/// The format of a host whose status names none.
+/// Returns the data format to assume for a host whose status does not name one.
 fn unannounced_format() -> u16 {
     DataFormat::V2.0
 }
@@ -68,22 +70,25 @@ fn unannounced_format() -> u16 {
 pub struct Member {
     /// Its name.
     pub name: String,
-    /// Its id, 16 hexadecimal digits; changes with its disk.
+    /// The member's id, 16 hexadecimal digits. A member with a new disk gets a new id.
     pub node_id: String,
-    /// Its address for other members; empty for a single member.
+    /// The address at which other members reach this member; empty in a cluster of one member.
     pub address: String,
     /// Whether it votes. A learner receives the log and does not vote.
     pub voter: bool,
     /// Whether it leads, as far as is known.
     pub leader: bool,
-    /// Index of the last log entry that it is known to hold. Only the leader knows this of others.
+    /// Index of the last log entry that the member is known to hold. Only the leader knows this index for
+    /// other members.
     pub matched_index: Option<u64>,
     /// How many entries it is behind. Only the leader knows this.
     pub lag: Option<u64>,
-    /// Milliseconds since it last answered the member that was asked, if it ever did.
+    /// Milliseconds since this member last answered the member that serves this request; `null` if it never
+    /// answered.
     pub last_contact_ms: Option<u64>,
-    /// Why it has not answered since.
+    /// Why the member has not answered since the last contact.
     pub problem: Option<String>,
-    /// The newest data format that it reads, if the member that was asked is connected to it. The leader connects to all.
+    /// The newest data format that this member can read. Known only if the member that serves this request is
+    /// connected to it. The leader connects to all members.
     pub newest_format: Option<u16>,
 }

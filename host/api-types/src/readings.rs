@@ -10,28 +10,29 @@ use crate::time::Rfc3339;
 /// A reading, and whether the finding uses it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ReadingItem {
-    /// Name of the step that brought it.
+    /// Name of the step that produced the reading.
     pub step: String,
     /// Id of the instrument.
     pub instrument: String,
     /// The round, from 0; more than 0 only in continuous inquiries.
     pub round: u32,
-    /// Position among the step's readings of the round, from 0: single readings first, then the rows of each series.
+    /// Position among the step's readings in this round, from 0. Single readings come first, then the rows of
+    /// each series.
     pub index: usize,
     /// Name of the quantity.
     pub quantity: String,
     /// The value: a number, a text, true or false; bytes as hexadecimal text.
     #[schema(example = json!(21.5))]
     pub value: serde_json::Value,
-    /// What the value is.
+    /// The type of the value.
     pub value_type: ValueType,
     /// UCUM code; `1` where the value has no unit.
     pub unit: String,
     /// Standard uncertainty (k = 1) in the reading's unit, where one was stated.
     pub uncertainty: Option<f64>,
-    /// 0 to 1.
+    /// How much the instrument trusts the reading, from 0 to 1.
     pub confidence: f64,
-    /// When (RFC 3339): the reading's own time, or else when the step began.
+    /// The reading's own time, or the start of the step if the reading has no time (RFC 3339).
     #[schema(value_type = String)]
     pub time: Rfc3339,
     /// Further attributes.
@@ -46,7 +47,7 @@ pub struct ReadingItem {
     pub exclusion: Option<ReadingExclusion>,
 }
 
-/// What a value is.
+/// The type of a reading's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema, strum::Display)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
@@ -68,16 +69,17 @@ pub enum ValueType {
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum ReadingUse {
-    /// It entered the finding.
+    /// The finding uses the reading.
     Used,
     /// An axiom excluded it.
     Excluded,
-    /// Its step is for diagnosis or calibration. Such readings enter no finding.
+    /// The reading comes from a diagnosis or calibration step. Findings never use such readings.
     NotCounted,
-    /// There is no finding that it could have entered.
+    /// The inquiry has no finding that could include this reading.
     Undecided,
-    /// Unknown. The finding lists only the first 1000 exclusions and counts the rest, and this reading may be among the
-    /// rest. Readings that are older than the history are unlisted too.
+    /// It is unknown whether the finding uses the reading. A finding lists only the first 1000 exclusions and
+    /// counts the rest, and this reading may be among the rest. Readings that are older than the history also
+    /// have this status.
     Unlisted,
 }
 
@@ -86,9 +88,10 @@ pub enum ReadingUse {
 pub struct ReadingExclusion {
     /// Position of the axiom in the manifest, from 0; `null` if the rule is the host's own.
     pub axiom: Option<usize>,
-    /// The rule in words.
+    /// A readable description of the rule.
     pub rule: String,
-    /// How far beyond the axiom the reading lies, in the axiom's unit; `null` if the axiom has no distance.
+    /// How far the reading lies beyond the axiom's limit, in the axiom's unit; `null` if the axiom does not
+    /// define a distance.
     pub margin: Option<f64>,
 }
 
@@ -105,10 +108,10 @@ pub struct ReadingsQuery {
     pub quantity: Option<String>,
     /// Only readings of this time (RFC 3339) or later.
     pub since: Option<String>,
-    /// Items on the page. Not for CSV, which has all.
+    /// Maximum number of items on the page. Does not apply to CSV, which contains all readings.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
-    /// `next` of the page before. Not for CSV.
+    /// The `next` value of the previous page. Does not apply to CSV.
     pub cursor: Option<String>,
     /// `json` or `csv`; takes precedence over `Accept`.
     #[param(inline)]

@@ -22,7 +22,7 @@ pub struct ReceiverSummary {
 /// A receiver whose latest attempt has failed. The host keeps trying.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FailingReceiver {
-    /// The receiver in words.
+    /// A readable description of the receiver.
     pub receiver: String,
     /// Why the attempt failed.
     pub why: String,
@@ -34,23 +34,23 @@ pub struct FailingReceiver {
 /// The receivers of a tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Receivers {
-    /// Those that it keeps, by name.
+    /// The tenant's stored receivers, sorted by name.
     pub items: Vec<ReceiverSummary>,
-    /// Those that fail, including those that manifests describe.
+    /// The receivers that are failing, including receivers that are defined in manifests.
     pub failing: Vec<FailingReceiver>,
 }
 
-/// What became of a test.
+/// The results of sending a test notice.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TestResults {
-    /// One for each receiver, and for each address of e-mail.
+    /// One result for each receiver, and for each e-mail address.
     pub items: Vec<TestResult>,
 }
 
-/// What one receiver did with a test.
+/// The result of sending a test notice to one receiver.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TestResult {
-    /// The receiver in words.
+    /// A readable description of the receiver.
     pub receiver: String,
     /// Why it did not accept the test; `null` if it did.
     pub error: Option<String>,

@@ -11,7 +11,8 @@ use crate::policy::Policy;
 pub struct RoleActions {
     /// The role.
     pub role: Role,
-    /// What its keys may do in their tenant, or in all tenants if the key has none.
+    /// The actions that a key with this role may perform in its tenant, or in all tenants if the key has no
+    /// tenant.
     pub actions: Vec<String>,
 }
 
@@ -27,11 +28,11 @@ pub struct Roles {
 pub struct Me {
     /// Id of the key: `bootstrap` for the host's `API_KEY`, `local` if the host asks for no key.
     pub key: String,
-    /// What it may do.
+    /// The role, which decides what the key may do.
     pub role: Role,
-    /// Its tenant; null for a key above tenants.
+    /// The key's tenant; null if the key is not limited to one tenant.
     pub tenant: Option<String>,
-    /// The policy of its tenant; null for a key above tenants.
+    /// The policy of the key's tenant; null if the key is not limited to one tenant.
     pub policy: Option<Policy>,
     /// The actions that it may do.
     pub actions: Vec<String>,

@@ -6,17 +6,18 @@ use utoipa::ToSchema;
 /// The result of pushing rows.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Pushed {
-    /// Rows that were taken.
+    /// Number of rows that were accepted.
     pub rows: usize,
-    /// Rows that have none of the columns that the manifest declares, apart from a time. They are dropped.
+    /// Number of rows that were dropped because they have none of the manifest's declared columns, apart from
+    /// a time.
     pub ignored: usize,
     /// Rows that could not be read, in whole or in part. Each is a loss. Absent if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub unreadable: usize,
-    /// The line and the reason for the first ten of those.
+    /// The line and the reason for each of the first ten unreadable rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<String>,
-    /// If the request had no reading: why, with the names of the fields that it had.
+    /// If the request contained no reading, an explanation that names the fields of the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
 }

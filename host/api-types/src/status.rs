@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use crate::inquiries::LedgerCheckpoint;
 use crate::raft::Raft;
 
-/// The answer of a host that lives.
+/// The response to a health check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Health {
     /// Always `ok`.
@@ -20,9 +20,10 @@ pub struct Ready {
     /// `ready` or `not-ready`.
     #[schema(example = "ready")]
     pub status: String,
-    /// Why it is not ready; empty if it is.
+    /// Why the host is not ready; empty if it is ready.
     pub reasons: Vec<String>,
-    /// Present if the host says that it is ready only so that Kubernetes creates its peers. It cannot answer requests yet.
+    /// Present if the host reports `ready` only so that Kubernetes creates its peers. Such a host cannot
+    /// answer requests yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waits_for_peers: Option<String>,
 }
@@ -43,13 +44,13 @@ pub struct HostStatus {
     pub version: String,
     /// Seconds since it was started.
     pub uptime_seconds: u64,
-    /// Whether it should be sent requests, and what is missing if not.
+    /// Whether the host is ready for requests, and the reasons if it is not.
     pub ready: Ready,
-    /// How the cluster stands, as this member sees it.
+    /// The status of the cluster, as this member sees it.
     pub raft: Raft,
-    /// The ledger as it stands here.
+    /// The current checkpoint of this member's ledger.
     pub ledger: LedgerCheckpoint,
-    /// Inquiries, in all and on this member.
+    /// Numbers of inquiries, in total and on this member.
     pub inquiries: InquiryCounts,
     /// Plugins of this host.
     pub plugins: PluginCounts,
@@ -57,60 +58,60 @@ pub struct HostStatus {
     pub tenants: u64,
     /// Number of keys, revoked ones included.
     pub keys: u64,
-    /// Streams of events that are open here.
+    /// Number of event streams that are open on this member.
     pub event_streams: u64,
     /// Bytes on this member's disk.
     pub stores: StoreBytes,
-    /// The workers that take steps from this member. Only the leader has any.
+    /// The workers that run steps for this member. Only the leader has workers.
     #[serde(default)]
     pub workers: Vec<WorkerStatus>,
-    /// What an operator should change, although the host works.
+    /// Problems that an operator should fix, although the host works.
     #[serde(default)]
     pub warnings: Vec<String>,
 }
 
-/// A worker that takes steps.
+/// A worker that runs steps.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WorkerStatus {
-    /// Its name in leases.
+    /// The worker's name, as it appears in leases.
     #[schema(example = "worker/inquisitor-api-5d4f-x2k9p")]
     pub name: String,
-    /// How many steps it runs at once at most.
+    /// Maximum number of steps that the worker runs at the same time.
     pub slots: u64,
-    /// How many it runs now.
+    /// Number of steps that the worker is running now.
     pub running: u64,
 }
 
 /// Numbers of inquiries.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct InquiryCounts {
-    /// Ever submitted.
+    /// Number of inquiries that were ever submitted.
     pub total: u64,
-    /// Not ended.
+    /// Number of inquiries that have not ended.
     pub unfinished: u64,
-    /// Driven on this member, without the continuous ones.
+    /// Number of inquiries that this member is running, not counting continuous inquiries.
     pub running: u64,
-    /// Waiting on this member for their turn.
+    /// Number of inquiries that wait in this member's queue.
     pub queued: u64,
-    /// Continuous ones that are driven on this member.
+    /// Number of continuous inquiries that this member is running.
     pub continuous: u64,
 }
 
 /// Numbers of plugins.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PluginCounts {
-    /// Installed, of all tenants.
+    /// Number of installed plugins, over all tenants.
     pub installed: u64,
-    /// Unusable; the host's log says why.
+    /// Number of plugins that cannot be used. The host's log gives the reasons.
     pub broken: u64,
 }
 
 /// Bytes on this member's disk, by store.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StoreBytes {
-    /// The log of consensus.
+    /// Size of the Raft log.
     pub log: u64,
-    /// The state that results from the log.
+    /// Size of the state that is built from the Raft log.
     pub state: u64,
     /// Components, manifests, readings, transcripts and reports.
     pub blobs: u64,

@@ -6,20 +6,20 @@ use utoipa::{IntoParams, ToSchema};
 use crate::policy::Policy;
 use crate::time::Rfc3339;
 
-/// Somebody who shares the host with others and sees nothing of them.
+/// A tenant. Tenants share a host but cannot see each other's data.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Tenant {
     /// Name.
     #[schema(example = "acme")]
     pub name: String,
-    /// What it is for.
+    /// A description of the tenant's purpose.
     pub description: String,
-    /// What it may do.
+    /// The policy, which decides what the tenant may do.
     pub policy: Policy,
     /// When it was created (RFC 3339).
     #[schema(value_type = String)]
     pub created: Rfc3339,
-    /// What it has stored; measured each minute.
+    /// The tenant's storage usage, which is measured every minute.
     #[serde(default)]
     pub stored: Stored,
 }
@@ -32,7 +32,7 @@ pub struct ListQuery {
     /// Tenants on a page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
-    /// Where to go on: `next` of the page before.
+    /// The `next` value of the previous page.
     pub cursor: Option<String>,
 }
 
@@ -43,34 +43,37 @@ pub struct NewTenant {
     /// Name: lower-case letters, digits and hyphens, with a letter or digit at both ends.
     #[schema(example = "acme", max_length = 63, pattern = "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$")]
     pub name: String,
-    /// What it is for.
+    /// A description of the tenant's purpose.
     #[serde(default)]
     #[schema(max_length = 1000)]
     pub description: String,
-    /// What it may do. If left out, the default policy.
+    /// The policy, which decides what the tenant may do. If it is left out, the tenant gets the default
+    /// policy.
     #[serde(default)]
     pub policy: Policy,
 }
 
-/// What replaces a tenant's description and policy.
+/// A new description and policy for a tenant, which replace the current ones.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TenantChange {
-    /// What it is for.
+    /// A description of the tenant's purpose.
     #[serde(default)]
     #[schema(max_length = 1000)]
     pub description: String,
-    /// What it may do. If left out, the default policy.
+    /// The policy, which decides what the tenant may do. If it is left out, the tenant gets the default
+    /// policy.
     #[serde(default)]
     pub policy: Policy,
 }
 
-/// What a tenant has stored.
+/// A tenant's storage usage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 pub struct Stored {
     /// Inquiries that are kept, ended or not.
     pub inquiries: u64,
-    /// Bytes of these inquiries with their manifests, files that came with them, pushed rows, readings and reports; also of
-    /// uploaded plugins. Data that several inquiries share count for each.
+    /// Total bytes of the stored inquiries and the uploaded plugins. An inquiry's size includes its manifest,
+    /// the files sent with it, pushed rows, readings and reports. Data that several inquiries share are
+    /// counted once for each inquiry.
     pub bytes: u64,
 }

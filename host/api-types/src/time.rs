@@ -6,7 +6,7 @@ use inquisitor_values::Timestamp;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A time that is written in RFC 3339, in UTC and with nine digits after the second.
+/// A time that is serialized in RFC 3339, in UTC and with nine fractional digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Rfc3339(pub Timestamp);
 

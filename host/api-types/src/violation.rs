@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// Whose decision refuses a request.
+/// The source of the rule that refuses a request.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema, strum::Display,
 )]
@@ -17,7 +17,7 @@ pub enum Cause {
     Key,
     /// The policy of the tenant.
     Policy,
-    /// The configuration of the host, above all policies.
+    /// The configuration of the host, which overrides all policies.
     Host,
     /// The manifest asks for something that nobody can allow.
     Manifest,
@@ -26,9 +26,9 @@ pub enum Cause {
 /// Something that was asked for and is not allowed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Violation {
-    /// Whose decision it is.
+    /// The source of the rule that refuses the request.
     pub cause: Cause,
-    /// The rule of the policy, the field of the manifest, or the action.
+    /// The name of the policy rule, manifest field or action that the violation is about.
     #[schema(example = "capabilities.tcp")]
     pub rule: String,
     /// What was asked for and what is allowed.
@@ -41,21 +41,22 @@ impl fmt::Display for Violation {
     }
 }
 
-/// The command that allows everything that one decision refuses.
+/// A command that resolves all violations with the same cause.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Remedy {
-    /// Whose decision it changes.
+    /// The cause of the violations that the command resolves.
     pub cause: Cause,
     /// The command, for a shell.
     #[schema(example = "inquisitor tenant set default --allow-tcp 127.0.0.1:15025 --add")]
     pub command: String,
-    /// The values of the Helm chart that do the same, if the command is about starting the host.
+    /// The equivalent values for the Helm chart, if the command changes how the host is started.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub chart: Option<String>,
 }
 
 impl Remedy {
-    /// Who runs the command, and how.
+    /// Returns the phrase that introduces the command in a message. The phrase tells who must run the
+    /// command, and how.
     pub fn by(&self) -> &'static str {
         match self.cause {
             Cause::Key => "an administrator makes a key that may, with",

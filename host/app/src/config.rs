@@ -15,11 +15,13 @@ use crate::origin::Origin;
 pub struct ServerConfig {
     /// Where HTTP is served.
     pub http_listen: SocketAddr,
-    /// Certificate and key for TLS; `None`: plain HTTP.
+    /// The certificate and key for TLS, or `None` for plain HTTP.
     pub tls: Option<TlsFiles>,
-    /// The bootstrap admin key. Without one, the host listens on loopback only and asks nobody for a key.
+    /// The bootstrap admin key. If it is not set, the host listens on loopback only and requires no
+    /// authentication.
     pub api_key: Option<String>,
-    /// The key that `api_key` replaces. It is accepted too, so that clients can change over.
+    /// The previous value of `api_key`. The host still accepts it, so that clients have time to switch to the
+    /// new key.
     pub previous_api_key: Option<String>,
     /// The credentials with which workers must authenticate. Without them, this member accepts no workers.
     pub worker_credentials: Option<Credentials>,
@@ -34,13 +36,14 @@ pub struct ServerConfig {
     pub artifact_dir: Option<PathBuf>,
     /// The folder that file substrates of submitted inquiries are read from.
     pub substrate_dir: Option<PathBuf>,
-    /// Further names of this host or its cluster. Instruments are kept away from their addresses.
+    /// Additional host names of this host or its cluster. Instruments may not connect to the addresses of
+    /// these names.
     pub own_names: Vec<String>,
     /// Plugins that the leader installs for all tenants, unless they are already installed.
     pub pulled_plugins: Vec<inquisitor_registry::Reference>,
     /// The address at which people reach this host or its cluster. Notices of alarms link to it.
     pub external_url: Option<url::Url>,
-    /// The RFC 3161 authority that stamps the checkpoint of each bundle.
+    /// The RFC 3161 timestamp authority that timestamps the checkpoint of each bundle.
     pub timestamp_url: Option<url::Url>,
     /// Origins whose pages may call this host from a browser.
     pub origins: Vec<Origin>,
@@ -54,8 +57,9 @@ pub struct ServerConfig {
     pub max_requests: usize,
     /// The maximum number of open event streams of all tenants together. Further streams get 429.
     pub max_event_streams: usize,
-    /// How long a client may take to send the headers of a request, and between two parts of a body. After the first request
-    /// of a connection, headers may take up to twice as long. Between two requests a connection may be idle for 75 seconds.
+    /// The timeout for receiving the headers of a request, and for the gap between two parts of a body. After
+    /// the first request on a connection, headers may take up to twice as long. A connection may be idle for
+    /// 75 seconds between requests.
     pub header_timeout: Duration,
     /// How long a client may take to send a whole body. Uploads of plugins have no such limit.
     pub body_timeout: Duration,
@@ -67,7 +71,7 @@ pub struct ServerConfig {
     pub retention: Retention,
 }
 
-/// Files of a certificate chain and its private key, PEM. Read again when they change.
+/// The PEM files of a certificate chain and its private key. The host reloads them when they change.
 #[derive(Debug, Clone)]
 pub struct TlsFiles {
     /// The certificate chain.
@@ -115,7 +119,8 @@ impl ServerConfig {
         if self.is_data_ephemeral { vec![ephemeral.to_owned()] } else { Vec::new() }
     }
 
-    /// The address of a path of this host, for a link. Without `external_url`, the link works only on the host's own machine.
+    /// Returns the URL of `path` on this host, for use in a link. Without `external_url`, the link works only
+    /// on the host's own machine.
     pub fn link(&self, path: &str) -> String {
         let scheme = if self.tls.is_some() { "https" } else { "http" };
         match &self.external_url {

@@ -20,23 +20,23 @@ pub enum AppError {
     Invalid {
         /// What is wrong.
         detail: String,
-        /// Each mistake, if there may be several.
+        /// The individual mistakes, for inputs that can have several.
         mistakes: Vec<Mistake>,
     },
-    /// There is no key, or not a good one.
+    /// The request has no key, or its key is not valid.
     Unauthenticated(String),
-    /// The key, the tenant's policy or the host's configuration does not allow it.
+    /// The key, the tenant's policy or the host's configuration forbids the request.
     Forbidden {
         /// What is not allowed.
         detail: String,
-        /// Each violated rule, and the commands that would allow it.
+        /// The violated rules, and the commands that would make the request allowed.
         obstacles: Obstacles,
     },
     /// The resource is missing, or belongs to another tenant.
     NotFound(String),
     /// The change conflicts with the present state.
     Conflict(String),
-    /// The change needs a data format that some member of the cluster is not known to read.
+    /// The change needs a data format, and not every member of the cluster is known to support that format.
     UpgradeIncomplete(String),
     /// The input is too large.
     TooLarge(String),
@@ -51,21 +51,22 @@ pub enum AppError {
     InvalidPlugin {
         /// The first reason.
         detail: String,
-        /// All that the check of the component has found.
+        /// All findings from checking the component.
         findings: Vec<inquisitor_runtime::Finding>,
     },
     /// An idempotency key was used for another submission.
     IdempotencyKeyReused(String),
     /// A rate or a count is at its limit.
     LimitReached {
-        /// Which limit.
+        /// A message that names the limit.
         detail: String,
         /// When to try again, if waiting helps.
         retry_after_seconds: Option<u64>,
     },
-    /// The host still loads its plugins. If it compiles them for the first time, that takes minutes.
+    /// The host is still loading its plugins. Loading takes minutes if the host compiles them for the first
+    /// time.
     Loading {
-        /// How far it is.
+        /// A message that describes the progress of loading.
         detail: String,
         /// When to try again.
         retry_after_seconds: u64,
@@ -77,7 +78,7 @@ pub enum AppError {
         /// When to try again, if that is known.
         retry_after_seconds: Option<u64>,
     },
-    /// A defect or a failing disk. Only the log has the reason.
+    /// A bug or a disk failure. The reason appears only in the log.
     Internal,
 }
 
@@ -112,7 +113,7 @@ impl AppError {
         Self::Conflict(detail.into())
     }
 
-    /// An [`AppError::LimitReached`] that passes with time.
+    /// Creates an [`AppError::LimitReached`] for a temporary limit, with a time to retry.
     pub fn limit_reached(detail: impl Into<String>, retry_after_seconds: u64) -> Self {
         Self::LimitReached { detail: detail.into(), retry_after_seconds: Some(retry_after_seconds) }
     }
@@ -121,7 +122,7 @@ impl AppError {
         Self::Loading { detail: detail.into(), retry_after_seconds }
     }
 
-    /// An [`AppError::Unavailable`] that passes with time.
+    /// Creates an [`AppError::Unavailable`] for a temporary condition, with a time to retry.
     pub fn unavailable(detail: impl Into<String>, retry_after_seconds: u64) -> Self {
         Self::Unavailable { detail: detail.into(), retry_after_seconds: Some(retry_after_seconds) }
     }
@@ -132,7 +133,7 @@ impl AppError {
         Self::Internal
     }
 
-    /// What happened, and what to do.
+    /// Returns the message that tells the user what happened and what to do.
     pub fn detail(&self) -> &str {
         match self {
             Self::Invalid { detail, .. }
@@ -152,7 +153,7 @@ impl AppError {
         }
     }
 
-    /// The commands that would allow what was refused.
+    /// Returns the commands that would make the refused request allowed.
     pub fn remedies(&self) -> &[Remedy] {
         match self {
             Self::Forbidden { obstacles, .. } => &obstacles.remedies,
@@ -170,7 +171,7 @@ impl AppError {
     }
 }
 
-/// Cut a text from a request to 100 characters, to quote it in an answer.
+/// Truncates a text from a request to 100 characters, so that a response can quote it.
 pub fn shortened(text: &str) -> String {
     match text.char_indices().nth(100) {
         Some((end, _)) => format!("{}…", &text[..end]),

@@ -45,7 +45,7 @@ const SLICE: usize = 500;
 /// How long the task waits after the ledger could not be read.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// When a client that found no free stream should ask again.
+/// How long a client should wait before retrying if no event stream was available.
 const RETRY_AFTER_SECONDS: u64 = 5;
 
 /// A ledger entry of a watched inquiry.
@@ -53,11 +53,11 @@ const RETRY_AFTER_SECONDS: u64 = 5;
 pub struct Entry {
     /// Position in the ledger.
     pub index: u64,
-    /// Canonical bytes.
+    /// The entry in its canonical encoding.
     pub bytes: Bytes,
 }
 
-/// A live event. It holds memory until the last watcher has taken it.
+/// A live event. It counts against the memory budget until the last watcher has received it.
 #[derive(Clone)]
 pub struct Live {
     /// The event.
@@ -70,7 +70,7 @@ pub struct Live {
 pub enum LiveEvent {
     /// A log line or progress report of an instrument, or a change of the present state.
     Said(Arc<Event>),
-    /// Canonical bytes of the entry of a later round.
+    /// The canonical bytes of the entry for a later round of a continuous inquiry.
     Round(Bytes),
 }
 
@@ -116,10 +116,11 @@ impl Hub {
         })
     }
 
-    /// Watch an inquiry from now on. `tenant` is that of the key, `None` for a key above tenants.
+    /// Subscribes to the future events of an inquiry. `tenant` is the tenant of the client's key, or `None`
+    /// if the key has no tenant.
     ///
     /// # Errors
-    /// If there are too many watchers.
+    /// Fails if there are too many watchers.
     pub fn watch(self: &Arc<Self>, inquiry: &InquiryId, tenant: Option<&str>) -> Result<Watcher, AppError> {
         let place = self
             .streams
@@ -142,7 +143,8 @@ impl Hub {
         self.streams.taken()
     }
 
-    /// Changes whenever tenants, keys or uploaded plugins change. The value is the registry's version.
+    /// Returns a receiver that is notified whenever tenants, keys or uploaded plugins change. Its value is
+    /// the registry's version.
     pub fn registry_changes(&self) -> watch::Receiver<u64> {
         self.registry.subscribe()
     }
@@ -152,7 +154,7 @@ impl Hub {
         self.closed.cancel();
     }
 
-    /// Cancelled by [`Hub::close`].
+    /// Returns a token that [`Hub::close`] cancels.
     pub fn closed(&self) -> CancellationToken {
         self.closed.clone()
     }
@@ -193,7 +195,8 @@ impl Hub {
         }
     }
 
-    /// Give out the entries from `next` up to `size`, exclusive. Returns the position after the last one.
+    /// Sends the ledger entries in the range `next..size` to their watchers. Returns the index after the last
+    /// entry.
     async fn hand_out(
         &self,
         conductor: &Conductor,
@@ -214,7 +217,8 @@ impl Hub {
     }
 
     fn give(&self, index: u64, bytes: Vec<u8>) {
-        /// The only field that matters here; the rest is skipped without being kept.
+        /// The only field of an entry that is needed here. Deserialization skips the other fields without
+        /// storing them.
         #[derive(Deserialize)]
         struct Head<'a> {
             #[serde(borrow)]
@@ -232,7 +236,8 @@ impl Hub {
         let _ = sender.send(Entry { index, bytes: bytes.into() });
     }
 
-    /// Send a live event to the watchers of an inquiry. It is dropped if there are none, or no memory for `bytes` more.
+    /// Sends a live event to the watchers of an inquiry. Drops the event if there are no watchers, or if the
+    /// memory budget has no room for `bytes` more bytes.
     fn live(&self, inquiry: &InquiryId, bytes: usize, event: impl FnOnce() -> LiveEvent) {
         if let Some(channel) = self.channels().get(inquiry)
             && let Ok(share) = self.memory.take(channel.tenant.as_deref(), 1 + bytes / 1024, "KiB of events")

@@ -1,7 +1,9 @@
-//! A running host without its sockets: its state, who may do what, its queries and changes, and its background duties.
+//! The core of a running host, without networking: its state, access control, queries, changes and background
+//! duties.
 //!
-//! It knows no routes, headers or statuses, so the API and the pages get the same answers under the same rules. Everything fails
-//! with an [`error::AppError`]. It runs no steps and keeps no lasting state of its own: that goes through the conductor.
+//! This crate knows nothing about HTTP routes, headers or status codes, so the API and the pages get the same
+//! answers under the same rules. Everything fails with an [`error::AppError`]. The crate runs no steps, and
+//! stores all persistent state through the conductor.
 //!
 //! # Where to start reading
 //! Each module imports only from those below it in this list.
@@ -10,7 +12,7 @@
 //! - `queries`: reads on behalf of a principal. `samples`: the first messages of a new sensor.
 //! - `state`: the [`App`] that all of these share.
 //! - `gate`: keys, roles, policies, rates. `plugins`, `quota`, `hub` (streams of events), `metrics`,
-//!   `workers` (those that connect to this member): other parts of that state.
+//!   `workers` (the workers that connect to this member): other parts of that state.
 
 pub mod admission;
 pub mod config;

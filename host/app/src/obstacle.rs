@@ -1,4 +1,4 @@
-//! Collects what refuses a request, and words the commands that would allow it.
+//! Collects the rules that refuse a request, and builds the commands that would allow the request.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use inquisitor_engine::FileProblem;
 use inquisitor_folder::confine::AllowedBy;
 use inquisitor_report::shell_word;
 
-/// What is not allowed, and who can allow it.
+/// A violated rule, and the way to allow the request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Obstacle {
     pub(crate) rule: String,
@@ -27,7 +27,7 @@ impl From<FileProblem> for Obstacle {
 pub struct Obstacles {
     /// Each rule that is violated.
     pub violations: Vec<Violation>,
-    /// At most one command for each decision that refuses the request.
+    /// The commands that would allow the request, at most one for each cause of the refusal.
     pub remedies: Vec<Remedy>,
 }
 
@@ -102,7 +102,7 @@ impl Obstacles {
         self.violations.iter().any(|violation| violation.cause == Cause::Key)
     }
 
-    /// Whose decisions these are, in words.
+    /// Returns a phrase that names the sources of the violated rules, such as the key or the tenant's policy.
     pub(crate) fn who(&self, tenant: &str) -> String {
         let causes: BTreeSet<Cause> = self.violations.iter().map(|violation| violation.cause).collect();
         let words = causes.into_iter().map(|cause| match cause {
@@ -126,8 +126,8 @@ fn command(
 ) -> Option<String> {
     let mut options: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (option, value) in obstacles.iter().filter_map(|obstacle| option(&obstacle.allowed_by)) {
-        // A comma would separate values, a leading `-` would be an option, and nobody should copy invisible characters into
-        // a shell.
+        // Suggest no command for an unsafe value. A comma would split the value, a leading `-` would look
+        // like an option, and users should not copy invisible characters into a shell.
         if value.is_empty() || value.starts_with('-') || value.chars().any(|c| c == ',' || !is_visible(c)) {
             return None;
         }

@@ -18,10 +18,11 @@ use crate::obstacle::{Obstacle, Obstacles};
 /// How often the storage of tenants is measured.
 pub(crate) const EVERY: Duration = Duration::from_secs(60);
 
-/// A tenant that seems full is measured again before it is refused, if the last measurement is older than this.
+/// The maximum age of a storage measurement on which a refusal is based. If a tenant seems to be over its
+/// quota and the measurement is older, storage is measured again first.
 const FRESH: Duration = Duration::from_secs(5);
 
-/// The fields of a policy that a full tenant violates.
+/// The names of the policy fields that a tenant violates when it reaches its quota.
 const INQUIRIES_RULE: &str = "quota.inquiries";
 const BYTES_RULE: &str = "quota.bytes";
 
@@ -36,7 +37,7 @@ pub struct Quotas {
     data_dir: PathBuf,
     usage: RwLock<BTreeMap<String, Usage>>,
     measured: Mutex<Option<Instant>>,
-    /// When the disk last had [`PLENTY`] of room.
+    /// When the disk was last seen to have the free space in [`PLENTY`].
     had_plenty: RwLock<Option<Instant>>,
 }
 
@@ -63,7 +64,8 @@ impl Quotas {
         stored.bytes += bytes;
     }
 
-    /// Note that an inquiry was removed. Its bytes count until the next measurement.
+    /// Subtracts a removed inquiry from the tenant's count. The inquiry's bytes still count until the next
+    /// measurement.
     pub fn remove_inquiry(&self, tenant: &str) {
         if let Some(stored) = self.usage.write().get_mut(tenant) {
             stored.inquiries = stored.inquiries.saturating_sub(1);
@@ -80,7 +82,8 @@ impl Quotas {
         match self.conductor.usage().await {
             Ok(mut measured) => {
                 let mut usage = self.usage.write();
-                // Add what came in during the measurement. Some of it may be counted twice until the next one.
+                // Add the usage that arrived during the measurement. Some of that usage may be counted twice
+                // until the next measurement.
                 for (tenant, now) in usage.iter() {
                     let then = before.get(tenant).copied().unwrap_or_default();
                     let stored = measured.entry(tenant.clone()).or_default();
@@ -94,7 +97,7 @@ impl Quotas {
         *measured = Some(Instant::now());
     }
 
-    /// Measure again if the tenant seems to have no room.
+    /// Measures storage again if the tenant seems to have reached its quota.
     pub(crate) async fn measure_if_full(&self, tenant: &Tenant) {
         if obstacles(self.of(&tenant.name), tenant).is_empty() {
             return;
@@ -129,7 +132,7 @@ impl Storage for Quotas {
             return Err(NoRoom("the disk of this host is almost full".to_owned()));
         }
         let registry = self.conductor.registry();
-        // The inquiry itself is stored already, so only bytes count.
+        // The inquiry is already stored, so only the quota on bytes applies.
         let stored = Usage { inquiries: 0, ..self.of(tenant) };
         let full = registry.tenant(tenant).map(|known| obstacles(stored, known));
         if let Some(first) = full.unwrap_or_default().into_iter().next() {
@@ -161,7 +164,7 @@ pub(crate) fn obstacles(stored: Usage, tenant: &Tenant) -> Vec<Obstacle> {
     inquiries.into_iter().chain(bytes).collect()
 }
 
-/// Whether nothing but the quota is in the way.
+/// Returns whether the quota is the only reason for a refusal.
 pub(crate) fn is_only_obstacle(obstacles: &Obstacles) -> bool {
     let violations = &obstacles.violations;
     !violations.is_empty()

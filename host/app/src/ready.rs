@@ -1,4 +1,4 @@
-//! Whether this host should be sent requests, and what is missing if not.
+//! Decides whether this host is ready for requests, and gives the reasons if it is not.
 
 use std::time::{Duration, Instant};
 
@@ -57,7 +57,8 @@ impl Default for Readiness {
 }
 
 impl Readiness {
-    /// `loaded` of `of` plugins are loaded. Ignored once the host has started.
+    /// Records that `loaded` plugins out of a total of `of` are loaded. Has no effect once the host has
+    /// finished starting.
     pub(crate) fn loaded(&self, loaded: usize, of: usize) {
         if let stage @ HostState::Loading { .. } = &mut *self.stage() {
             *stage = HostState::Loading { loaded, of };
@@ -104,7 +105,7 @@ impl Readiness {
         if is_fit { *self.checked.lock() } else { Checked::NotReady }
     }
 
-    /// Why no requests should be sent here; empty if the host is ready.
+    /// Returns the reasons why the host is not ready for requests. The list is empty if the host is ready.
     pub(crate) async fn reasons(&self, conductor: &Conductor) -> Vec<String> {
         let mut reasons = Vec::new();
         let stage = *self.stage();

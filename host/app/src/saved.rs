@@ -1,4 +1,5 @@
-//! The values that the server [saves](inquisitor_journal::saved) for tenants. Their JSON belongs to the data format.
+//! The values that the server [saves](inquisitor_journal::saved) for tenants. Their JSON encoding is part of
+//! the data format.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ pub struct Invitation {
     /// The key that is created when the invitation is accepted. A key's id can be used only once, so the
     /// invitation works only once.
     pub key: KeyRecord,
-    /// The decision that allowed the invitation.
+    /// The access decision that allowed creating the invitation.
     pub(crate) access: Access,
     /// When the link stops working.
     pub expires: Timestamp,
@@ -22,7 +23,7 @@ pub struct Invitation {
 /// The state of a sensor that is being added, kept between the pages of the form.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct SensorDraft {
-    /// The id and the name of its manifest.
+    /// The id and the name of the watch's manifest.
     pub watch: (String, String),
     /// The entry for `instruments`, still without a name and without the chosen value.
     pub instrument: serde_json::Value,
@@ -43,7 +44,8 @@ pub struct Sample {
     pub topic: Option<String>,
     /// The name and the text of each cell.
     pub cells: Vec<(String, String)>,
-    /// If a plugin gave the cells: the unit of each, and whether it has an uncertainty.
+    /// For each cell that a plugin produced, its unit and whether it has an uncertainty. Empty if the cells
+    /// did not come from a plugin.
     pub measured: BTreeMap<String, (String, bool)>,
 }
 

@@ -1,4 +1,4 @@
-//! Puts the state of a host together.
+//! Builds the state of a host.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use crate::state::declared::Declared;
 use crate::state::{App, Backups, Budgets, Execution};
 use crate::workers::{MemberParts, Workers};
 
-/// What an [`App`] is made of.
+/// The parts from which an [`App`] is built.
 pub struct AppParts {
     /// The opened conductor.
     pub conductor: Arc<Conductor>,
@@ -37,7 +37,7 @@ pub struct AppParts {
     pub executor: ExecutorConfig,
     /// The data directory that the conductor was opened on.
     pub data_dir: PathBuf,
-    /// Takes the connections over which workers pass requests on.
+    /// The channel for new tunnels, which are the connections over which workers forward requests.
     pub tunnels: mpsc::Sender<Tunnel>,
 }
 
@@ -52,7 +52,7 @@ pub enum StartError {
         /// What is wrong.
         error: std::io::Error,
     },
-    /// A plugin that was named cannot be used.
+    /// A plugin file that the configuration names cannot be used.
     #[error("cannot use {} for plugins: {message}", path.display())]
     Plugin {
         /// The file.
@@ -60,7 +60,7 @@ pub enum StartError {
         /// What is wrong.
         message: String,
     },
-    /// A metric is declared wrongly: a defect.
+    /// A metric is declared incorrectly, which is a bug.
     #[error("the metrics cannot be made: {0}")]
     Metrics(prometheus::Error),
 }
@@ -78,7 +78,8 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
     let incoming = data_dir.join(INCOMING);
     let uploads =
         Uploads::new(incoming.clone()).map_err(|error| StartError::Folder { path: incoming, error })?;
-    // Without this root, manifests could write wherever this process may.
+    // Always set a root folder for reports. Otherwise manifests could write to any path that this process can
+    // write to.
     let artifacts = config.artifact_dir.clone().unwrap_or_else(|| data_dir.join("artifacts"));
     std::fs::create_dir_all(&artifacts)
         .map_err(|error| StartError::Folder { path: artifacts.clone(), error })?;

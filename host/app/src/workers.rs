@@ -31,14 +31,14 @@ pub(crate) struct MemberParts {
     pub(crate) quotas: Arc<Quotas>,
     pub(crate) readiness: Arc<Readiness>,
     pub(crate) metrics: Arc<Metrics>,
-    /// Leads to the accept loop of the API.
+    /// Passes the workers' connections to the accept loop of the API.
     pub(crate) tunnels: mpsc::Sender<Tunnel>,
     /// When a worker last asked for the status.
     pub(crate) asked: Mutex<Option<Instant>>,
 }
 
 impl Workers {
-    /// Accepts the workers that have these credentials on the Raft port.
+    /// Starts accepting workers on the Raft port. Only workers with these credentials are accepted.
     pub(crate) fn new(credentials: Option<Credentials>, parts: MemberParts) -> Self {
         Self(credentials.map(|credentials| {
             let parts = Arc::new(parts);
@@ -107,7 +107,7 @@ impl Member for MemberParts {
     }
 
     fn serve_tunnel(&self, tunnel: Tunnel) {
-        // If the queue is full or closed, the tunnel is closed.
+        // If the queue is full or closed, the tunnel is dropped, which closes it.
         let _ = self.tunnels.try_send(tunnel);
     }
 }

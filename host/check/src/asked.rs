@@ -12,7 +12,7 @@ use crate::allowance::Allowance;
 use crate::options::Options;
 
 pub(crate) const HUMIDITY: &str = "humidity";
-/// Quantities that a unit reveals, each with one of its units.
+/// The quantities that can be inferred from a unit. Each is paired with one of its units.
 const QUANTITIES: [(&str, &str); 4] =
     [("temperature", "K"), ("pressure", "Pa"), ("mass", "g"), ("voltage", "V")];
 
@@ -34,10 +34,10 @@ pub(crate) struct Asked<'o> {
 }
 
 impl<'o> Asked<'o> {
-    /// The main quantity, and the humidity if it has limits of its own.
+    /// Returns the limits of the main quantity, and the limits of the humidity if the options set any.
     ///
     /// # Errors
-    /// If the options contradict each other.
+    /// Fails if the options contradict each other.
     pub(crate) fn all(options: &'o Options) -> anyhow::Result<Vec<Self>> {
         let humidity = Self {
             quantity: Some(HUMIDITY),

@@ -21,7 +21,7 @@ use crate::survey::Survey;
 /// value.
 const FAR: f64 = 100.0;
 
-/// The columns of one export, without those that the user ignores.
+/// The columns of one logger export, except the columns that the user ignores.
 pub(crate) struct Columns<'e> {
     all: &'e [ColumnInfo],
     used: Vec<&'e ColumnInfo>,
@@ -244,7 +244,7 @@ impl<'e> Columns<'e> {
         Ok(())
     }
 
-    /// The question for a file in which no column fits.
+    /// Returns the question to ask the user when no column of the file matches the requested quantity.
     pub(crate) fn none_fits(&self, asked: &Asked<'_>) -> Question {
         let numeric: Vec<&ColumnInfo> =
             self.used.iter().copied().filter(|column| has_readings(column)).collect();
@@ -263,12 +263,14 @@ impl<'e> Columns<'e> {
     }
 }
 
-/// The value in another unit, if both units are known.
+/// Converts a value from the unit `from` to the unit `to`. Returns the value unchanged if a unit is missing
+/// or the conversion fails.
 fn converted(value: f64, from: Option<&str>, to: Option<&str>) -> f64 {
     from.zip(to).and_then(|(from, to)| units::convert(value, from, to).ok()).unwrap_or(value)
 }
 
-/// Refuses a column that cannot be judged by these limits.
+/// Returns the chosen columns, or a question if one of them is not numeric or has a unit that does not match
+/// the limits.
 fn checked<'c>(chosen: Vec<&'c ColumnInfo>, asked: &Asked<'_>) -> Result<Vec<&'c ColumnInfo>, Question> {
     for ColumnInfo { name, unit, .. } in chosen.iter().copied().filter(|column| is_numeric(column)) {
         if let Some(unit) = unit.as_deref().filter(|unit| asked.compare(Some(unit)) == Unit::Differs) {

@@ -1,4 +1,4 @@
-//! One export, and the records in it that become instruments.
+//! One file exported from a logger, and the records in that file that become instruments.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -19,7 +19,7 @@ use crate::question::{Choice, Question};
 use crate::reader::{self, Opened};
 use crate::sensors::{self, Sensor};
 
-/// An open export.
+/// An opened file that was exported from a logger.
 pub struct Export {
     /// Its file.
     pub input: Input,
@@ -31,7 +31,7 @@ pub struct Export {
     pub(crate) columns: Vec<ColumnInfo>,
     /// Its records.
     pub records: Vec<Record>,
-    /// What the user should know about the choices that were made.
+    /// Notes that tell the user about the choices made while reading the file.
     pub notes: Vec<String>,
     is_workbook: bool,
     audience: Audience,
@@ -59,10 +59,12 @@ pub struct Record {
 }
 
 impl Export {
-    /// Opens a file. `is_saved` says that the manifest will state every detected option.
+    /// Opens a file. `is_saved` is true if the manifest will be saved, and will therefore state every
+    /// detected option.
     ///
     /// # Errors
-    /// Why the file cannot be read, or the question that it leaves open.
+    /// Returns the reason why the file cannot be read, or a question that the user must answer about the
+    /// file.
     pub(crate) async fn open(input: &Input, options: &Options, is_saved: bool) -> Result<Self, Question> {
         let shown = printable(&input.name).into_owned();
         let Opened { source, given, is_workbook, note } = reader::open(input, options)
@@ -111,7 +113,7 @@ impl Export {
             columns.check_codes(&chosen, asked).map_err(|question| self.question(question))?;
             let is_named = !chosen.is_empty();
             if !is_named {
-                // In long form, one column has the values of all quantities.
+                // In a file in long form, a single column holds the values of all quantities.
                 let is_long = |column: &&ColumnInfo| {
                     records.iter().any(|one| one.column == column.name && !one.sensor.is_empty())
                 };
@@ -180,7 +182,8 @@ impl Export {
         )
     }
 
-    /// Applies `--file-unit`. Returns a note if that overrules the file.
+    /// Applies `--file-unit` to a record. Returns a note if the option overrides the unit that the file
+    /// states.
     fn give_unit(
         &self,
         record: &mut Record,

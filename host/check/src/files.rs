@@ -19,11 +19,11 @@ const NO_EXPORTS: &[&str] = &[
 /// A file that is to be checked.
 #[derive(Debug, Clone)]
 pub struct Input {
-    /// Where its content is.
+    /// The path from which the file's content is read.
     pub file: PathBuf,
-    /// The name by which the user knows it.
+    /// The file name that the user sees.
     pub name: String,
-    /// The path by which the manifest names it.
+    /// The path that the manifest uses for the file.
     pub path_in_manifest: String,
 }
 
@@ -66,7 +66,7 @@ impl Input {
     }
 }
 
-/// Whether a file is a report of Inquisitor.
+/// Returns whether a file is a report that Inquisitor wrote.
 pub fn is_report(path: &Path) -> bool {
     let tail = || {
         let (mut file, mut tail) = (path.is_file().then(|| File::open(path))?.ok()?, Vec::new());

@@ -47,7 +47,7 @@ struct Table<'a> {
     value: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     extremes: Vec<String>,
-    /// The name of the column, or `false`.
+    /// The name of the time column, or `false` if there is none.
     time: Value,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     r#where: BTreeMap<&'a str, String>,

@@ -45,7 +45,7 @@ pub struct Files {
 /// Opens the files and finds their records.
 ///
 /// # Errors
-/// Every question about a file, so that the user can answer all of them at once.
+/// Returns all questions about the files together, so that the user can answer them at once.
 pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Result<Files, Vec<Question>> {
     let mistake = |text: String| vec![Question::new(text)];
     let asked = Asked::all(options).map_err(|error| mistake(error.to_string()))?;
@@ -111,7 +111,7 @@ pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Resu
     Ok(Files { exports, not_read })
 }
 
-/// Refuses an option that names something that no file has.
+/// Returns an error if an option names something, such as a column, that none of the files contains.
 fn check_names(exports: &[Export], options: &Options) -> Result<(), Question> {
     let Some(first) = exports.first() else { return Ok(()) };
     let columns = [

@@ -31,7 +31,7 @@ fn identity<'e>(export: &'e Export, options: &Options) -> Identity<'e> {
     }
 }
 
-/// The loggers in the order of their first files.
+/// Groups the records by logger. The loggers are ordered by the first file in which each appears.
 pub(crate) fn all<'e>(exports: &'e [Export], options: &Options) -> Vec<Logger<'e>> {
     let mut loggers = Vec::<Logger<'e>>::new();
     let mut positions = BTreeMap::new();

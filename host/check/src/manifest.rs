@@ -70,7 +70,7 @@ struct Requirement<'a> {
 pub struct Purpose {
     /// The `format` of the compliance report, if one is wanted.
     pub report: Option<&'static str>,
-    /// Whether the user keeps the manifest. It then states every option that was detected.
+    /// Whether the manifest is saved for the user. A saved manifest states every option that was detected.
     pub is_saved: bool,
     /// A tag for the manifest.
     pub tag: Option<&'static str>,
@@ -81,7 +81,7 @@ pub struct Purpose {
 pub struct Written {
     /// The manifest as YAML.
     pub text: String,
-    /// What was assumed about the options.
+    /// The assumptions that were made when interpreting the options.
     pub assumptions: Vec<String>,
     /// Notes that the report shows beside the finding: the source of named limits, and the inputs that were
     /// not read.

@@ -1,4 +1,4 @@
-//! The usual limits of storage conditions.
+//! Named storage conditions and their standard limits.
 
 use clap::ValueEnum;
 

@@ -1,4 +1,4 @@
-//! Turns `--from` and `--until` into moments.
+//! Converts `--from` and `--until` to timestamps.
 
 use std::collections::BTreeSet;
 
@@ -11,8 +11,8 @@ use jiff::fmt::temporal::DateTimeParser;
 use crate::export::Export;
 use crate::options::Options;
 
-/// The moment that `text` names as the value of `option`. A time without an offset is in the zone of `--time-zone`, or else of the files.
-/// An assumption is added to `notes`.
+/// Parses `text`, the value of `option`, as a timestamp. A time without an offset is interpreted in the zone
+/// of `--time-zone`, or else in the zone of the files. Any assumption is added to `notes`.
 pub(crate) fn moment(
     option: &str,
     text: &str,

@@ -4,12 +4,13 @@ use std::fmt;
 
 use inquisitor_report::{printable, shell_word};
 
-/// Why a file cannot be checked with these options. Its display is safe to print in a terminal.
+/// The reason why a file cannot be checked with the given options. The `Display` output is safe to print in a
+/// terminal.
 #[derive(Debug, Default)]
 pub struct Question {
     /// The question or the mistake, with the name of the file.
     pub text: String,
-    /// The first lines of the file, if they help to answer.
+    /// The first lines of the file, if they help the user to answer the question.
     pub first_lines: Vec<String>,
     /// The possible answers.
     pub answers: Vec<Choice>,
@@ -20,7 +21,7 @@ pub struct Question {
 pub struct Choice {
     /// The name of the option without its dashes, such as `date-order`.
     pub option: String,
-    /// The option is given once for each of these values.
+    /// The option's values. The user must repeat the option once for each value.
     pub values: Vec<String>,
 }
 

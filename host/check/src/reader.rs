@@ -23,7 +23,7 @@ const WORKBOOK_TIME: Duration = Duration::from_secs(120);
 /// An open file.
 pub(crate) struct Opened {
     pub(crate) source: Arc<dyn Source>,
-    /// The parameters that come from options.
+    /// The reader's parameters that come from the options of the check.
     pub(crate) given: Parameters,
     pub(crate) is_workbook: bool,
     /// A note for the user if an option overrides something that the file states.
@@ -119,7 +119,8 @@ async fn parse(input: &Input, parameters: &Parameters) -> Result<Arc<dyn Source>
     inquisitor_sources::open_file(content(input)?, &input.name, parameters, WORKBOOK_TIME).await
 }
 
-/// The reader's refusal of the file that is `shown`, with options of the check in place of the manifest's parameters.
+/// Converts the reader's error from opening a file to a question. `shown` is the file's name for messages.
+/// The text refers to options of the check instead of parameters of the manifest.
 pub(crate) fn refusal(shown: &str, error: OpenError, audience: Audience) -> Question {
     let about_file = |text: String| Question::new(format!("{shown}: {text}"));
     match error {
@@ -138,7 +139,7 @@ pub(crate) fn refusal(shown: &str, error: OpenError, audience: Audience) -> Ques
     }
 }
 
-/// Like [`refusal`], for an error among the rows of an open file.
+/// Like [`refusal`], but for an error that occurs while reading the rows of an open file.
 pub(crate) fn unreadable(shown: &str, error: SourceError, audience: Audience) -> Question {
     Question::new(format!("{shown}: {}", audience.explain(&error.explanation())))
 }

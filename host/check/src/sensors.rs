@@ -24,13 +24,14 @@ use crate::asked::{Asked, quantity_of};
 /// How many rows at the start of a file are searched for repeated times.
 const SAMPLE_ROWS: usize = 8192;
 
-/// The label of a sensor in each column that names sensors.
+/// Identifies a sensor. Maps the name of each column that identifies sensors to the sensor's label in that
+/// column.
 pub(crate) type Sensor = BTreeMap<String, String>;
 
 /// The first and the last time of the rows with each combination of labels.
 type Spans = BTreeMap<Vec<String>, (i64, i64)>;
 
-/// A row that has a reading: its time, and its label in each column that is looked at.
+/// A row that has a reading, with its time and its label in each candidate column.
 struct Row {
     time: i64,
     labels: Vec<String>,
@@ -82,7 +83,7 @@ struct Table<'a> {
 }
 
 impl Table<'_> {
-    /// Every sensor of the file. A file in wide form has one, without labels.
+    /// Returns all sensors of the file. A file in wide form has a single sensor, which has no labels.
     fn sensors(&self, columns: &[ColumnInfo]) -> Result<Vec<Sensor>, SourceError> {
         let mut names = self.label_columns(columns)?;
         while !names.is_empty() {
@@ -185,7 +186,7 @@ impl Table<'_> {
         Ok(found)
     }
 
-    /// Call `visit` with each row that has a time and a reading, until it returns false.
+    /// Calls `visit` with each row that has a time and a reading. Stops when `visit` returns false.
     fn each_row(&self, labels: &[&str], mut visit: impl FnMut(Row) -> bool) -> Result<(), SourceError> {
         let columns = [self.time, self.value].iter().chain(labels).map(|name| (*name).to_owned()).collect();
         let mut rows = self.source.open(&Selection { columns, ..Selection::default() })?;
@@ -205,7 +206,7 @@ impl Table<'_> {
     }
 }
 
-/// Whether some labels name different quantities, in words or by their units.
+/// Returns whether the labels refer to more than one quantity, either by name or by unit.
 fn name_quantities(labels: &BTreeSet<&str>) -> bool {
     let quantity = |label: &&str| {
         let of_unit = || {
@@ -237,7 +238,8 @@ fn label(column: &Column, row: usize) -> String {
         _ if !is_present(column, row) => String::new(),
         ColumnValues::Text(texts) => texts[row].trim().to_owned(),
         ColumnValues::Integer(integers) => integers[row].to_string(),
-        // A whole number may name a sensor. A number with a fraction is a reading.
+        // A whole number may be a sensor's label. A number with a fraction is assumed to be a reading, and
+        // gives no label.
         ColumnValues::Number(numbers) if numbers[row].fract() == 0.0 => numbers[row].to_string(),
         _ => String::new(),
     }

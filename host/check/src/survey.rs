@@ -25,7 +25,7 @@ pub(crate) struct Survey {
 }
 
 impl Survey {
-    /// Reads these columns to their end.
+    /// Reads all rows of these columns, and returns a summary of each column.
     pub(crate) fn of(source: &dyn Source, columns: &[&str]) -> Result<Vec<Self>, SourceError> {
         let mut all: Vec<Self> = columns.iter().map(|_| Self::default()).collect();
         if columns.is_empty() {

@@ -19,7 +19,7 @@ use crate::args::serve::{OwnSecret, Serve};
 use crate::secret::Secret;
 use crate::settings::Settings;
 
-/// Set if the secrets are in standard input.
+/// The environment variable that is set when the restarted program must read its secrets from standard input.
 const TAKEN: &str = "INQUISITOR_SECRETS_TAKEN";
 
 /// The variable with a client's API key. The host does not use this key, but the shell that starts the host
@@ -47,11 +47,12 @@ const OPTIONS: [&str; 11] = [
 /// The file name that means standard input.
 const INPUT: &str = "-";
 
-/// Move the host's keys and the secrets that it allows from options and environment into `args`. If there are any,
-/// this does not return: the program starts again without them.
+/// Moves the host's keys and its allowed secrets from the command line and the environment into `args`. If
+/// any are found, this function does not return. Instead, the program restarts with the secrets removed from
+/// its command line and environment.
 ///
 /// # Errors
-/// If the program cannot be started again, or its input cannot be read.
+/// Fails if the program cannot be restarted, or if its standard input cannot be read.
 pub(crate) fn hide_secrets(args: &mut Serve, settings: &Settings) -> anyhow::Result<()> {
     if std::env::var_os(TAKEN).is_some() {
         return take(args);
@@ -79,7 +80,8 @@ pub(crate) fn hide_secrets(args: &mut Serve, settings: &Settings) -> anyhow::Res
     Err(start_again(&found).context("the host's secrets cannot be hidden from plugins"))
 }
 
-/// The options without secrets, and without key files that were read from standard input.
+/// Returns the command-line options, except options that hold a secret and key file options that were read
+/// from standard input.
 fn without_secrets(mut options: impl Iterator<Item = OsString>) -> Vec<OsString> {
     let mut kept = Vec::new();
     while let Some(option) = options.next() {

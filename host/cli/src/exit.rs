@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use inquisitor_findings::finding::Verdict;
 
-/// Something failed, or something is invalid.
+/// The command failed, or its input is invalid.
 pub(crate) const ERROR: u8 = 1;
 /// The command line is wrong, or the input cannot be read.
 pub(crate) const USAGE: u8 = 2;
@@ -15,7 +15,7 @@ pub(crate) const FALSIFIED: u8 = 4;
 /// Interrupted from the keyboard: 128 + SIGINT, as in shells.
 pub(crate) const INTERRUPTED: u8 = 130;
 
-/// The code of a verdict.
+/// Returns the exit code for a verdict.
 pub(crate) fn of(verdict: Verdict) -> ExitCode {
     ExitCode::from(match verdict {
         Verdict::Verified | Verdict::Measured => 0,

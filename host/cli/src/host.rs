@@ -76,7 +76,8 @@ pub(crate) async fn catalogue(
     }
     let catalogue = Catalogue::load(runtime, &files).await;
     for broken in catalogue.broken() {
-        // Fail here: otherwise an installed plugin could silently take the place of the one from the command line.
+        // Fail if a plugin from the command line is broken. Otherwise an installed plugin could silently be
+        // used in its place.
         let named = |paths: &[PathBuf]| paths.iter().any(|path| broken.source.path() == Some(path));
         if named(&files.files) || named(&sources.plugin_dir) {
             anyhow::bail!("cannot use {} for plugins: {}", broken.name, broken.message);
@@ -93,7 +94,7 @@ pub(crate) async fn load_used(catalogue: &Catalogue, runtime: &Runtime, validate
     load(catalogue, runtime, is_used).await;
 }
 
-/// Load the plugins that are not loaded yet and have a name or alias that is `wanted`.
+/// Loads each plugin that is not loaded yet and whose name or alias satisfies `wanted`.
 pub(crate) async fn load(catalogue: &Catalogue, runtime: &Runtime, wanted: impl Fn(&str) -> bool) {
     for broken in catalogue.load_built_in(runtime, &wanted).await {
         print::note(&format!("warning: {} is left out: {}", broken.name, broken.message));
@@ -167,7 +168,7 @@ pub(crate) fn serial_ports(
     Ok(Ports::new(ports)?)
 }
 
-/// An engine on a conductor of its own.
+/// An engine with its own conductor.
 pub(crate) struct Host {
     pub(crate) conductor: Arc<Conductor>,
     pub(crate) engine: Engine,
@@ -192,10 +193,11 @@ pub(crate) async fn open(
     Ok(Host { conductor, engine })
 }
 
-/// Open an existing data directory. Commands that only read must not create or upgrade one.
+/// Opens an existing data directory. Read-only commands use this function, because they must not create or
+/// upgrade a data directory.
 ///
 /// # Errors
-/// As for [`open`], and if the directory does not exist.
+/// The same errors as [`open`]. Also fails if the directory does not exist.
 pub(crate) async fn existing_conductor(
     data_dir: &Path,
     signer: Option<Arc<Signer>>,
@@ -208,10 +210,10 @@ pub(crate) async fn existing_conductor(
     conductor.map(Arc::new).with_context(|| format!("cannot open the data directory {}", data_dir.display()))
 }
 
-/// Open the state of a member, alone or in its cluster.
+/// Opens the conductor of a member, which may be standalone or part of a cluster.
 ///
 /// # Errors
-/// As for [`open`], and if the address for other members cannot be used.
+/// The same errors as [`open`]. Also fails if the address for connections from other members cannot be used.
 pub(crate) async fn member_of(config: ConductorConfig) -> anyhow::Result<Arc<Conductor>> {
     let shown = config.data_dir.display().to_string();
     let conductor =

@@ -8,10 +8,10 @@ use inquisitor_folder::Folder;
 use inquisitor_manifest::Parsed;
 use inquisitor_manifest::spec::Parameters;
 
-/// Most bytes that are read from a file or standard input.
+/// The maximum number of bytes to read from a file or from standard input.
 const MAX_TEXT_BYTES: u64 = 64 << 20;
 
-/// A text, with its name for messages and the folder where its relative paths start.
+/// An input text, with its name for messages and the folder against which its relative paths are resolved.
 pub(crate) struct Text {
     pub(crate) name: String,
     pub(crate) text: String,
@@ -19,7 +19,8 @@ pub(crate) struct Text {
 }
 
 impl Text {
-    /// The text as a manifest. Its patterns match the files of this machine.
+    /// Parses the text as a manifest. The manifest's file patterns are matched against the files on this
+    /// machine.
     pub(crate) fn parsed(&self) -> Parsed {
         let names = |folder: &str| Folder::open(&self.folder.join(folder)).and_then(|folder| folder.names());
         inquisitor_manifest::parse(&self.name, &self.text)

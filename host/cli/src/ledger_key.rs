@@ -1,4 +1,4 @@
-//! Finds the key that a command on this machine signs a ledger with.
+//! Finds the key with which local commands sign a ledger.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use crate::settings::{self, Settings};
 pub(crate) const NO_KEY: &str = "no ledger key can be made in the configuration folder; set LEDGER_KEY to one that \
                                  `openssl rand -base64 32` prints";
 
-/// The keys that the settings give; `None` if they give none.
+/// Returns the ledger keys from the settings, or `None` if the settings have none.
 ///
 /// # Errors
-/// If the file cannot be read, or the text holds no keys.
+/// Fails if the key file cannot be read, or if the text contains no valid keys.
 pub(crate) fn configured(settings: &Settings) -> anyhow::Result<Option<Arc<Signer>>> {
     parsed(settings.ledger_key.as_ref(), settings.ledger_key_file.as_deref())
 }

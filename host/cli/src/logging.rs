@@ -1,6 +1,7 @@
-//! The program's own log, on standard error, and traces. Log lines of instruments are results and do not go here.
+//! Sets up the program's own log, which goes to standard error, and its traces. The log lines of instruments
+//! count as results, and are not written to this log.
 //!
-//! [`json`] writes lines for machines, [`traces`] sends spans to a collector.
+//! [`json`] writes machine-readable log lines. [`traces`] sends spans to a collector.
 
 mod json;
 mod traces;
@@ -30,10 +31,11 @@ pub(crate) struct Guard {
     _traces: Option<Traces>,
 }
 
-/// Start logging, and tracing for `run` and `serve`, as flags, environment and configuration say.
+/// Starts logging, and also tracing for `run` and `serve`. The settings come from flags, the environment and
+/// the configuration.
 ///
 /// # Errors
-/// If the level or the format is unknown, or the collector's address is not a URL.
+/// Fails if the level or the format is unknown, or if the collector's address is not a URL.
 pub(crate) fn start(cli: &Cli, settings: &Settings) -> anyhow::Result<Guard> {
     let host = Host::of(&cli.command, settings);
     // Silence the certificate verifier, because a command reports problems with a host's certificate as its
@@ -75,7 +77,8 @@ pub(crate) fn start(cli: &Cli, settings: &Settings) -> anyhow::Result<Guard> {
     Ok(Guard { _traces: traces })
 }
 
-/// Writes each event as one line. Line breaks in it are escaped, so that text from others cannot forge a log line.
+/// Writes each event as one line. Line breaks within an event are escaped, so that untrusted text cannot
+/// forge a log line.
 struct OneLine<W>(W);
 
 impl<W: io::Write> io::Write for OneLine<W> {
@@ -106,7 +109,7 @@ impl<W: io::Write> io::Write for OneLine<W> {
 struct Host {
     member: Option<String>,
     namespace: Option<String>,
-    /// Headers for the collector of traces; `None` uses those in the environment.
+    /// The HTTP headers for the trace collector. If `None`, the headers come from the environment.
     traces_headers: Option<Secret>,
 }
 
@@ -133,7 +136,8 @@ fn spans() -> FilterFn<impl Fn(&tracing::Metadata<'_>) -> bool> {
 /// Parses a level or a list of directives.
 fn filter(text: &str) -> anyhow::Result<EnvFilter> {
     let text = text.to_ascii_lowercase();
-    // `EnvFilter` takes an unknown word for a target. So a misspelt level would silently switch off the log.
+    // `EnvFilter` treats an unknown word as a target name, so a misspelt level would silently turn off the
+    // log. Reject such words.
     let bare = text
         .split(',')
         .map(str::trim)
@@ -158,13 +162,15 @@ fn filter(text: &str) -> anyhow::Result<EnvFilter> {
         .map_err(|_| anyhow::anyhow!("write a level, or directives such as `warn,inquisitor_runtime=debug`"))
 }
 
-/// A level for the first of these crates also covers the others, because operators see them as one part of the host.
+/// Pairs each crate with its related crates. A log level for the crate also applies to the related crates,
+/// because operators see them as one part of the host.
 const RELATED_CRATES: [(&str, &[&str]); 2] = [
     ("inquisitor_engine", &["inquisitor_executor"]),
     ("inquisitor_server", &["inquisitor_app", "inquisitor_notices", "inquisitor_pages"]),
 ];
 
-/// A directive, followed by the same for each related crate that the whole filter does not name.
+/// Returns the directive, followed by a directive with the same level for each related crate. Crates that
+/// `filter` already mentions are skipped.
 fn with_related_crates(directive: &str, filter: &str) -> String {
     let mut directives = directive.to_owned();
     if let Some((target, level)) = directive.split_once('=')

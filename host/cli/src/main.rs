@@ -28,8 +28,8 @@ use std::process::ExitCode;
 
 use crate::args::{Cli, Command};
 
-/// A host allocates and frees many small objects on several threads. This allocator is faster at that than the
-/// system's, and leaves less memory unused.
+/// A host allocates and frees many small objects on several threads. For that workload, mimalloc is faster
+/// than the system allocator and wastes less memory.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -62,7 +62,7 @@ fn start(cli: &mut Cli) -> anyhow::Result<ExitCode> {
     if let Command::Serve(args) = &mut cli.command {
         environment::hide_secrets(args, &settings)?;
     }
-    // When this is dropped, after the command's own work, the remaining traces are sent.
+    // This guard is dropped after the command has finished, and then sends the remaining traces.
     let _logging = logging::start(cli, &settings)?;
     commands::run(cli, &settings)
 }

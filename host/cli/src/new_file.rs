@@ -56,19 +56,19 @@ impl NewFile {
         self.draft.write_all(bytes).with_context(|| cannot(&self.path))
     }
 
-    /// Another handle that writes to the file.
+    /// Returns an additional handle for writing to the file.
     pub(crate) fn handle(&self) -> anyhow::Result<File> {
         self.draft.as_file().try_clone().with_context(|| cannot(&self.path))
     }
 
-    /// Gives the file its name.
+    /// Flushes the file to disk, and renames it to its final name.
     pub(crate) fn persist(self) -> anyhow::Result<PathBuf> {
         self.draft.as_file().sync_all().with_context(|| cannot(&self.path))?;
         self.draft.persist(&self.path).with_context(|| cannot(&self.path))?;
         Ok(self.path)
     }
 
-    /// Gives the file its name, and tells the user.
+    /// Renames the file to its final name, and tells the user that it was written.
     pub(crate) fn finish(self) -> anyhow::Result<()> {
         print::note(&printable(&format!("wrote {}", self.persist()?.display())));
         Ok(())

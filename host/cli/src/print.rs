@@ -1,4 +1,5 @@
-//! Everything that goes to standard output, in one place: text for people, or one JSON or YAML document.
+//! All writing to standard output. The output is either human-readable text, or a single JSON or YAML
+//! document.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -20,10 +21,11 @@ pub(crate) fn text(text: &str) -> anyhow::Result<()> {
     write(format!("{text}{newline}").as_bytes())
 }
 
-/// Print a result: as a document for programs, or as the text that `text` returns for people.
+/// Prints a result. The formats JSON and YAML print `value`. The text format prints the string that `text`
+/// returns.
 ///
 /// # Errors
-/// If it cannot be encoded, `text` fails, or standard output is closed.
+/// Fails if the value cannot be encoded, if `text` fails, or if standard output is closed.
 pub(crate) fn result<T: Serialize>(
     output: Output,
     value: &T,
@@ -36,10 +38,10 @@ pub(crate) fn result<T: Serialize>(
     }
 }
 
-/// Print a value as a document for programs.
+/// Prints a value as YAML if that format was requested, and as JSON otherwise.
 ///
 /// # Errors
-/// If it cannot be encoded, or standard output is closed.
+/// Fails if the value cannot be encoded, or if standard output is closed.
 pub(crate) fn document<T: Serialize>(output: Output, value: &T) -> anyhow::Result<()> {
     if output == Output::Yaml { yaml(value) } else { json(value) }
 }
@@ -83,7 +85,8 @@ fn without_controls(json: String) -> String {
     out
 }
 
-/// Characters that JSON allows unescaped but that are not printable text. JSON escapes the first 32 itself.
+/// Returns whether `c` is an unprintable character that JSON leaves unescaped. The JSON encoder already
+/// escapes the first 32 characters.
 fn is_no_text(c: char) -> bool {
     // A newline here is part of the JSON's layout; newlines in texts are already escaped.
     c != '\n' && matches!(inquisitor_report::printable(c.encode_utf8(&mut [0; 4])), Cow::Owned(_))
@@ -126,18 +129,18 @@ pub(crate) fn finding(
     text(&inquisitor_report::console_summary(summary, audience, width(), color_stdout(global)))
 }
 
-/// Write a file that the user asked for, and say so.
+/// Writes a file that the user asked for, and prints a note with its path.
 ///
 /// # Errors
-/// If it cannot be written.
+/// Fails if the file cannot be written.
 pub(crate) fn write_file(path: &std::path::Path, bytes: &[u8]) -> anyhow::Result<()> {
     std::fs::write(path, bytes).with_context(|| format!("cannot write {}", path.display()))?;
     note(&inquisitor_report::printable(&format!("wrote {}", path.display())));
     Ok(())
 }
 
-/// Print the final error of a command as a document for programs, unless a document was already printed. `problem` is
-/// the host's own error document, if there is one.
+/// Prints the final error of a command as JSON or YAML. Does nothing in the text format, or if anything was
+/// already written to standard output. `problem` is the host's own error document, if there is one.
 pub(crate) fn error_document(output: Output, error: &anyhow::Error, problem: Option<&Problem>) {
     if output == Output::Text || PRINTED.load(Ordering::Relaxed) {
         return;
@@ -150,10 +153,11 @@ pub(crate) fn error_document(output: Output, error: &anyhow::Error, problem: Opt
     let _ = document(output, &value);
 }
 
-/// Whether anything was written to standard output. Prevents a second document.
+/// Whether anything has been written to standard output. If so, no error document is printed, because the
+/// output must be a single document.
 static PRINTED: AtomicBool = AtomicBool::new(false);
 
-/// Tell this module that the caller writes to standard output itself.
+/// Records that the caller is writing to standard output directly.
 pub(crate) fn begun() {
     PRINTED.store(true, Ordering::Relaxed);
 }
@@ -173,7 +177,7 @@ pub(crate) fn write(bytes: &[u8]) -> anyhow::Result<()> {
 
 /// Print a line to standard error.
 pub(crate) fn note(line: &str) {
-    // If standard error is closed, there is nobody to tell.
+    // Ignore a failure, because there is nowhere to report that standard error is closed.
     let _ = writeln!(std::io::stderr().lock(), "{line}");
 }
 
@@ -210,7 +214,7 @@ pub(crate) fn word<T: Serialize>(value: &T) -> String {
     }
 }
 
-/// A size as people write it.
+/// Formats a number of bytes as a human-readable size.
 pub(crate) fn bytes(count: u64) -> String {
     indicatif::BinaryBytes(count).to_string()
 }

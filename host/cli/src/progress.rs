@@ -22,7 +22,7 @@ pub(crate) enum Progress {
     Started { steps: usize, recorded: usize },
     /// An attempt at a step starts.
     StepStarted { step: String },
-    /// How far a step is, 0 to 1.
+    /// A step has reported its progress, as a fraction from 0 to 1.
     StepAdvanced { step: String, fraction: f64, message: String },
     /// A log line of a step's instrument.
     StepLog { step: String, line: String, is_warning: bool },
@@ -37,7 +37,7 @@ pub(crate) enum Progress {
     Ended,
 }
 
-/// Shows progress in the form that suits standard error.
+/// Shows progress on standard error, as bars on a terminal and as plain lines otherwise.
 #[derive(Clone)]
 pub(crate) struct Display(Arc<Kind>);
 
@@ -81,7 +81,7 @@ impl Observer for Display {
     }
 }
 
-/// The progress to show for an event of the engine in this process.
+/// Converts an event of the in-process engine to the progress to show.
 fn of_engine(event: Event) -> Option<Progress> {
     Some(match event {
         Event::Started { steps, recorded } => Progress::Started { steps, recorded },
@@ -124,7 +124,7 @@ impl Tenths {
     }
 }
 
-/// A bar over all steps, and below it a line for each step that runs.
+/// A progress bar for the whole inquiry, with a line below it for each running step.
 struct Bars {
     all: MultiProgress,
     total: ProgressBar,

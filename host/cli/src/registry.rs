@@ -1,4 +1,4 @@
-//! Reaches OCI registries from the user's machine, with Docker's logins.
+//! Accesses OCI registries from the user's machine, with the credentials that Docker has stored.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Keys from options and files. They are never printed, not even by accident.
+//! Keys from options and files, in a wrapper that prevents printing them by accident.
 
 use std::convert::Infallible;
 use std::fmt;
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize, Serializer};
 /// Shown in place of a secret.
 const STRUCK_OUT: &str = "[secret]";
 
-/// Most bytes that are read of a key file.
+/// The maximum number of bytes to read from a key file.
 const MAX_BYTES: u64 = 4096;
 
 /// A key. Only [`Secret::expose`] gives its text.
@@ -24,10 +24,10 @@ impl Secret {
         &self.0
     }
 
-    /// The secret that is given, or else the one in the file.
+    /// Returns `given` if it is set, and otherwise reads the secret from `file`.
     ///
     /// # Errors
-    /// As [`Secret::read`].
+    /// The same errors as [`Secret::read`].
     pub(crate) fn given_or_read(given: Option<&Self>, file: Option<&Path>) -> anyhow::Result<Option<Self>> {
         given.cloned().map(Ok).or_else(|| file.map(Self::read)).transpose()
     }

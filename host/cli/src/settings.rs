@@ -15,8 +15,8 @@ use crate::quantity::{Network, Period, Size};
 use crate::role::HostRole;
 use crate::secret::Secret;
 
-/// The content of the file. Every key except `contexts` is also an option of that name, usually of `serve`, and the
-/// option takes precedence.
+/// The content of the configuration file. Every key except `contexts` has a command-line option of the same
+/// name, usually on `serve`. The option takes precedence over the file.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct Settings {
@@ -85,7 +85,7 @@ pub(crate) struct Settings {
     pub(crate) shutdown_timeout: Option<Period>,
     /// The context in use: `--context`.
     pub(crate) context: Option<String>,
-    /// Servers and keys under a name.
+    /// The saved contexts, by name. Each context is a server with its key.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) contexts: BTreeMap<String, Context>,
 }
@@ -100,10 +100,10 @@ pub(crate) struct Context {
     pub(crate) ca_file: Option<PathBuf>,
 }
 
-/// Read the file that is named, else the user's own file if it exists.
+/// Reads the configuration file `asked`. If no file is named, reads the user's default file if that exists.
 ///
 /// # Errors
-/// If the named file cannot be read, or a file is not valid.
+/// Fails if the named file cannot be read, or if the file is not valid.
 pub(crate) fn load(asked: Option<&Path>) -> anyhow::Result<Settings> {
     let path = match asked {
         Some(path) => path.to_owned(),
@@ -163,10 +163,10 @@ fn is_open_to_others(path: &Path) -> bool {
     std::fs::metadata(path).is_ok_and(|metadata| metadata.permissions().mode() & 0o077 != 0)
 }
 
-/// Path of the configuration file: the one that is named, else the user's own.
+/// Returns the path of the configuration file, which is `asked` or else the user's default file.
 ///
 /// # Errors
-/// If the user has no home folder.
+/// Fails if no file is named and the user has no home folder.
 pub(crate) fn file(asked: Option<&Path>) -> anyhow::Result<PathBuf> {
     asked
         .map(Path::to_owned)
@@ -183,7 +183,8 @@ pub(crate) fn user_folder() -> Option<PathBuf> {
     Some(etcetera::choose_base_strategy().ok()?.config_dir().join("inquisitor"))
 }
 
-/// Default folder for compiled code. Without a home folder it lies in the temporary directory.
+/// Returns the default folder for compiled code. If the user has no home folder, this folder is in the
+/// temporary directory.
 pub(crate) fn default_cache_dir() -> PathBuf {
     let folder =
         etcetera::choose_base_strategy().map_or_else(|_| std::env::temp_dir(), |folders| folders.cache_dir());
@@ -200,7 +201,7 @@ pub(crate) fn default_data_dir() -> anyhow::Result<PathBuf> {
     Ok(folders.data_dir().join("inquisitor"))
 }
 
-/// The value of an option that takes an HTTP or HTTPS URL.
+/// Parses the value of an option as an HTTP or HTTPS URL.
 pub(crate) fn web_address(option: &str, text: &str) -> anyhow::Result<reqwest::Url> {
     let url = reqwest::Url::parse(text).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
     url.with_context(|| {

@@ -1,4 +1,5 @@
-//! The plugins that come with this binary: those inside it, and those in the folder beside it.
+//! The plugins that ship with this binary. Some are embedded in the binary, and the others are in a folder
+//! next to it.
 
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -29,23 +30,25 @@ pub(crate) static BUILT_IN: &[BuiltIn] = built_in![
     "thermal-probe" ["thermal"],
 ];
 
-/// Stands for all shipped plugins in a list of plugin folders.
+/// The placeholder that means all shipped plugins in a list of plugin folders.
 const SHIPPED: &str = "@shipped";
 
 /// Where an installation keeps its plugins, relative to the binary's folder.
 const INSTALLED: &str = "../lib/inquisitor/plugins";
 
-/// Whether an entry in a list of plugin folders stands for the shipped plugins.
+/// Returns whether an entry in a list of plugin folders is the placeholder for the shipped plugins.
 pub(crate) fn is_meant_by(folder: &Path) -> bool {
     folder.as_os_str() == SHIPPED
 }
 
-/// The folder of plugins beside this binary, if there is one: in an archive, an installation or a build.
+/// Returns the plugin folder next to this binary, if it exists. The candidates are the locations used by a
+/// release archive, an installation and a build.
 pub(crate) fn folder() -> Option<PathBuf> {
     ["plugins", INSTALLED, "../plugins"].into_iter().filter_map(beside_binary).find(|folder| folder.is_dir())
 }
 
-/// The folder in which this binary finds a newly installed plugin. It may not exist yet.
+/// Returns the folder in which to install a plugin so that this binary finds it. The folder may not exist
+/// yet.
 pub(crate) fn folder_to_install_in() -> Option<PathBuf> {
     folder().or_else(|| beside_binary(INSTALLED))
 }

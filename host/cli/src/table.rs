@@ -36,7 +36,7 @@ impl Table {
         self
     }
 
-    /// Add a row. An empty cell is shown as a hyphen, so that programs can split the columns too.
+    /// Adds a row. An empty cell is shown as a hyphen, so that scripts can still split the row into columns.
     pub(crate) fn row<I: IntoIterator<Item = S>, S: AsRef<str>>(&mut self, cells: I) {
         let shown = |cell: S| match printable(cell.as_ref()).trim() {
             "" => "-".to_owned(),
@@ -57,14 +57,14 @@ impl Table {
     }
 }
 
-/// Names and values, one pair in a line, values aligned.
+/// Formats each pair of name and value as one line, with the values aligned.
 pub(crate) fn fields(pairs: &[(&str, String)]) -> String {
     let width = pairs.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
     let line = |(name, value): &(&str, String)| format!("{name:width$}  {}\n", printable(value));
     pairs.iter().filter(|(_, value)| !value.is_empty()).map(line).collect()
 }
 
-/// A time of the API, without fractions of a second.
+/// Formats a timestamp from the API, without fractions of a second.
 pub(crate) fn time(time: &Rfc3339) -> String {
     time.0.to_jiff().strftime("%Y-%m-%d %H:%M:%SZ").to_string()
 }

@@ -1,4 +1,5 @@
-//! Reaches registries and time-stamping authorities from the user's machine, with the usual proxy variables.
+//! Connects to registries and timestamp authorities from the user's machine. Honors the usual proxy
+//! environment variables.
 
 use std::time::Duration;
 

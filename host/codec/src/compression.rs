@@ -1,4 +1,4 @@
-//! Decompresses Zstandard data from outside, in bounded memory.
+//! Decompresses untrusted Zstandard data with bounded memory use.
 
 use std::io::{self, Read as _};
 

@@ -2,7 +2,7 @@
 //!
 //! [`encode_readings`] writes the readings of one step as a blob. An [`archive`] holds a chunk of a series in columns.
 //!
-//! This crate does no I/O. What it writes belongs to a [`DataFormat`](inquisitor_values::DataFormat).
+//! This crate does no I/O. Its output is part of a [`DataFormat`](inquisitor_values::DataFormat).
 
 pub mod archive;
 mod compression;

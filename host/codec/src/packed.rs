@@ -8,7 +8,7 @@
 use inquisitor_values::Timestamp;
 
 const BINARY: u8 = u8::MAX;
-/// The most decimal places with which a number is stored as an integer.
+/// The maximum number of decimal places that a number can have and still be stored as a scaled integer.
 const MAX_PLACES: u8 = 9;
 
 /// Returns the fewest decimal places that represent all numbers exactly, and the numbers as integers in units
@@ -55,7 +55,7 @@ pub fn pack_times(times: &[Timestamp]) -> Vec<u8> {
     pack_integers(times.iter().map(|time| time.as_nanos()))
 }
 
-/// Packs the changes of the distances between neighbours, as zigzag varints.
+/// Packs integers as second differences (delta of delta), each encoded as a zigzag varint.
 fn pack_integers(integers: impl ExactSizeIterator<Item = i64>) -> Vec<u8> {
     let mut packed = Vec::with_capacity(integers.len() + 20);
     let mut last = 0;

@@ -67,7 +67,7 @@ pub fn encode_readings(observation: &Observation, encoding: Encoding) -> Option<
 /// The reason why a blob cannot be decoded into readings.
 #[derive(Debug, thiserror::Error)]
 pub enum DecodeError {
-    /// The JSON is not that of an observation.
+    /// The JSON does not describe an observation.
     #[error(transparent)]
     Json(#[from] serde_json::Error),
     /// The blob is too short.
@@ -76,15 +76,15 @@ pub enum DecodeError {
     /// The blob is too long.
     #[error("there are bytes after the last column")]
     Trailing,
-    /// The blob would unpack into more than a blob can hold.
+    /// The unpacked data would exceed the maximum size of a blob.
     #[error("its columns are too long")]
     TooLarge,
 }
 
-/// The observation in a blob of any encoding.
+/// Decodes the observation in a blob of any encoding.
 ///
 /// # Errors
-/// What is wrong with the bytes.
+/// Fails if the blob is malformed.
 pub fn decode_readings(blob: &[u8]) -> Result<Observation, DecodeError> {
     let parse = |json| serde_json::from_slice::<Observation>(json).map_err(DecodeError::Json);
     let Some(mut rest) = blob.strip_prefix(MAGIC).or(blob.strip_prefix(PACKED_MAGIC)) else {
@@ -149,13 +149,13 @@ fn columns(observation: &Observation, is_packed: bool) -> Option<Vec<u8>> {
     Some(blob).filter(|blob| blob.len() <= MAX_BLOB_BYTES)
 }
 
-/// Appends a list after its length.
+/// Appends the length of a list, followed by its items.
 fn put<T: Copy, const N: usize>(blob: &mut Vec<u8>, list: &[T], bytes: impl Fn(T) -> [u8; N]) {
     blob.extend((list.len() as u64).to_le_bytes());
     blob.extend(list.iter().flat_map(|item| bytes(*item)));
 }
 
-/// Takes the next list, whose items have `N` bytes each.
+/// Splits the next length-prefixed list off the front of `rest`. Each item of the list has `N` bytes.
 fn take<'a, const N: usize>(rest: &mut &'a [u8]) -> Result<&'a [[u8; N]], DecodeError> {
     let split = rest.split_first_chunk().and_then(|(length, after)| {
         after.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?.checked_mul(N)?)

@@ -56,17 +56,18 @@ use crate::storage::blocking::blocking;
 use crate::storage::key_file::own_signer;
 use crate::storage::volume::Volume;
 
-/// How long opening waits for a single member to lead and to apply its log. At most a few thousand batches are applied
-/// again, so only damage or a hanging disk takes longer.
+/// The time that opening waits for a single member to become the leader and apply its log. At most a few
+/// thousand batches are reapplied, so only damaged data or a hanging disk can take longer.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// How long stopping waits for accepted commands.
+/// The time that shutdown waits for accepted commands to be answered.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long a sweep waits until the log is applied.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A plan with more steps, or a finding with more moments, is encoded on a blocking thread: it takes about a millisecond.
+/// A plan with more steps than this, or a finding with more moments, is encoded on a blocking thread.
+/// Encoding a value of this size takes about a millisecond.
 const LARGE: usize = 250;
 
 /// A member of the cluster, and the journal of the engine in the same process.
@@ -76,7 +77,7 @@ pub struct Conductor {
     node: Arc<Node>,
     log: Arc<Shared>,
     files: Layout,
-    /// `None` for a single member.
+    /// The background tasks of a cluster member, or `None` for a single member.
     cluster: Option<cluster::Tasks>,
     meter: Arc<Mutex<Meter>>,
     signer: Arc<Signer>,
@@ -160,8 +161,9 @@ impl Conductor {
         self.cluster.as_ref().map(cluster::Tasks::address)
     }
 
-    /// Waits for the answers to proposed commands, hands leadership over if this member leads others, stops Raft, and closes
-    /// the files, so that the directory can be opened again.
+    /// Stops the member cleanly. Waits for the answers to proposed commands, and transfers leadership if this
+    /// member leads other members. Then stops Raft and closes the files, so that the directory can be opened
+    /// again.
     pub fn shutdown(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             if let Some(running) = self.node.running() {
@@ -182,7 +184,7 @@ impl Conductor {
             let state = self.node.state.clone();
             let log = self.log.clone();
             let closed = blocking(move || {
-                // Closes both, even if the first fails.
+                // Close both files, even if closing the first fails.
                 let state = state.close();
                 let log = log.close();
                 state.and(log)
@@ -228,8 +230,8 @@ impl Conductor {
         })
     }
 
-    /// What each tenant has stored; tenants without anything are left out. Sizes of ended inquiries are remembered, so only
-    /// the first call reads everything.
+    /// Returns the storage usage of each tenant, omitting tenants that store nothing. The sizes of ended
+    /// inquiries are cached, so only the first call reads everything.
     ///
     /// # Errors
     /// When the state or a blob's size cannot be read.
@@ -241,7 +243,8 @@ impl Conductor {
 
     /// Begins a backup of everything that was committed before this call, with all blobs that the state
     /// refers to. It first copies the state inside the data directory, and fetches missing blobs from other
-    /// members. This member sweeps no blobs until the returned value is dropped. `at` is the time.
+    /// members. This member sweeps no blobs until the returned value is dropped. `at` is the backup's
+    /// creation time.
     ///
     /// # Errors
     /// If no leader and majority answered, nothing was ever committed, or a blob cannot be fetched.
@@ -258,13 +261,15 @@ impl Conductor {
         self.node.worker.set(worker);
     }
 
-    /// Answers the workers that connect to the Raft port, for as long as the handler lives. Only the first call has an effect.
+    /// Sets the handler for workers that connect to the Raft port. Workers are served until the handler is
+    /// dropped. Only the first call has an effect.
     pub fn serve_workers(&self, handler: &Arc<dyn WorkerHandler>) {
         self.node.worker_handler.get_or_init(|| Arc::downgrade(handler));
     }
 
-    /// Keeps the pool filled with the other voters that take attempts. This is for the leader: it never ends, and dropping
-    /// the future removes them. It does nothing for a single member.
+    /// Keeps `pool` up to date with the other voters that accept attempts. The leader runs this. The future
+    /// never completes, and dropping it removes those voters from the pool. It does nothing for a single
+    /// member.
     pub fn follow_executors<'a>(&'a self, pool: &'a dyn Executors) -> BoxFuture<'a, ()> {
         Box::pin(async move {
             steps::ask::follow(&self.node, pool).await;
@@ -278,7 +283,7 @@ impl Conductor {
         Box::pin(async move {
             tokio::select! {
                 reason = async { self.node.started().await.failed().await } => reason,
-                // A backup or a sweep may meet the error long before consensus does.
+                // A backup or a sweep may hit an error in the state's file long before Raft does.
                 reason = self.node.state.file().failed() => reason,
                 () = self.node.must_rejoin.wait() => {
                     "it was removed from the cluster, so it clears its log and state and joins as a new disk".to_owned()
@@ -309,7 +314,7 @@ impl Conductor {
 fn open_disk(data_dir: &Path, node_name: &str) -> Result<Opened> {
     let layout = Layout::prepare(data_dir)?;
     rejoin::clear_if_marked(data_dir, &layout)?;
-    // The log first: while it is open, no other host can start on the directory.
+    // Open the log first. While the log is open, no other host can start on the directory.
     let log_store = RaftLog::open(&layout.log)?;
     layout.upgrade(data_dir)?;
     let state = Arc::new(StateStore::open(&layout.state)?);
@@ -347,7 +352,8 @@ fn check_together(layout: &Layout, log: &RaftLog, state: &StateStore) -> Result<
     Ok(())
 }
 
-/// Waits until a single member leads and has applied its whole log. On a new disk, begins its cluster first.
+/// Waits until a single member is the leader and has applied its whole log. On a new disk, first initializes
+/// the one-member cluster.
 async fn lead(node: &Node) -> Result<()> {
     let failed =
         |what: &str, error: &dyn std::fmt::Display| ConductorError::Consensus(format!("{what}: {error}"));
@@ -388,7 +394,7 @@ async fn lead(node: &Node) -> Result<()> {
         .state(ServerState::Leader, "to lead")
         .await
         .map_err(|error| failed("this member does not come to lead", &error))?;
-    // Waits until the first entry of the leader's term, and all that is committed, is applied.
+    // Wait until the first entry of the leader's term and all committed entries are applied.
     raft.ensure_linearizable()
         .await
         .map_err(|error| failed("this member leads and cannot commit", &error))?;

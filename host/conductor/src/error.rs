@@ -1,4 +1,4 @@
-//! What can go wrong with the conductor's storage and Raft.
+//! Errors of the conductor's storage and of Raft.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -13,18 +13,18 @@ pub(crate) type Result<T, E = ConductorError> = std::result::Result<T, E>;
 /// An error of the conductor. Its message says what went wrong, where, and what to do.
 #[derive(Debug, thiserror::Error)]
 pub enum ConductorError {
-    /// Another process has the directory.
+    /// Another process is using the data directory.
     #[error("the data directory {} is held by another process; stop that one, or give this one a directory of its own", dir.display())]
     InUse {
         /// The directory.
         dir: PathBuf,
     },
-    /// The directory holds something else.
+    /// The directory is not a data directory that the conductor can use.
     #[error("the directory {} cannot be used: {problem}", dir.display())]
     NotOurs {
         /// The directory.
         dir: PathBuf,
-        /// What is there or is missing, and what to do.
+        /// Says what the directory contains or lacks, and what to do about it.
         problem: String,
     },
 
@@ -35,19 +35,19 @@ pub enum ConductorError {
     NewerFormat {
         /// The data that have the newer format.
         what: String,
-        /// Its format.
+        /// The format of the data.
         found: u32,
         /// The newest format that this program reads.
         supported: u32,
     },
-    /// The operating system refused.
+    /// An operation on a file or directory failed.
     #[error("cannot {doing} {}", path.display())]
     Io {
         /// The operation that was tried, such as `create`.
         doing: &'static str,
-        /// On which file or directory.
+        /// The file or directory on which the operation failed.
         path: PathBuf,
-        /// Why not.
+        /// The operating system's error.
         #[source]
         source: std::io::Error,
     },
@@ -56,16 +56,16 @@ pub enum ConductorError {
     Database {
         /// The database's file.
         path: PathBuf,
-        /// Why.
+        /// The error from redb.
         #[source]
         source: Box<redb::Error>,
     },
-    /// Stored data are not what this program writes.
+    /// Stored data are damaged: they are not in a form that this program writes.
     #[error(
         "{what} is damaged: {problem}; restore the data directory from a backup or let the member join anew"
     )]
     Damaged {
-        /// What is damaged.
+        /// Names the damaged item.
         what: String,
         /// The symptom of the damage.
         problem: String,
@@ -78,13 +78,13 @@ pub enum ConductorError {
         /// The problem with that part.
         problem: String,
     },
-    /// There is nothing to back up, or not on this member.
+    /// A backup cannot be made, because there is nothing to back up or this member cannot make one.
     #[error("no backup can be made: {0}")]
     NoBackup(String),
     /// A command cannot be encoded or stored.
     #[error("the command cannot be stored: {0}")]
     Command(String),
-    /// A sweep was asked to delete what may still be in use.
+    /// A sweep was asked to delete blobs that may still be in use.
     #[error("blobs cannot be swept: {0}")]
     Sweep(String),
     /// The list of members cannot be used.
@@ -95,11 +95,11 @@ pub enum ConductorError {
     Listen {
         /// The address.
         address: SocketAddr,
-        /// Why not.
+        /// The operating system's error.
         #[source]
         source: std::io::Error,
     },
-    /// The cluster refuses what was asked, perhaps only for the moment.
+    /// The cluster refuses the request, perhaps only temporarily.
     #[error("{0}")]
     Cluster(String),
     /// The conductor was shut down.
@@ -119,7 +119,7 @@ impl ConductorError {
         move |source| Self::Io { doing, path, source }
     }
 
-    // By value, so that callers can map an error straight into it.
+    // Takes `problem` by value, so that callers can pass an error directly in `map_err`.
     #[allow(clippy::needless_pass_by_value)]
     pub(crate) fn damaged(what: impl Into<String>, problem: impl ToString) -> Self {
         Self::Damaged { what: what.into(), problem: problem.to_string() }
@@ -167,7 +167,8 @@ impl From<ConductorError> for JournalError {
     }
 }
 
-/// For openraft, which stops the member on any such error: a member that cannot read or write its store must not go on.
+/// Converts the error for openraft, which stops the member on any storage error. A member that cannot read or
+/// write its store must not continue.
 impl From<ConductorError> for openraft::StorageError<u64> {
     fn from(error: ConductorError) -> Self {
         StorageIOError::write(AnyError::error(chain(&error))).into()

@@ -1,4 +1,4 @@
-//! A process is killed at each sync of a compaction and of a restore. `strace` sends the signal.
+//! Tests that kill a process at each sync call of a compaction and of a restore. `strace` sends the signal.
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::Path;
@@ -12,10 +12,10 @@ use crate::state::table::Table;
 use crate::storage::database::LARGE;
 use crate::{Conductor, ConductorConfig, restore};
 
-/// The folder that the killed process works in; only these tests set it.
+/// The environment variable that names the folder in which the killed process works. Only these tests set it.
 const FOLDER: &str = "INQUISITOR_TEST_FOLDER";
 
-/// The process that is killed. Does nothing when run as a test.
+/// The body of the child process that the other tests kill. Does nothing when run as an ordinary test.
 #[test]
 fn worker() {
     let Some(folder) = std::env::var_os(FOLDER) else { return };
@@ -32,7 +32,8 @@ fn lacks_strace() -> bool {
     lacks
 }
 
-/// Runs [`worker`] until it makes this system call for the n-th time. Returns whether it got so far.
+/// Runs [`worker`], and kills it when it makes the system call `call` for the `nth` time. Returns whether the
+/// worker was killed.
 fn is_killed(folder: &Path, call: &str, nth: u32) -> bool {
     let status = Command::new("strace")
         .args(["-f", "-qq", "-o", "/dev/null", "-e", &format!("inject={call}:signal=KILL:when={nth}")])
@@ -89,7 +90,7 @@ async fn a_restore_that_is_killed_at_any_sync_is_whole_or_refused() {
     std::fs::write(folder.path().join("backup.tar"), bytes).unwrap();
     let restored = folder.path().join("restored");
     for call in ["fdatasync", "fsync"] {
-        // The syncs in between are those of the 256 folders for blobs.
+        // Skip the `fsync` calls in the middle, which sync the 256 blob folders.
         for nth in (1..).filter(|nth| call != "fsync" || !(4..258).contains(nth)) {
             let is_killed = is_killed(folder.path(), call, nth);
             if restored.join("inquisitor-data").exists() {

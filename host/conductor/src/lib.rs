@@ -10,8 +10,8 @@
 //! # Where to start reading
 //! - `command`: what is proposed and stored in the log; `raft`: the types that openraft is set up with.
 //! - `state`: what each command changes, the same on every member. Start with `state::apply`.
-//! - `log`: the Raft log on disk; `storage`: files, whatever they contain.
-//! - `cluster`: who a member is, and how it works with others.
+//! - `log`: the Raft log on disk; `storage`: file handling that is independent of the content.
+//! - `cluster`: a member's identity, and how it works with other members.
 //! - `conductor`: opening, shutting down, and the journal; `backup`: the state with its blobs in one file.
 //!
 //! Each module depends only on those before it in this order: `storage`, `command`, `raft`, `log`, `state`, `cluster`,

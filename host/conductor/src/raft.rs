@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::storage::format::LOG_ENTRY;
 
-/// Format of the log entries that carry commands, in every data format. An entry with a later number switches the cluster to
-/// a later data format ([`crate::cluster::switch`]).
+/// The format number of log entries that carry commands. It is the same in every data format. An entry with a
+/// higher number switches the cluster to a later data format ([`crate::cluster::switch`]).
 pub(crate) const COMMAND_FORMAT: u16 = LOG_ENTRY.number(DataFormat::V2);
 /// From this format on, a change is refused if the key that allowed it was revoked earlier in the log.
 pub(crate) const CHECKS_REVOCATION: u16 = 3;
@@ -26,9 +26,10 @@ pub(crate) const TRACKS_UNREAD_ROWS: u16 = 7;
 /// so commands must be grouped before they reach it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Batch {
-    /// Format of the changes. A member that does not know it stops, since it must not skip what others apply.
+    /// The format of the changes. A member that does not know this format stops, because it must not skip
+    /// changes that other members apply.
     pub(crate) format: u16,
-    /// Each an encoded [`crate::command::logged::Logged`].
+    /// The commands, each an encoded [`crate::command::logged::Logged`].
     pub(crate) changes: Vec<Bytes>,
 }
 
@@ -36,12 +37,12 @@ pub(crate) struct Batch {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Answers(pub(crate) Vec<Applied>);
 
-/// A member as all members know it.
+/// The name and address of a member, as stored in the cluster's membership.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct Member {
-    /// Its name; stays the same when its disk is replaced, while the id changes.
+    /// The member's name. When the member's disk is replaced, the name stays the same and the id changes.
     pub(crate) name: String,
-    /// `host:port` of its Raft port; empty for a single member.
+    /// The `host:port` at which the member listens for Raft traffic. Empty for a single member.
     pub(crate) address: String,
 }
 
@@ -49,16 +50,16 @@ pub(crate) struct Member {
 pub(crate) type WriteSnapshot =
     Box<dyn FnOnce(&mut dyn std::io::Write) -> crate::error::Result<()> + Send + Sync>;
 
-/// Where the rows of a snapshot are.
+/// The location of a snapshot's rows.
 pub(crate) enum SnapshotData {
-    /// In the state's file of the member that made it.
+    /// The rows are in the state's file of the member that made the snapshot.
     Rows(WriteSnapshot),
-    /// In the file that this member has received.
+    /// The rows are in the snapshot file that this member has received.
     Received,
 }
 
 openraft::declare_raft_types!(
-    /// The conductor's Raft.
+    /// The openraft type configuration of the conductor.
     pub(crate) TypeConfig:
         D = Batch,
         R = Answers,
@@ -80,7 +81,8 @@ pub(crate) type Metrics = openraft::RaftMetrics<u64, Member>;
 pub(crate) type ServerMetrics = openraft::metrics::RaftServerMetrics<u64, Member>;
 pub(crate) type Membership = openraft::Membership<u64, Member>;
 
-/// Whether these members are a majority of the voters; in joint consensus, of the old ones and of the new ones.
+/// Returns whether these members are a majority of the voters. In joint consensus, they must be a majority of
+/// both the old and the new voters.
 pub(crate) fn is_majority(membership: &Membership, ids: &BTreeSet<u64>) -> bool {
     let sets = membership.get_joint_config();
     !sets.is_empty() && sets.iter().all(|voters| 2 * voters.intersection(ids).count() > voters.len())

@@ -11,7 +11,7 @@ use inquisitor_findings::{Carryover, Clock, StepFailure, legacy};
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// The basis of the last finding of a continuous inquiry.
+/// The inputs from which the last finding of a continuous inquiry was computed.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RoundsBasis {
     /// The rounds whose readings were judged.
@@ -25,26 +25,26 @@ pub struct RoundsBasis {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct JudgedRound {
-    /// Position in the plan.
+    /// The step's position in the plan.
     pub(crate) step: usize,
     pub(crate) round: u32,
     /// The time to use for the round's readings that have no time of their own.
     pub(crate) time: Timestamp,
 }
 
-/// The basis of the finding of a period.
+/// The inputs from which the finding of a period was computed.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PeriodBasis {
     /// The start of the period.
     pub from: Timestamp,
-    /// Its end, exclusive.
+    /// The end of the period, exclusive.
     pub until: Timestamp,
     /// The earlier periods that supplied the lead-in readings, newest first.
     pub earlier: Vec<EarlierPeriod>,
     pub(crate) unread: Summary,
     /// The host's remarks about the bounds of the period.
     pub(crate) remarks: Vec<String>,
-    /// The details of `remarks`. A basis of an earlier release has none.
+    /// The structured form of `remarks`. Empty in a basis that an earlier release wrote.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Vec::is_empty")]
     pub(crate) remarks_details: Vec<Remark>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -55,7 +55,7 @@ pub struct PeriodBasis {
 }
 
 impl PeriodBasis {
-    /// The host's remarks on the bounds of the period.
+    /// Returns the host's remarks about the period's boundaries.
     pub(crate) fn remarks(&self) -> Vec<Remark> {
         if self.remarks_details.is_empty() {
             legacy::findings::remarks(&self.remarks)
@@ -65,25 +65,25 @@ impl PeriodBasis {
     }
 }
 
-/// A takeover.
+/// An edit of the manifest, at which a new inquiry took over from its predecessor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Edit {
     /// The inquiry whose plan was replaced.
     pub predecessor: InquiryId,
-    /// When it happened.
+    /// The time of the takeover.
     pub at: Timestamp,
 }
 
 /// A period that ended before the one that is judged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EarlierPeriod {
-    /// Its end.
+    /// The end of the earlier period.
     pub until: Timestamp,
     /// SHA-256 of its stored readings.
     pub readings: Digest,
 }
 
-/// A [`Carryover`] with the fields that its own stored form leaves out.
+/// A [`Carryover`], together with those of its fields that `Carryover` itself does not serialize.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Summary {
     memory: Carryover,

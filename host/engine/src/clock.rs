@@ -2,12 +2,12 @@
 
 use inquisitor_values::Timestamp;
 
-/// Where schedules take the time from.
+/// The source of the current time for scheduling.
 #[derive(Clone, Copy)]
 pub(crate) enum Clock {
     /// The system clock, so that all members agree on when something is due.
     Wall,
-    /// The timer's clock, which begins at `epoch`. Tests can pause it.
+    /// Tokio's clock, which tests can pause. The instant `start` corresponds to the time `epoch`.
     Timer { epoch: Timestamp, start: tokio::time::Instant },
 }
 

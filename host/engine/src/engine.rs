@@ -67,13 +67,15 @@ impl Engine {
         self.driver.unsaved.clone()
     }
 
-    /// The other executors. While there are none, every attempt runs on this host.
+    /// Returns the pool of executors on other hosts. While the pool is empty, every attempt runs on this
+    /// host.
     pub fn pool(&self) -> &Arc<Pool> {
         &self.driver.pool
     }
 
-    /// The problems with the files that a plan names, so that its author learns of them at submission. A file that does not exist
-    /// yet is no problem. A path with a secret is checked only when it is used.
+    /// Checks the files that a plan names, so that the plan's author learns of problems at submission. A file
+    /// that does not exist yet is not a problem. A path that contains a secret is checked only when it is
+    /// used.
     pub fn check_files(
         &self,
         plan: &Plan,
@@ -92,7 +94,7 @@ impl Engine {
         Box::pin(self.intake.submit(submission))
     }
 
-    /// The slots for steps on all hosts together. Only the leader knows those of other hosts.
+    /// Returns the total number of step slots on all hosts. Only the leader knows the slots of other hosts.
     pub fn step_slots(&self) -> usize {
         self.pool().step_slots(self.executor().offered_slots())
     }

@@ -4,7 +4,7 @@
 use inquisitor_executor::AttemptError;
 use inquisitor_journal::{JournalError, Refusal};
 
-/// Why the engine could not go on.
+/// An error that stops the engine's work.
 #[derive(Debug, thiserror::Error)]
 pub enum EngineError {
     /// The journal did not respond. Earlier records remain valid, and the inquiry can be driven again later.
@@ -14,40 +14,40 @@ pub enum EngineError {
     /// on the same inquiry.
     #[error("{doing}: {refusal}")]
     Refused {
-        /// What was being done.
+        /// The operation that was refused.
         doing: &'static str,
-        /// Why it was refused.
+        /// The reason for the refusal.
         refusal: Refusal,
     },
     /// There is no such inquiry.
     #[error("there is no inquiry {0}")]
     NoSuchInquiry(String),
-    /// A blob that a record names does not hold what it should.
+    /// A blob that a record refers to does not have the expected content.
     #[error("blob {digest} of step `{step}` cannot be read: {message}")]
     Corrupt {
-        /// The blob.
+        /// The blob's digest.
         digest: String,
-        /// The step whose record names it.
+        /// The step whose record refers to the blob.
         step: String,
-        /// What is wrong.
+        /// A description of the problem.
         message: String,
     },
     /// An attempt on this host produced no record, for a reason other than a journal error.
     #[error(transparent)]
     Attempt(AttemptError),
-    /// A component that the inquiry was planned with cannot be kept.
+    /// A component that the inquiry's plan uses cannot be stored.
     #[error("{message}")]
     Component {
-        /// Which file and why.
+        /// Names the component's file and the reason.
         message: String,
     },
     /// The reports could not be written to a destination that the manifest names. The finding remains valid,
     /// and the inquiry is concluded.
     #[error("the destination `{path}`: {message}")]
     Destination {
-        /// Its path, as the manifest has it.
+        /// The destination's path, as written in the manifest.
         path: String,
-        /// What is wrong.
+        /// A description of the problem.
         message: String,
     },
     /// Computing the finding panicked. A retry will most likely panic too.
@@ -59,13 +59,13 @@ pub enum EngineError {
     /// The readings or the finding of a period cannot be read or made.
     #[error("a period: {message}")]
     Period {
-        /// What is wrong.
+        /// A description of the problem.
         message: String,
     },
     /// A finding cannot be computed for the requested range of a series.
     #[error("{message}")]
     Range {
-        /// Why, and what to ask for instead.
+        /// Says why the range is refused, and what to ask for instead.
         message: String,
     },
     /// A report could not be rendered.
@@ -73,7 +73,7 @@ pub enum EngineError {
     Report {
         /// Name of the artifact.
         name: String,
-        /// What is wrong.
+        /// A description of the problem.
         message: String,
     },
 }

@@ -10,15 +10,16 @@ use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{Destination, Substrate};
 use inquisitor_policy::{Bounds, Origin};
 
-/// A file of a manifest that the inquiry may not use.
+/// A problem with a file that a manifest names but the inquiry may not use.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{field}: {message}")]
 pub struct FileProblem {
-    /// Where the manifest names it, as `substrate.source.path` or `reporting.destinations[0].path`.
+    /// The manifest field that names the file, such as `substrate.source.path` or
+    /// `reporting.destinations[0].path`.
     pub field: String,
-    /// What is wrong, and what would be right.
+    /// Describes the problem and how to correct it.
     pub message: String,
-    /// Who can allow it.
+    /// The party that can allow the use of the file.
     pub allowed_by: AllowedBy,
 }
 
@@ -60,7 +61,7 @@ pub(crate) fn check_files(
     problems
 }
 
-/// The text; `None` if it refers to a secret.
+/// Returns the literal value of `text`, or `None` if the text refers to a secret.
 fn literal(text: &str) -> Option<String> {
     secret::resolve_text(text, &mut |_| None).ok().map(|resolved| resolved.value)
 }

@@ -1,4 +1,5 @@
-//! Decides what runs when: it leases the steps of inquiries, retries them, records their results, and draws the findings.
+//! The engine schedules inquiries. It leases their steps, retries them, records their results, and computes
+//! the findings.
 //!
 //! The engine stores nothing itself and knows no consensus. Everything that must survive a crash goes through the
 //! [`Journal`](inquisitor_journal::Journal). The process may be killed at any moment, and [`Engine::drive`] then continues after the last

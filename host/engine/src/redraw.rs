@@ -46,7 +46,7 @@ pub enum RedrawError {
         /// The round, from 0.
         round: u32,
     },
-    /// The basis leaves out readings that count.
+    /// The basis of the finding omits readings that the finding must include.
     #[error("the finding leaves out the readings of round {round} of the step `{step}`")]
     LeftOut {
         /// Name of the step.
@@ -72,7 +72,7 @@ pub struct Redrawn {
     pub needs_summary: bool,
 }
 
-/// The finding of an inquiry that ran once.
+/// Recomputes the finding of an inquiry that ran once.
 ///
 /// # Errors
 /// If a step has no record.
@@ -114,7 +114,7 @@ pub fn rounds(
         });
         oldest.entry(round.step).or_insert(round.round);
     }
-    // A history forgets old rounds and repeated ones, and no others.
+    // A history drops only old rounds and repeated rounds. Any other omitted round is an error.
     for ((position, round), FinalRecord { readings, .. }) in records {
         let (Some(step), Some(readings)) = (plan.steps.get(position).filter(|step| counts(step)), readings)
         else {
@@ -139,7 +139,8 @@ pub fn rounds(
     Ok(Some(Redrawn { finding, plan: plan.clone(), edits: Edits::NONE, observed: judged, needs_summary }))
 }
 
-/// The finding of a period. `earlier` has the readings of [`PeriodBasis::earlier`], and `replaced` the plans of its edits.
+/// Recomputes the finding of a period. `earlier` holds the readings of [`PeriodBasis::earlier`]. `replaced`
+/// holds the plans that the period's edits replaced.
 pub fn period(
     plan: &Plan,
     replaced: &[Replaced],
@@ -163,7 +164,7 @@ pub fn period(
     Some(Redrawn { finding, plan: question.plan, edits: question.edits, observed: own, needs_summary: false })
 }
 
-/// The readings of these records, as a period keeps them.
+/// Collects the readings of these records into an archive, in the form in which a period stores them.
 pub fn archive(plan: &Plan, records: FinalRecords) -> Archive {
     let mut archive = Archive::default();
     for ((position, _), FinalRecord { record, readings }) in records {

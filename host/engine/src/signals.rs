@@ -5,7 +5,7 @@ use tokio_util::sync::CancellationToken;
 /// Why no further step is started.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Stop {
-    /// Somebody asked for the inquiry to end.
+    /// A caller requested that the inquiry end.
     Asked,
     /// The timeout of the whole inquiry has expired.
     TimedOut,
@@ -17,7 +17,7 @@ pub(crate) enum Stop {
     NoFinding { message: String },
 }
 
-/// What may stop a drive from outside.
+/// The external signals that can stop the driver of an inquiry.
 #[derive(Default)]
 pub(crate) struct Signals {
     pub(crate) end: CancellationToken,
@@ -37,7 +37,7 @@ impl Signals {
         }
     }
 
-    /// Waits until this host is to hand the inquiry back.
+    /// Waits until this host is told to hand the inquiry back.
     pub(crate) async fn handed_back(&self) {
         self.hand_back.cancelled().await;
     }
@@ -48,7 +48,7 @@ impl Signals {
     }
 }
 
-/// Waits until the deadline; for ever if it is `None`.
+/// Waits until the deadline. Never returns if the deadline is `None`.
 pub(crate) async fn past(deadline: Option<tokio::time::Instant>) {
     match deadline {
         Some(deadline) => tokio::time::sleep_until(deadline).await,

@@ -21,18 +21,18 @@ use crate::error::EngineError;
 /// disks of a majority before the command may refer to it, which takes longer than the command itself.
 const SMALL_MANIFEST: usize = 64 << 10;
 
-/// How long a submission waits while another one stores a component.
+/// How long a submission waits for another submission to finish storing a component.
 const KEEPING_TURN: Duration = Duration::from_secs(5);
 
-/// An inquiry to be taken in.
+/// A request to start an inquiry.
 pub struct Submission {
     /// The compiled plan.
     pub plan: Plan,
     /// The manifest's text.
     pub manifest: String,
-    /// Folder that relative paths of the manifest are relative to.
+    /// The folder against which relative paths in the manifest are resolved.
     pub base_dir: Option<PathBuf>,
-    /// The tenant, and what it allows.
+    /// The tenant and the limits that apply to its inquiries.
     pub bounds: Bounds,
     /// The submitter.
     pub origin: Origin,
@@ -60,7 +60,7 @@ impl Submission {
     }
 }
 
-/// An inquiry that was taken in.
+/// An inquiry that was accepted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Submitted {
     /// Its id.

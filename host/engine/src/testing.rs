@@ -15,7 +15,7 @@ use inquisitor_values::InquiryId;
 pub(crate) use self::sandbox::runtime;
 use crate::engine::Engine;
 
-/// An engine on a journal in memory whose schedule follows the paused clock.
+/// Creates an engine on an in-memory journal. The engine's schedule follows Tokio's paused clock.
 pub(crate) fn engine(cache: &Path) -> (Arc<MemoryJournal>, Engine) {
     engine_of(Runtime::new(RuntimeConfig::new(cache)).unwrap(), Arc::default(), Catalogue::default())
 }

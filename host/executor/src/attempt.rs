@@ -1,4 +1,4 @@
-//! The input of one attempt, and the errors that keep an attempt from having a record.
+//! The input of one attempt, and the errors that prevent an attempt from producing a record.
 
 use std::sync::Arc;
 
@@ -23,9 +23,9 @@ pub struct Attempt<'a> {
     pub state: Option<KeptState>,
     /// Whether the leader has already counted the attempt against its tenant's share of the slots.
     pub is_counted: bool,
-    /// Ends the call early.
+    /// Cancels the call.
     pub cancel: CancellationToken,
-    /// Gets the instrument's log lines and progress.
+    /// Receives the instrument's log lines and progress.
     pub observer: Arc<dyn Observer>,
 }
 
@@ -38,7 +38,7 @@ pub enum AttemptError {
     /// A part of the record could not be written as JSON.
     #[error("cannot encode {what}: {source}")]
     Encode {
-        /// The part.
+        /// The part of the record that could not be encoded.
         what: &'static str,
         /// The cause.
         source: serde_json::Error,

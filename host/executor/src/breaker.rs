@@ -12,7 +12,7 @@ use serde_json::Value;
 /// The rules for when a breaker opens, and for how long.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BreakerPolicy {
-    /// Failures in a row that open the breaker.
+    /// The number of consecutive failures that opens the breaker.
     pub failures: u32,
     /// How long the breaker stays open before one trial call is let through. The time doubles whenever the
     /// trial call fails.
@@ -27,7 +27,8 @@ impl Default for BreakerPolicy {
     }
 }
 
-/// A plugin as one tenant uses it. The failures of one tenant do not affect another.
+/// The key of a circuit breaker: one plugin as used by one tenant. The failures of one tenant do not affect
+/// another tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct PluginUse {
     /// The tenant.
@@ -77,7 +78,7 @@ impl State {
 }
 
 impl Breakers {
-    /// Breakers that are all closed.
+    /// Creates a set of breakers in which every breaker is closed.
     pub(crate) fn new(policy: BreakerPolicy) -> Self {
         Self { policy, states: Mutex::default() }
     }
@@ -146,7 +147,7 @@ impl Breakers {
         }
     }
 
-    /// How many are open at `now`.
+    /// Returns the number of breakers that are open at `now`.
     pub(crate) fn count_open(&self, now: Instant) -> usize {
         let states = self.states.lock();
         states.values().filter(|state| state.open_for(now).is_some()).count()

@@ -18,9 +18,10 @@ use crate::secrets::AllowedSecrets;
 pub struct ExecutorConfig {
     /// The executor's name in leases.
     pub name: String,
-    /// The limits of a call. A manifest can lower them. It can raise only the time, up to ten minutes.
+    /// The limits of a call. A manifest can lower any limit. It can raise only the time limit, to at most ten
+    /// minutes.
     pub limits: Limits,
-    /// The most calls that run at once, over all inquiries.
+    /// The maximum number of concurrent calls, across all inquiries.
     pub max_calls: usize,
     /// If false, this host runs only the attempts that no other host can run.
     pub takes_steps: bool,
@@ -34,9 +35,9 @@ pub struct ExecutorConfig {
     /// The only folders that may be granted to instruments, including everything inside them. This does not
     /// limit inquiries from the local command line.
     pub grantable_folders: Vec<FileGrant>,
-    /// The networks that may be reached at all.
+    /// The networks that this executor is allowed to reach.
     pub networks: Arc<Networks>,
-    /// The serial ports of this host. The executor opens no other device, whatever a plan names.
+    /// The serial ports of this host. The executor opens no other device, even if a plan names one.
     pub serial_ports: Ports,
     /// Propagates trace context between hosts.
     pub traces: Arc<dyn Propagation>,

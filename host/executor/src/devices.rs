@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, timeout_at};
 
-/// The longest wait for a turn, whatever timeout a manifest gives its attempts.
+/// The longest time that a call waits for a device, regardless of the manifest's attempt timeout.
 const LONGEST_WAIT: Duration = Duration::from_secs(1800);
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -52,7 +52,7 @@ impl fmt::Display for Device {
     }
 }
 
-/// The devices that an instrument may reach, each with whether it is exclusive.
+/// The devices that an instrument may reach. The value is true if the device is exclusive.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Devices(BTreeMap<Device, bool>);
 
@@ -92,11 +92,11 @@ enum Among {
 
 type Queue = tokio::sync::Mutex<()>;
 
-/// The queues of all devices. A queue lives while a call holds it or waits in it.
+/// The queues of all devices. A queue exists only while a call holds it or waits in it.
 #[derive(Default)]
 pub(crate) struct Turns(Mutex<HashMap<(Device, Among), Weak<Queue>>>);
 
-/// A call has its exclusive devices until this is dropped.
+/// A guard that reserves a call's exclusive devices until it is dropped.
 pub(crate) struct Turn {
     _queues: Vec<OwnedMutexGuard<()>>,
 }

@@ -1,4 +1,4 @@
-//! Holds instruments back while there is no room for their results.
+//! Makes instruments wait while there is no disk space for their results.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,14 +12,14 @@ pub trait Storage: Send + Sync {
     /// ending and removing inquiries.
     fn is_full(&self) -> bool;
 
-    /// Lets a tenant store this many more bytes.
+    /// Checks that a tenant may store `bytes` more bytes.
     ///
     /// # Errors
-    /// If a quota does not allow them.
+    /// If that would exceed a quota.
     fn admit(&self, tenant: &str, bytes: u64) -> Result<(), NoRoom>;
 }
 
-/// A result may not be stored. The text names the limit.
+/// The error for a result that exceeds a storage limit. The text names the limit.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct NoRoom(pub String);
@@ -33,7 +33,8 @@ impl Disk {
         self.0.as_ref().is_some_and(|storage| storage.is_full())
     }
 
-    /// Waits while the disk is full. No readings could be stored, and recording each failure would fill the disk further.
+    /// Waits while the disk is full. Running an instrument would be pointless, because its readings could not
+    /// be stored, and recording each failure would fill the disk further.
     pub async fn wait_for_room(&self) {
         if !self.is_full() {
             return;

@@ -68,7 +68,7 @@ pub struct LocalExecutor {
 #[derive(Default)]
 struct Progress {
     running: Running,
-    /// As in [`StepRecord::data_written`], whether the instrument reads the data or not.
+    /// The value for [`StepRecord::data_written`]. It is set even if the instrument does not read the data.
     data_written: Option<Timestamp>,
     files: Vec<FileRead>,
     losses: Vec<Loss>,
@@ -98,7 +98,8 @@ impl LocalExecutor {
     ) -> Self {
         let threads = Threads::new(config.low_priority);
         let egress = Egress::new(config.secrets, config.networks, threads.clone());
-        // There are fewer calls than the sandbox has instances, so no call waits for one. A quarter is left for idle sessions.
+        // Allow fewer calls than the sandbox has instances, so that no call waits for an instance. A quarter
+        // of the instances is reserved for idle sessions.
         let instances = runtime.max_sessions();
         let calls = config.max_calls.min(instances - instances / 4);
         let memory_mib = runtime.memory().whole();
@@ -121,7 +122,8 @@ impl LocalExecutor {
                 limits,
                 grantable_folders: config.grantable_folders,
                 serial_ports: config.serial_ports,
-                // These come on top of the descriptors for calls, so that no call waits for an idle connection.
+                // Idle connections have their own budget of file descriptors, in addition to the budget for
+                // calls, so that they never make a call wait.
                 keep_alive: KeepAlive::new(Shares::new(runtime.files().whole() / 4)),
             },
             sandbox: Sandbox::new(
@@ -143,12 +145,12 @@ impl LocalExecutor {
         &self.name
     }
 
-    /// The plugins that it runs.
+    /// The plugins that this executor runs.
     pub fn catalogue(&self) -> &Arc<Catalogue> {
         &self.catalogue
     }
 
-    /// The sources that it reads.
+    /// The data sources that this executor reads.
     pub fn sources(&self) -> &Sources {
         &self.sources
     }
@@ -163,7 +165,7 @@ impl LocalExecutor {
         &self.requests.serial_ports
     }
 
-    /// The slots for calls of instruments, over all inquiries.
+    /// The slots for instrument calls, shared by all inquiries.
     pub fn call_slots(&self) -> &Shares {
         &self.call_slots
     }
@@ -209,7 +211,7 @@ impl LocalExecutor {
     /// Opens a folder that a plan grants to its instruments.
     ///
     /// # Errors
-    /// If this host does not let the folder be granted, or cannot open it.
+    /// If this host does not allow the folder to be granted, or cannot open it.
     pub fn open_grant(
         &self,
         grant: &FileGrant,
@@ -219,13 +221,14 @@ impl LocalExecutor {
         self.requests.open_grant(grant, origin, plan)
     }
 
-    /// Drops what is kept for the next rounds of an inquiry: open sessions, subscriptions and cached answers.
+    /// Drops the open sessions, subscriptions and cached responses that are kept for an inquiry's next
+    /// rounds.
     pub fn forget(&self, inquiry: &InquiryId) {
         self.sandbox.forget(inquiry);
         self.sources.forget(inquiry);
     }
 
-    /// Gives the open session of a step, if this host has one, to the same step of a successor.
+    /// Transfers a step's open session, if this host has one, to the same step of the successor inquiry.
     pub fn pass_session(&self, predecessor: &InquiryId, successor: &InquiryId, step: &str) {
         self.sandbox.pass_on(predecessor, successor, step);
     }
@@ -238,7 +241,8 @@ impl LocalExecutor {
     /// Checks that a source can be opened, without reading its rows.
     ///
     /// # Errors
-    /// The failure that a step would have. It is [`Failure::WallLimit`] if opening takes too long.
+    /// The failure that a step would get when opening the source. The failure is [`Failure::WallLimit`] if
+    /// opening takes too long.
     pub fn check_source<'a>(
         &'a self,
         inquiry: &'a Inquiry,
@@ -268,10 +272,12 @@ impl LocalExecutor {
         })
     }
 
-    /// Runs one attempt. All blobs that the record names are stored when this returns. Dropping the future ends the attempt.
+    /// Runs one attempt. When this returns, all blobs that the record refers to have been stored. Dropping
+    /// the future cancels the attempt.
     ///
     /// # Errors
-    /// If there is no record. A failure of the instrument is part of the record.
+    /// If no record could be produced. A failure of the instrument is not an error, because it is part of the
+    /// record.
     pub fn run<'a>(&'a self, attempt: &'a Attempt<'a>) -> BoxFuture<'a, Result<StepRecord, AttemptError>> {
         Box::pin(async move {
             let store = self.host().store.as_ref();
@@ -424,7 +430,8 @@ impl LocalExecutor {
         Ok(report)
     }
 
-    /// Begins a request, and gets its rows if they come from a server. `crashes` is as in [`Attempt::crashes`].
+    /// Begins a request to a data source. If the source is remote, also fetches its rows. `crashes` has the
+    /// same meaning as [`Attempt::crashes`].
     async fn fetch<'a>(&'a self, request: Request<'a>, crashes: u32) -> Result<Opening<'a>, ReadError> {
         let mut opening = self.sources.begin(request).await?;
         if request.is_remote() {
@@ -436,7 +443,7 @@ impl LocalExecutor {
         Ok(opening)
     }
 
-    /// Waits until the circuit breaker lets the plugin be called, but no longer than an attempt may take.
+    /// Waits until the circuit breaker allows a call to the plugin, but no longer than the attempt's timeout.
     async fn wait_for_breaker(
         &self,
         instrument: &PlannedInstrument,
@@ -457,7 +464,8 @@ impl LocalExecutor {
     }
 }
 
-/// The event for a call. `since` is when the plugin was called, if it was.
+/// Builds the event that reports a call. `since` is the time at which the plugin was called, or `None` if it
+/// was not called.
 fn called(call: &Call<'_>, report: &Report, since: Option<Instant>) -> Event {
     Event::Called {
         step: call.attempt.step.name.clone(),

@@ -1,4 +1,5 @@
-//! Caches the inquiries whose steps run here for another driver, so that ten thousand steps of one plan do not read it ten thousand times.
+//! Caches the inquiries whose steps this host runs for another host's driver. Without the cache, a plan with
+//! ten thousand steps would be read ten thousand times.
 
 use std::sync::Arc;
 
@@ -10,9 +11,9 @@ use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-/// Most inquiries that are kept.
+/// The maximum number of cached inquiries.
 const MAX_INQUIRIES: usize = 1024;
-/// Most bytes of memory of all kept plans together. The plan that was used last is always kept.
+/// The maximum total memory of the cached plans, in bytes. The most recently used plan is always kept.
 const MAX_MEMORY: usize = 64 << 20;
 
 /// An inquiry, with the memory that its plan takes.
@@ -28,7 +29,8 @@ impl Default for InquiryCache {
 }
 
 impl InquiryCache {
-    /// The inquiry. Callers that ask for the same one at the same time share one read.
+    /// Returns the inquiry from the cache or the store. Concurrent callers that ask for the same inquiry
+    /// share one read.
     pub(crate) async fn get(&self, store: &dyn AttemptStore, id: &InquiryId) -> Result<Arc<Inquiry>, Lost> {
         let entry = self.0.lock().get_or_insert(id.clone(), Arc::default).clone();
         if let Some((inquiry, _)) = entry.get() {

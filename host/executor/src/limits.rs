@@ -1,4 +1,4 @@
-//! Combines the limits of the host, the tenant and the manifest into those of one call.
+//! Combines the limits of the host, the tenant and the manifest into the limits of one call.
 
 use std::time::Duration;
 
@@ -7,7 +7,8 @@ use inquisitor_manifest::spec;
 use inquisitor_runtime::request::Limits;
 use inquisitor_values::{Failure, TimeSpan};
 
-/// By default, an attempt may take this many times the limit of one call. It also opens and calibrates the instrument.
+/// The default timeout of an attempt, as a multiple of the time limit of one call. An attempt needs longer
+/// than one call, because it also opens and calibrates the instrument.
 const ATTEMPT_CALLS: u32 = 3;
 
 /// The host's own limits.
@@ -49,8 +50,8 @@ pub(crate) fn timed_out(timeout: Duration) -> Failure {
 /// The longest that a call may take, even if the manifest asks for more. Some devices measure for minutes.
 pub(crate) const LONGEST_CALL: Duration = Duration::from_secs(600);
 
-/// The host's limits, lowered to those of the tenant and the manifest. Only the time may be higher than the host's, if the
-/// manifest asks for it.
+/// Returns the host's limits, lowered to the limits of the tenant and the manifest. Only the time limit may
+/// exceed the host's, and only if the manifest asks for more time.
 fn capped(
     host: &Limits,
     tenant: &spec::Limits,

@@ -32,7 +32,8 @@ fn reported(reading: &Reading) -> Option<Loss> {
     Some(Loss::new(what, from.min(until), from.max(until), Cause::Reported { message: message.clone() }))
 }
 
-/// The losses with causes that are short, and with few entries for rows. They may come from a server or a guest.
+/// Shortens the cause of each loss, and limits the number of entries for lost rows. The losses need these
+/// bounds because they may come from a server or a guest.
 pub(crate) fn bounded(losses: Vec<Loss>) -> Vec<Loss> {
     let mut bounded = Vec::new();
     for mut loss in losses {

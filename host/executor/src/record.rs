@@ -62,7 +62,7 @@ pub(crate) async fn record(
     }
     let result = match result {
         Err(mut failure) => {
-            // The text may be a server's answer, of any length.
+            // Limit the length of each text, because it may contain a server's response of any size.
             for text in failure.texts() {
                 *text = bounded(std::mem::take(text));
             }

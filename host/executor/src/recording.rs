@@ -16,7 +16,8 @@ use zstd::bulk::Compressor;
 
 use crate::request::Prepared;
 
-/// A larger tape is compressed on a thread that may block. This size takes about 0.2 ms.
+/// A tape larger than this is compressed on a blocking thread. Compressing a tape of this size takes about
+/// 0.2 ms.
 const SMALL_TAPE: usize = 64 << 10;
 
 /// A tape of up to this size gets only minimal compression. It then still resembles the tapes of other
@@ -37,7 +38,7 @@ pub(crate) fn new_tape(limits: &Limits) -> Tape {
 
 fn compress(tape: &[u8]) -> std::io::Result<Vec<u8>> {
     thread_local! {
-        /// Making a context takes longer than compressing a short tape.
+        /// A reusable compressor. Creating a zstd context takes longer than compressing a short tape.
         static SHORT: RefCell<Compressor<'static>> = RefCell::default();
     }
     if tape.len() > SHORT_TAPE {
@@ -100,7 +101,7 @@ impl Captured {
         Self::Missing { why: why.to_string(), digest: None }
     }
 
-    /// The bytes that it will take on the disk.
+    /// Returns the number of bytes that the recording will occupy on disk.
     pub(crate) fn bytes(&self) -> usize {
         let Self::Whole { compressed, files, .. } = self else { return 0 };
         compressed.len() + files.iter().flatten().map(|file| file.blob.len()).sum::<usize>()

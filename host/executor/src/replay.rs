@@ -40,7 +40,7 @@ pub struct Replay<'a> {
     pub session: SessionUse,
     /// Whether the tape has the rows.
     pub tapes_rows: bool,
-    /// The rows of the files. They take the place of those on the tape.
+    /// The rows read from the files. They are used instead of the rows on the tape.
     pub rows: Option<Arc<dyn Source>>,
 }
 
@@ -50,7 +50,7 @@ pub struct Replayed {
     pub result: Result<Observation, Failure>,
     /// The losses that the instrument reported.
     pub losses: Vec<Loss>,
-    /// As in the transcript.
+    /// The digest of the rows, in the same form as in the transcript.
     pub rows_digest: String,
     /// The first point at which the instrument's requests differed from the tape.
     pub divergence: Option<String>,
@@ -73,10 +73,11 @@ pub enum ReplayError {
 }
 
 impl Replay<'_> {
-    /// Runs the attempt. `open` has the session that the attempt continues, and then the one that it leaves open.
+    /// Replays the attempt. On entry, `open` holds the session that the attempt continues. On return, it
+    /// holds the session that the attempt leaves open.
     ///
     /// # Errors
-    /// If the plan has no call for the step, or its parameters are wrong.
+    /// If the plan has no call for the step, or the call's parameters are invalid.
     pub async fn run(self, plugin: &Plugin, open: &mut Option<Session>) -> Result<Replayed, ReplayError> {
         let id = self.step.action.instrument().ok_or(ReplayError::NoCall)?;
         let instrument = self.plan.instruments.get(id).ok_or(ReplayError::NoInstrument)?;

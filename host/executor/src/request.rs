@@ -42,7 +42,7 @@ pub(crate) struct Call<'a> {
 pub(crate) struct Prepared {
     pub(crate) request: SessionRequest,
     pub(crate) step_parameters: Option<Parameters>,
-    /// Has all secrets of the inquiry.
+    /// A redactor that knows all secrets of the inquiry.
     pub(crate) redactor: Redactor,
     pub(crate) secret_url: Option<SecretUrl>,
     pub(crate) data: Option<Data>,

@@ -16,7 +16,8 @@ pub(crate) struct SecretUrl {
 }
 
 impl SecretUrl {
-    /// `resolved` are the instrument's parameters with their secrets. The result is `None` if there is nothing to hide.
+    /// Creates the mapping between the real URL and the URL as written in the manifest. `resolved` holds the
+    /// instrument's parameters with their secrets filled in. Returns `None` if there is no secret to hide.
     pub(crate) fn of(instrument: &PlannedInstrument, resolved: &Parameters) -> Option<Self> {
         let (real, spelled) = (resolved.get("url")?, instrument.parameters.get("url")?);
         (instrument.plugin == "json" && real != spelled).then(|| Self {
@@ -25,12 +26,13 @@ impl SecretUrl {
         })
     }
 
-    /// Turns the plugin's state into the one to store.
+    /// Prepares the plugin's state for storage, by replacing the real URL with the URL as written in the
+    /// manifest.
     pub(crate) fn hide(&self, state: &mut Vec<u8>) {
         replace_prefix(state, &self.for_plugin, &self.for_store);
     }
 
-    /// Turns a stored state into the plugin's.
+    /// Puts the real URL back into a stored state, before the plugin receives the state.
     pub(crate) fn restore(&self, state: &mut Vec<u8>) {
         replace_prefix(state, &self.for_store, &self.for_plugin);
     }

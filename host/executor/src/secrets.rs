@@ -8,14 +8,16 @@ use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::{MAX_SECRET_BYTES, MIN_SECRET_BYTES, ResolveError, Secrets};
 use inquisitor_runtime::request::Report;
 
-/// Secrets from a directory (a file for each) and from the environment, for allowed names only. The default allows none.
+/// Looks up secrets in a directory, with one file per secret, and in the environment. Only allowed names are
+/// looked up. By default, no name is allowed.
 #[derive(Clone, Default)]
 pub struct AllowedSecrets {
     /// Names that manifests may refer to.
     pub allowed: BTreeSet<String>,
-    /// Searched first, if given: a directory as Kubernetes mounts a Secret.
+    /// A directory with one file per secret, as Kubernetes mounts a Secret. If set, it is searched first.
     pub directory: Option<PathBuf>,
-    /// Searched next: secrets that were removed from the environment, so that plugins do not find them there.
+    /// Secrets that were removed from the environment, so that plugins cannot find them there. They are
+    /// searched after `directory`.
     pub taken: BTreeMap<String, String>,
 }
 
@@ -37,8 +39,8 @@ impl AllowedSecrets {
         if !self.allows(name) {
             return Err(ResolveError::NotAllowed(name.to_owned()));
         }
-        // The name becomes a file name. The manifest parser admits only letters, digits and underscores, but this check does
-        // not rely on it.
+        // Check the name, because it is used as a file name. The manifest parser accepts only letters, digits
+        // and underscores, but this code does not rely on the parser.
         let plain = !name.is_empty()
             && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_' || byte == b'-');
         if plain && let Some(directory) = &self.directory {

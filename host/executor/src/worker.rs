@@ -1,4 +1,5 @@
-//! Runs the attempts that the driver of another host leases to this one, from the time that the plugins are loaded until shutdown.
+//! Runs the attempts that another host's driver leases to this host. Attempts are accepted from the time the
+//! plugins are loaded until shutdown.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -55,7 +56,7 @@ impl LeaseWorker {
         })
     }
 
-    /// Take attempts from now on.
+    /// Starts accepting attempts.
     pub fn open(&self) {
         let mut stage = self.stage.lock();
         if *stage == WorkerState::Starting {
@@ -85,7 +86,7 @@ impl LeaseWorker {
         if tokio::time::timeout(deadline, all_ended).await.is_err() {
             tracing::warn!(steps = self.running(), "steps that ran here for the leader are handed back");
         }
-        // This also ends an attempt that was let in while the state changed.
+        // This also cancels any attempt that was accepted while the worker was switching to `Stopping`.
         self.broken_off.cancel();
     }
 

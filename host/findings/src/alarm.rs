@@ -33,7 +33,7 @@ impl AlarmCause {
     }
 }
 
-/// What an alarm is about. A topic has at most one open alarm.
+/// The requirement, subject and cause that an alarm is about. A topic has at most one open alarm.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Topic {
     /// Id of the requirement.
@@ -44,10 +44,10 @@ pub struct Topic {
     pub cause: AlarmCause,
 }
 
-/// An excursion or a silence that has outlasted its delay.
+/// An excursion or a silence that has lasted longer than the alarm delay.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Incident {
-    /// What it is about.
+    /// The requirement, subject and cause of the incident.
     pub topic: Topic,
     /// Name of the quantity.
     pub quantity: String,
@@ -59,7 +59,7 @@ pub struct Incident {
     pub value: Option<f64>,
     /// When the excursion or the silence began.
     pub since: Timestamp,
-    /// When its delay was over.
+    /// When the alarm delay expired.
     pub raised: Timestamp,
 }
 
@@ -92,7 +92,8 @@ impl Progress {
 pub struct Closing {
     /// When the alarm ended.
     pub until: Timestamp,
-    /// The reading that closed it. `None` means that the topic is no longer watched, so the incident may still last.
+    /// The reading that closed the alarm. `None` means that the topic is no longer watched, so the incident
+    /// may still be going on.
     pub value: Option<f64>,
 }
 
@@ -103,7 +104,7 @@ pub enum Transition {
     Open(Incident),
     /// The open alarm of the topic closes.
     Close(Topic, Closing),
-    /// The open alarm of the topic has new readings, in this unit. This needs data format 9.
+    /// The topic's open alarm has new readings. The string is their unit. This variant needs data format 9.
     GoOn(Topic, Progress, String),
 }
 
@@ -115,7 +116,7 @@ impl Transition {
     }
 }
 
-/// Who did something, when and why.
+/// The API key that performed an action, with the time and the reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Signature {
     /// Id of the API key.
@@ -124,26 +125,27 @@ pub struct Signature {
     pub name: String,
     /// The reason in the person's own words.
     pub reason: String,
-    /// When.
+    /// The time of the action.
     pub at: Timestamp,
 }
 
-/// An alarm with all that has happened to it.
+/// An alarm, including its closing and acknowledgement if it has them.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Alarm {
-    /// The index of the ledger entry that opened it.
+    /// The index of the ledger entry that opened the alarm.
     pub id: u64,
-    /// Id of the inquiry that opened it.
+    /// The id of the inquiry that opened the alarm.
     pub inquiry: InquiryId,
-    /// When the host opened it. That is later than [`Incident::raised`] if the readings arrived late.
+    /// When the host opened the alarm. This is later than [`Incident::raised`] if the readings arrived late.
     pub opened: Timestamp,
-    /// What happened.
+    /// The excursion or silence that raised the alarm.
     pub incident: Incident,
-    /// `None` while it is open.
+    /// How the alarm ended, or `None` while it is open.
     pub closing: Option<Closing>,
-    /// `None` until somebody acknowledges it.
+    /// The acknowledgement, or `None` if nobody has acknowledged the alarm yet.
     pub acknowledgement: Option<Signature>,
-    /// `None` until a reading differs from the one that raised the alarm.
+    /// The latest reading and the peak. `None` until a reading differs from the reading that raised the
+    /// alarm.
     #[serde(default, deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub progress: Option<Progress>,
 }
@@ -155,7 +157,7 @@ impl Alarm {
         Some(self.progress.unwrap_or(Progress { latest: first, peak: first }))
     }
 
-    /// Whether it is open or unacknowledged.
+    /// Returns whether the alarm is open or unacknowledged.
     pub fn needs_attention(&self) -> bool {
         self.closing.is_none() || self.acknowledgement.is_none()
     }
@@ -172,13 +174,13 @@ impl Alarm {
 /// A planned time without alarms.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pause {
-    /// The index of the ledger entry that planned it.
+    /// The index of the ledger entry that scheduled the pause.
     pub id: u64,
     /// Its start.
     pub from: Timestamp,
     /// Its end, exclusive.
     pub until: Timestamp,
-    /// The subjects that it covers. If this is empty, it covers all.
+    /// The subjects that the pause covers. An empty list means all subjects.
     pub subjects: Vec<String>,
     /// Who planned it, and why.
     pub signature: Signature,
@@ -190,13 +192,13 @@ impl Pause {
         self.subjects.is_empty() || self.subjects.iter().any(|own| own == subject)
     }
 
-    /// Whether the pause lasts at this time.
+    /// Returns whether the pause is in effect at this time.
     pub fn lasts_at(&self, time: Timestamp) -> bool {
         (self.from..self.until).contains(&time)
     }
 }
 
-/// Notes in a finding when the alarms of each subject were paused.
+/// Adds to a finding the intervals in which the alarms of each subject were paused.
 pub fn mark_pauses(finding: &mut Finding, pauses: &[Pause]) {
     for asked in &mut finding.requirements {
         for subject in &mut asked.subjects {
@@ -216,17 +218,17 @@ pub fn mark_pauses(finding: &mut Finding, pauses: &[Pause]) {
 pub struct Standing {
     /// Whether the topic has an open alarm.
     pub is_open: bool,
-    /// When that alarm was raised, or when the last one ended.
+    /// When the open alarm was raised. If no alarm is open, when the topic's last alarm ended.
     pub at: Timestamp,
 }
 
 /// The alarm state that a finding needs to determine which alarms open and close.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Watch {
-    /// The topics that ever had an alarm.
+    /// The alarm status of each topic that has ever had an alarm.
     pub standings: BTreeMap<Topic, Standing>,
-    /// The readings of the open alarms of excursions.
+    /// The latest reading and the peak of each open excursion alarm.
     pub progress: BTreeMap<Topic, Progress>,
-    /// The pauses that may matter.
+    /// The pauses that may affect alarms.
     pub pauses: Vec<Pause>,
 }

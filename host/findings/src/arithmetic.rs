@@ -1,9 +1,9 @@
 //! Sums, means and order statistics that avoid loss of precision.
 //!
-//! Sums are compensated (Neumaier 1974, "Rundungsfehleranalyse einiger Verfahren zur Summation endlicher Summen",
-//! ZAMM 54, 39–51) and variances are taken in two passes with the correction of Chan, Golub and LeVeque (1983,
-//! "Algorithms for computing the sample variance", The American Statistician 37, 242–247), so that readings with
-//! many equal leading digits do not lose the rest.
+//! Sums are compensated (Neumaier 1974, "Rundungsfehleranalyse einiger Verfahren zur Summation endlicher
+//! Summen", ZAMM 54, 39–51). Variances are computed in two passes with the correction of Chan, Golub and
+//! LeVeque (1983, "Algorithms for computing the sample variance", The American Statistician 37, 242–247).
+//! Readings with many equal leading digits therefore keep the precision of their remaining digits.
 
 /// A compensated sum, which tracks its own rounding error.
 #[derive(Debug, Clone, Copy, Default)]
@@ -13,7 +13,7 @@ pub struct Sum {
 }
 
 impl Sum {
-    /// Zero.
+    /// Creates a sum of zero.
     pub fn new() -> Self {
         Self::default()
     }
@@ -50,7 +50,8 @@ pub fn sum(terms: impl IntoIterator<Item = f64>) -> f64 {
     terms.into_iter().collect::<Sum>().value()
 }
 
-/// Number of readings as a real number; exact up to 2^53, which no record reaches.
+/// Converts a number of readings to `f64`. The conversion is exact up to 2^53, and no record has that many
+/// readings.
 #[allow(clippy::cast_precision_loss)]
 pub fn count(n: usize) -> f64 {
     n as f64
@@ -123,7 +124,7 @@ pub fn median(values: &[f64]) -> Option<f64> {
     into_median(values.to_vec())
 }
 
-/// As [`median`], without a copy.
+/// Like [`median`], but consumes the values instead of copying them.
 pub(crate) fn into_median(mut values: Vec<f64>) -> Option<f64> {
     let n = values.len();
     if n == 0 {
@@ -136,15 +137,16 @@ pub(crate) fn into_median(mut values: Vec<f64>) -> Option<f64> {
     Some(midpoint(below.iter().copied().max_by(f64::total_cmp)?, *upper))
 }
 
-/// The middle of two numbers. Rounding never moves it outside of the two.
+/// Returns the midpoint of two numbers. The result always lies between them, despite rounding.
 pub fn midpoint(lower: f64, upper: f64) -> f64 {
     (lower + (upper - lower) / 2.0).clamp(lower, upper)
 }
 
-/// A robust estimate of the standard deviation of one value about `center`: the median absolute deviation times 1.4826
-/// (Hampel 1974). If that is zero, because more than half of the values are equal, it is the mean absolute deviation
-/// times 1.2533 (Iglewicz and Hoaglin 1993, "How to detect and handle outliers"). Both constants make the figure a
-/// standard deviation for normal values.
+/// Returns a robust estimate of the standard deviation of a single value about `center`. The estimate is the
+/// median absolute deviation times 1.4826 (Hampel 1974). That is zero if more than half of the values are
+/// equal. In that case, the estimate is the mean absolute deviation times 1.2533 (Iglewicz and Hoaglin 1993,
+/// "How to detect and handle outliers"). Both constants scale the result to the standard deviation of
+/// normally distributed values.
 pub fn robust_deviation(values: &[f64], center: f64) -> f64 {
     let deviations: Vec<f64> = values.iter().map(|value| (value - center).abs()).collect();
     match median(&deviations) {
@@ -153,7 +155,8 @@ pub fn robust_deviation(values: &[f64], center: f64) -> f64 {
     }
 }
 
-/// The square as one multiplication. The rounding of `powi` may differ between machines and between builds.
+/// Squares a number with a single multiplication. `powi` is avoided, because its rounding may differ between
+/// machines and between builds.
 pub(crate) trait Squared {
     fn squared(self) -> f64;
 }
@@ -164,14 +167,16 @@ impl Squared for f64 {
     }
 }
 
-/// The double nearest to ten to the power of a whole number. `pow` can be one bit off; the parser cannot.
+/// Returns the `f64` nearest to ten to the power of `exponent`, a whole number. The result is parsed from
+/// text, because the parser rounds correctly while `pow` can be one bit off.
 pub(crate) fn power_of_ten(exponent: impl Into<f64>) -> f64 {
     format!("1e{}", exponent.into().clamp(-400.0, 400.0)).parse().unwrap_or(f64::NAN)
 }
 
+/// The factor from the median absolute deviation to the standard deviation of a normal distribution:
 /// 1/Φ⁻¹(3/4).
 pub const MAD_TO_SD: f64 = 1.482_602_218_505_602;
-/// √(π/2).
+/// The factor from the mean absolute deviation to the standard deviation of a normal distribution: √(π/2).
 pub const MEAN_DEVIATION_TO_SD: f64 = 1.253_314_137_315_500_3;
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::reading::Observed;
 
-/// A clock may be ahead by this time and still count as right.
+/// How far a clock may run ahead and still count as correct.
 pub const CLOCK_TOLERANCE: TimeSpan = TimeSpan::from_secs(5);
 
 /// Returns the rounds of a running inquiry, with readings from the future redated to their arrival. Returns
@@ -31,7 +31,8 @@ pub(crate) fn redated(
     for (rank, &at) in order.iter().enumerate() {
         let one = &observed[at];
         let Some(latest) = one.times().max() else { continue };
-        // A call may take long, but it has ended when the next one begins.
+        // A call may take a long time, so use the start of the step's next call as the latest time at which
+        // this call can have ended.
         let next = order.get(rank + 1).map(|next| &observed[*next]).filter(|next| next.step == one.step);
         let ended = next.map_or(now, |next| next.time);
         if is_ahead(one, ended) {

@@ -1,7 +1,8 @@
 //! Belief: the probability of a state over time.
 //!
-//! A hidden Markov model (L. R. Rabiner 1989, "A tutorial on hidden Markov models", Proc. IEEE 77, 257–286) over the
-//! course of a quantity, or over its single estimate if there is no course.
+//! A hidden Markov model (L. R. Rabiner 1989, "A tutorial on hidden Markov models", Proc. IEEE 77, 257–286)
+//! over the course of a quantity, which is its sequence of estimates over time. If there is no course, the
+//! model uses the quantity's single estimate.
 //!
 //! - *Transition*: depends on elapsed time, not on the number of readings. A row of the manifest gives the probability
 //!   that a state is left within `per`; the rate of leaving follows from it.
@@ -10,12 +11,12 @@
 //! - *Emission* of a state with a range: the probability that the true value lies in it. States without a range share
 //!   the rest equally. No emission is below [`MIN_EMISSION`]: an estimate may be wrong in ways that its uncertainty
 //!   does not cover.
-//! - *The systematic error is the same for the whole record.* The model is run for each of many equally probable
-//!   errors, with the course corrected by it, and the results are averaged.
+//! - *The systematic error is the same for the whole record.* The model is run for each of many equally
+//!   probable errors, with the course corrected by that error, and the results are averaged.
 //!
-//! `held_throughout` is the probability that the asserted state held at every moment. The asserted state is decided if
-//! this reaches `decide_at` and all of the time was seen. Otherwise the most probable other state is decided, if its
-//! probability reaches `decide_at` at some moment.
+//! `held_throughout` is the probability that the asserted state held at every moment. The asserted state is
+//! decided if this probability reaches `decide_at` and readings cover the whole time. Otherwise the most
+//! probable other state is decided, if its probability reaches `decide_at` at some moment.
 
 mod departures;
 
@@ -43,7 +44,7 @@ pub const MIN_LEAVING: f64 = 1e-6;
 /// this number.
 pub const MAX_STATES: usize = 16;
 
-/// Departures that a finding lists.
+/// The maximum number of departures from the asserted state that a finding lists.
 pub const MAX_DEPARTURES: usize = 1000;
 
 /// The maximum number of moments that the model is run over. A longer course is divided into equal parts, and
@@ -61,16 +62,16 @@ pub struct Believed {
     pub finding: BeliefFinding,
     /// The reason why no state is decided, regardless of the probabilities.
     pub withheld: Option<Withheld>,
-    /// Departures beyond [`MAX_DEPARTURES`].
+    /// The number of departures that are not listed, because there were more than [`MAX_DEPARTURES`].
     pub unlisted_departures: usize,
 }
 
-/// The belief over a course, whose moments are in time order and in `unit`. `unassessed` is the time without
-/// usable readings.
+/// Computes the belief from `course`, the estimates of a quantity over time. The estimates must be in time
+/// order and in `unit`. `unassessed` is the time without usable readings.
 ///
 /// # Errors
-/// When the manifest's model is invalid: too many states or none, a transition that is not a probability, a range whose
-/// unit does not convert to `unit`.
+/// If the manifest's model is invalid: it has too many states or none, a transition that is not a
+/// probability, or a range whose unit does not convert to `unit`.
 pub fn believe(
     belief: &Belief,
     unit: &str,
@@ -143,7 +144,7 @@ pub fn believe(
     })
 }
 
-/// The belief without any moment: the prior, and no decision.
+/// Returns the belief for a quantity without any estimates. It has the prior probabilities and no decision.
 pub fn nothing_known(belief: &Belief) -> BeliefFinding {
     let prior = 1.0 / count(belief.states.len().max(1));
     BeliefFinding {
@@ -157,7 +158,7 @@ pub fn nothing_known(belief: &Belief) -> BeliefFinding {
     }
 }
 
-/// The model in numbers, states by position.
+/// The numeric form of the model. States are identified by their position.
 struct Model {
     /// Range of each state in the estimate's unit; `None` if it has no range.
     ranges: Vec<Option<(f64, f64)>>,
@@ -251,7 +252,7 @@ impl Model {
         #[allow(clippy::cast_precision_loss)]
         let elapsed = elapsed.as_nanos_f64();
         let fastest = self.rates.iter().map(|row| sum(row.iter().copied())).fold(0.0, f64::max) * elapsed;
-        // After so many halvings, the expected number of transitions in a step is below a millionth.
+        // Halve the time step until the expected number of transitions per step is below a millionth.
         let halvings =
             if fastest > 0.0 { (libm::log2(fastest).ceil() + 20.0).clamp(0.0, 100.0) } else { 0.0 };
         let step = elapsed / libm::exp2(halvings);
@@ -358,7 +359,7 @@ fn normalize(probabilities: &mut [f64]) -> f64 {
     total
 }
 
-/// Gathers departures while the moments come in.
+/// Collects the departures from the asserted state as the moments are processed.
 struct Tracker<'b> {
     belief: &'b Belief,
     asserted: Option<(f64, f64)>,

@@ -73,7 +73,8 @@ pub(crate) fn believe(
         if silent.len() > max_faulty && (is_asserted || is_undecided) {
             break 'doubts Some(Withheld::Silent { instruments: silent });
         }
-        // Missing data can hide a departure, but cannot undo one. So the remaining doubts concern only the asserted state.
+        // Missing data can hide a departure from the asserted state, but cannot disprove a departure that was
+        // observed. The remaining checks therefore apply only if the asserted state was decided.
         if !is_asserted {
             break 'doubts None;
         }
@@ -128,7 +129,8 @@ fn believed_course(one: &Estimated, rounding: f64) -> Vec<Moment> {
     course
 }
 
-/// A loss that `max_loss` does not tolerate, if more than `max_faulty` instruments have one.
+/// Returns a reason to withhold the decision if more than `max_faulty` instruments have a loss that exceeds
+/// `max_loss`.
 fn lost(
     losses: &Losses,
     ids: &BTreeSet<&str>,
@@ -153,8 +155,8 @@ fn silent_witnesses(table: &Table<'_>, ids: &BTreeSet<&str>, seen: &[Trace<'_>])
     ids.iter().filter(|id| !has_readings(id)).map(|id| (*id).to_owned()).collect()
 }
 
-/// An excluded reading outside of the asserted state's range that may be true: it is near the accepted
-/// ones, and no other instrument was read at that time.
+/// Looks for an excluded reading that lies outside the asserted state's range and may still be true. A
+/// reading may be true if it is close to the accepted readings and no other instrument was read at that time.
 fn possibly_true(
     plan: &Plan,
     table: &Table<'_>,
@@ -188,7 +190,8 @@ fn possibly_true(
     Some(Withheld::ExcludedMayBeTrue { time, value: table.value[row], unit: unit.to_owned() })
 }
 
-/// Readings outside of the asserted state's range that were not outvoted.
+/// Returns a reason to withhold the decision if a reading lies outside the asserted state's range and the
+/// other instruments did not outvote it.
 fn dissent(
     plan: &Plan,
     estimator: &Estimator<'_, '_>,
@@ -207,10 +210,11 @@ fn dissent(
     dissent::not_outvoted(dissenters, quorum.max_faulty as usize, unit)
 }
 
-/// Returns the time that the course does not cover, as two amounts: before the last known moment, and after
-/// it. The span runs from the first to the last reading of any instrument, including excluded readings. For a
-/// running inquiry it runs from the inquiry's start until now. Time whose readings are forgotten counts as
-/// covered only if the asserted state was decided for it.
+/// Returns the time that the course of estimates does not cover, as two amounts: before the last known
+/// moment, and after it. The time considered runs from the first to the last reading of any instrument,
+/// including excluded readings. For a running inquiry, it runs from the inquiry's start until now. An
+/// interval whose readings were dropped from the history counts as covered only if the asserted state was
+/// decided for that interval.
 fn unassessed(
     table: &Table<'_>,
     moments: &[(Timestamp, Option<Moment>)],

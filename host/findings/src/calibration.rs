@@ -1,10 +1,13 @@
 //! Calibration: corrections from the certificate, and the uncertainty that remains.
 //!
-//! Each reading gets a correction, interpolated between the points of the certificate. Beyond the points the nearest
-//! correction holds, and its uncertainty grows with the distance. The standard uncertainty U/k is interpolated in the
-//! same way (GUM 4.3.3). Since the calibration, the error may have drifted by up to the stated drift in either
-//! direction: a rectangular distribution with the standard uncertainty drift · time / √3 (GUM 4.3.7). The uncertainty
-//! that the instrument states for its readings is added, and a stated resolution as resolution / √12 (GUM F.2.2.1).
+//! Each reading gets a correction that is interpolated between the points of the certificate. Outside the
+//! range of the points, the nearest point's correction applies, and its uncertainty grows with the distance
+//! from that point. The standard uncertainty U/k is interpolated in the same way (GUM 4.3.3).
+//!
+//! Since the calibration, the error may have drifted by up to the stated drift in either direction. The drift
+//! is modelled as a rectangular distribution with the standard uncertainty drift · time / √3 (GUM 4.3.7). The
+//! uncertainty that the instrument states for its readings is added. A stated resolution is added as
+//! resolution / √12 (GUM F.2.2.1).
 
 use std::collections::BTreeMap;
 
@@ -28,7 +31,7 @@ const YEAR: f64 = 365.25 * 86_400e9;
 #[derive(Debug, Default)]
 pub(crate) struct Calibrations<'p> {
     prepared: BTreeMap<(u32, u32), Prepared<'p>>,
-    /// References that calibrations name, by number.
+    /// The names of the reference standards that the calibrations mention, indexed by reference number.
     pub(crate) references: Vec<&'p str>,
     /// Calibrations that could not be applied as written.
     pub(crate) notes: Vec<NotApplied>,
@@ -49,7 +52,8 @@ pub(crate) struct Corrected {
     pub(crate) value: f64,
     /// Standard uncertainty of the instrument alone; NaN if it is unknown.
     pub(crate) own: f64,
-    /// Standard uncertainty of the reference that it shares with other instruments.
+    /// The standard uncertainty of the calibration reference, which this instrument shares with other
+    /// instruments.
     pub(crate) shared: f64,
 }
 
@@ -118,7 +122,7 @@ impl<'p> Calibrations<'p> {
         let rounding = prepared.map_or(0.0, |prepared| in_unit(prepared, prepared.rounding()));
         let stated =
             (own.squared() - drift.squared() - certified.squared() - rounding.squared()).max(0.0).sqrt();
-        // The subtraction leaves a rounding error where no accuracy is stated.
+        // If no accuracy is stated, the subtraction leaves only a rounding error. Treat that as zero.
         let stated = if stated > 1e-6 * own { stated } else { 0.0 };
         let reference = prepared.and_then(|prepared| self.references.get(prepared.reference? as usize));
         let certificate = prepared.and_then(|prepared| prepared.calibration.certificate.clone());
@@ -153,7 +157,8 @@ impl<'p> Calibrations<'p> {
     }
 }
 
-/// The calibration that names a quantity, or else one that names none.
+/// Returns the calibration for `quantity`. If there is none, returns a calibration that specifies no
+/// quantity.
 pub fn of_quantity<'p>(all: &'p [Calibration], quantity: &str) -> Option<&'p Calibration> {
     [Some(quantity), None]
         .into_iter()
@@ -166,7 +171,8 @@ fn is_unspecific(calibration: &Calibration) -> bool {
     calibration.quantity.is_none() && calibration.unit.is_none()
 }
 
-/// Corrects the readings of one quantity as a finding does, and leaves them in their unit.
+/// Applies the same calibration correction as a finding does to the readings of one quantity, but without
+/// converting their unit.
 #[derive(Debug)]
 pub struct Correction<'p>(Option<Prepared<'p>>);
 
@@ -179,7 +185,7 @@ impl<'p> Correction<'p> {
         Self(calibration.and_then(|one| Prepared::new(one, unit, unit, &mut Vec::new()).ok()))
     }
 
-    /// The corrected value, without the rounding error of the arithmetic.
+    /// Returns the corrected value, rounded to remove floating-point noise.
     pub fn apply(&self, value: f64) -> f64 {
         let corrected = self
             .0
@@ -243,7 +249,8 @@ impl<'p> Prepared<'p> {
     fn at(&self, shown: f64) -> (f64, f64) {
         let points = &self.calibration.points;
         let standard = |i: usize| points[i].expanded_uncertainty / points[i].coverage_factor;
-        // All changes are equally likely: a rectangular distribution (GUM 4.3.7).
+        // Every change of the correction within the bound is equally likely, so the distribution is
+        // rectangular (GUM 4.3.7).
         let beyond = |distance: f64| CHANGE * distance / 3.0_f64.sqrt();
         let above = points.partition_point(|point| point.at < shown);
         match (above.checked_sub(1), points.get(above)) {

@@ -1,4 +1,4 @@
-//! Readings that are not numbers: counted, with their most frequent values.
+//! Summarizes non-numeric readings by their count and their most frequent values.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -7,20 +7,21 @@ use crate::finding::Categorical;
 use crate::reading::Value;
 use crate::table::{Place, Row, Table};
 
-/// Values listed for an instrument and a quantity.
+/// The maximum number of values listed for each instrument and quantity.
 const MAX_LISTED: usize = 10;
-/// Distinct values that are counted one by one, so that a stream of identifiers does not fill the memory.
+/// The maximum number of distinct values that are counted separately. The limit keeps a stream of identifiers
+/// from filling the memory.
 const MAX_DISTINCT: usize = 10_000;
-/// Characters of a text that are shown; of a byte string, a quarter as many bytes. Values that look the same are
-/// counted as one.
+/// The maximum number of characters shown of a text. A byte string shows a quarter as many bytes. Values that
+/// look the same after truncation are counted as one value.
 const MAX_SHOWN: usize = 100;
 /// The name under which values beyond [`MAX_DISTINCT`] are counted.
 const OTHER: &str = "(other values)";
 
-/// Summaries of the readings that are left, by instrument and quantity.
+/// Summarizes the non-numeric readings that were not excluded, by instrument and quantity.
 pub(crate) fn summarize(table: &Table<'_>, survives: impl Fn(Row) -> bool) -> Vec<Categorical> {
     let mut counts: BTreeMap<(u32, u32), BTreeMap<String, usize>> = BTreeMap::new();
-    // Every row of a series is a number.
+    // A series contains only numbers, so only single readings need to be checked.
     for row in table.firsts().filter(|row| !table.numeric[*row as usize] && survives(*row)) {
         let Place::Single(reading) = table.place(row) else { continue };
         let values = counts.entry((table.instrument(row), table.quantity[row as usize])).or_default();

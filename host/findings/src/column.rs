@@ -120,7 +120,7 @@ impl<'a, T: Cell> Column<'a, T> {
         }
     }
 
-    /// Appends cells. Only those that share a block with other cells are copied.
+    /// Appends cells by borrowing them. Only the cells that fill up a partly used block are copied.
     pub(crate) fn borrow(&mut self, cells: &'a [T]) {
         let room = self.len.next_multiple_of(BLOCK) - self.len;
         let (copied, borrowed) = cells.split_at(room.min(cells.len()));
@@ -129,7 +129,7 @@ impl<'a, T: Cell> Column<'a, T> {
         self.len += borrowed.len();
     }
 
-    /// Changes a cell. Nothing is copied if it has this value already.
+    /// Sets a cell. No block is copied if the cell already has this value.
     pub(crate) fn set(&mut self, at: usize, cell: T) {
         if self[at].is(cell) {
             return;

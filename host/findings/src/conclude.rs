@@ -70,7 +70,7 @@ pub fn conclude_unless(
         Some(clock) => running(plan, observed, failures, clock, carryover, stop),
         None => draw(plan, observed, failures, None, carryover, None, stop),
     };
-    // After a stop, some axioms were not applied, so the finding is wrong.
+    // If `stop` was set, some axioms were not applied, so the finding is invalid and is discarded.
     (!stop.load(Ordering::Relaxed)).then_some(drawn)
 }
 
@@ -111,8 +111,9 @@ pub struct Advanced {
     pub next: Carryover,
 }
 
-/// Judges the requirements alone, without estimates, tests and belief. `observed` needs only the readings that `carryover` does not
-/// cover, and those that axioms compare them with. The result must not be used if `stop` was set.
+/// Judges only the requirements, without computing estimates, tests or the belief. `observed` needs to
+/// contain only the readings that `carryover` does not cover, plus the readings that axioms compare them
+/// with. The result must not be used if `stop` was set.
 pub fn advance(
     stop: &AtomicBool,
     plan: &Plan,
@@ -162,7 +163,7 @@ fn running(
     (draft, next)
 }
 
-/// Never set: for callers that do not stop a finding.
+/// A stop flag that is never set, for callers that never cancel the computation of a finding.
 static NEVER: AtomicBool = AtomicBool::new(false);
 
 /// Computes a finding and the next carryover. If `answered` is given, it replaces the answers to the
@@ -243,7 +244,7 @@ fn whole(
         || requirements::judge(evidence, carryover),
     );
     undetermined.extend(missing(plan, table, failures));
-    // Tests, formulas and the belief take the whole record of every quantity.
+    // Tests, formulas and the belief need estimates over the whole record of each quantity.
     let whole = (!plan.requirements.is_empty() && (is_grouped || plan.belief.is_some()))
         .then(|| estimate_all(plan, estimator, units, judged, Meaning::Constant).0);
     let since =
@@ -305,7 +306,7 @@ fn whole(
     (Draft(finding), next)
 }
 
-/// From this many readings on, a second thread saves more time than it costs.
+/// With at least this many readings, a second thread saves more time than it costs.
 const MANY_READINGS: usize = 500_000;
 
 /// Runs two computations. They run on two threads if `in_parallel` is set and a thread can be started.
@@ -342,7 +343,7 @@ fn verdict(finding: &Finding, is_determined: bool, belief_is_refused: bool) -> V
     }
 }
 
-/// Most moments that the courses of all quantities list together.
+/// The maximum total number of moments that a finding lists across the courses of all quantities.
 const MAX_MOMENTS: usize = 10 * MAX_COURSE;
 
 /// Returns the name, the unit and a typical value of each quantity that was ever measured. Formulas need the

@@ -1,11 +1,12 @@
-//! The course of an estimate: its moments in columns, and the few of them that a finding lists.
+//! The course of an estimate, which is its value at each moment. The moments are stored in columns, and a
+//! finding lists only a thinned selection of them.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::column::Column;
 use crate::finding::{Moment, Spot};
 
-/// The moments that could be arbitrated, in time order.
+/// The moments at which arbitration produced an estimate, in time order.
 #[derive(Debug, Default)]
 pub(crate) struct Course<'t> {
     /// The times of all moments, arbitrated or not.
@@ -37,7 +38,7 @@ impl<'t> Course<'t> {
         course
     }
 
-    /// Adds the moment at the next time; `None` if it could not be arbitrated.
+    /// Adds the moment for the next timestamp. Pass `None` if arbitration produced no estimate at that time.
     pub(crate) fn push(&mut self, moment: Option<Moment>) {
         let Some(moment) = moment else {
             self.without += 1;
@@ -90,7 +91,7 @@ pub(crate) fn thin(course: &[Moment], most: usize) -> Vec<Moment> {
     extremes(course.len(), |i| course[i].value, most).into_iter().map(|i| course[i]).collect()
 }
 
-/// The positions that [`thin`] keeps of `len` values.
+/// Returns the positions that [`thin`] keeps out of `len` values.
 fn extremes(len: usize, value: impl Fn(usize) -> f64, most: usize) -> Vec<usize> {
     if len <= most {
         return (0..len).collect();
@@ -139,7 +140,7 @@ impl Thinning {
         }
     }
 
-    /// In time order.
+    /// Returns the kept points in time order.
     pub(crate) fn spots(self) -> Vec<Spot> {
         let mut spots = self.kept.concat();
         spots.sort_by_key(|spot| spot.time);

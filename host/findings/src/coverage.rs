@@ -1,8 +1,8 @@
-//! Coverage factors: from a standard uncertainty to an interval with a stated level of confidence.
+//! Coverage factors, which turn a standard uncertainty into an interval with a stated level of confidence.
 //!
-//! The factor is the quantile of Student's t for the effective degrees of freedom (GUM G.3 and G.4), which are those of
-//! Welch and Satterthwaite (GUM G.4.1, formula G.2b). Components that are known from certificates or data sheets have
-//! infinitely many.
+//! The factor is the quantile of Student's t for the effective degrees of freedom (GUM G.3 and G.4). The
+//! effective degrees of freedom come from the Welch–Satterthwaite formula (GUM G.4.1, formula G.2b).
+//! Components that are known from certificates or data sheets have infinite degrees of freedom.
 
 use std::sync::LazyLock;
 
@@ -16,14 +16,16 @@ pub const LEVEL: f64 = 0.95;
 /// six digits.
 const NORMAL_FROM: f64 = 1e7;
 
-/// Coverage factors for 0 to 128 degrees of freedom, calculated once: a course needs the same few again and again.
+/// Coverage factors for 0 to 128 degrees of freedom. They are cached, because the estimates of a time series
+/// need the same few factors repeatedly.
 static FACTORS: LazyLock<Vec<f64>> =
     LazyLock::new(|| (0..=128).map(|dof| quantile(1.0 - (1.0 - LEVEL) / 2.0, f64::from(dof))).collect());
 
-/// The factor k for [`LEVEL`]; infinite below half a degree of freedom, as nothing is known then.
+/// Returns the coverage factor k for [`LEVEL`]. With less than half a degree of freedom nothing is known, so
+/// the factor is infinite.
 pub fn factor(degrees_of_freedom: f64) -> f64 {
     if degrees_of_freedom.fract() == 0.0 && (0.0..=128.0).contains(&degrees_of_freedom) {
-        // In range, as just checked.
+        // The cast is safe, because the range was just checked.
         #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
         let index = degrees_of_freedom as usize;
         return FACTORS[index];
@@ -110,7 +112,7 @@ impl Uncertainty {
         if self.standard == 0.0 { 0.0 } else { factor(self.degrees_of_freedom) * self.standard }
     }
 
-    /// The one with the wider interval.
+    /// Returns whichever of the two uncertainties has the wider interval.
     #[must_use]
     pub fn wider(self, other: Self) -> Self {
         if other.expanded() > self.expanded() { other } else { self }

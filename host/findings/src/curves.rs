@@ -1,11 +1,13 @@
-//! The scales of logarithmic and trigonometric units: the special units of UCUM other than temperatures.
+//! Conversions for logarithmic and trigonometric units, which are the special units of UCUM other than
+//! temperatures.
 //!
-//! `ucum-units` converts them with the platform's C library, whose last digits differ between machines.
+//! This module exists because `ucum-units` converts these units with the platform's C library, whose results
+//! differ between machines in the last digits.
 
 /// How a value on a scale relates to a multiple of the scale's reference.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Curve {
-    /// This number times the common logarithm.
+    /// The base-10 logarithm, multiplied by the given factor.
     Common(f64),
     Natural,
     Binary,
@@ -47,7 +49,7 @@ pub(crate) struct Scale {
 }
 
 impl Scale {
-    /// The scale of a valid code; `None` if its curve is unknown.
+    /// Returns the scale of a valid UCUM code, or `None` if the unit is nonlinear and its curve is unknown.
     pub(crate) fn of(code: &str, analysis: &ucum::Analysis) -> Option<Self> {
         let curve = if is_curved(analysis) { Some(curve_of(code)?) } else { None };
         Some(Self { curve, factor: analysis.factor, offset: analysis.offset })
@@ -82,7 +84,8 @@ impl Scale {
     }
 }
 
-/// Special units with an offset are the temperature scales; those without are curved.
+/// Returns whether a unit is nonlinear. Special units with an offset are temperature scales, and all other
+/// special units are nonlinear.
 pub(crate) fn is_curved(analysis: &ucum::Analysis) -> bool {
     analysis.is_special && analysis.offset == 0.0
 }
@@ -94,7 +97,8 @@ fn curve_of(code: &str) -> Option<(Curve, f64)> {
     let symbol = symbol.trim_end_matches('1').trim_end_matches(['0', '+']);
     let (prefix, curve) =
         CURVES.iter().find_map(|(atom, curve)| Some((symbol.strip_suffix(atom)?, *curve)))?;
-    // The gram is a base unit, so the factor is that of the prefix alone.
+    // Find the prefix's factor by attaching the prefix to the gram. The gram is a base unit, so it adds no
+    // factor of its own.
     Some((curve, ucum::analyze(&format!("{prefix}g")).ok()?.factor))
 }
 

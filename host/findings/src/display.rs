@@ -21,7 +21,8 @@ const MIN_VALUES: usize = 4;
 const COMES_AGAIN: usize = 4;
 /// At most one in this many readings may lie between the steps.
 const READINGS_PER_STRAY: usize = 100;
-/// First digits of round steps below one: decimal ones, and halves of them as digital sensors have.
+/// The leading digits of display steps below 1 that count as round. They are the decimal steps, and the
+/// halved steps that digital sensors use.
 const ROUND: [f64; 6] = [1.25, 2.0, 2.5, 5.0, 6.25, 10.0];
 /// At least one value must be this many steps from zero. This rules out a switch, which has only the values 0
 /// and 1.
@@ -40,12 +41,14 @@ pub(crate) fn step(readings: &[f64]) -> f64 {
     let mut all = values;
     all.dedup();
     all.shrink_to_fit();
-    // A few values that were filled in by hand, or interpolated, do not make a display finer.
+    // Ignore a few stray values, such as manual entries or interpolated values. They do not mean that the
+    // display has a finer resolution.
     let has_strays = (1..=readings.len() / READINGS_PER_STRAY).contains(&(all.len() - repeated.len()));
     step_of(&all, readings).max(if has_strays { step_of(&repeated, readings) } else { 0.0 })
 }
 
-/// The step between these distinct values, which are ascending.
+/// Returns the display step that `values` suggest, or zero if there is none. `values` must be distinct and
+/// ascending.
 fn step_of(values: &[f64], readings: &[f64]) -> f64 {
     let steps = || values.windows(2).map(|pair| pair[1] - pair[0]);
     let Some(step) = steps().reduce(f64::min) else { return 0.0 };
@@ -64,7 +67,7 @@ fn step_of(values: &[f64], readings: &[f64]) -> f64 {
     let looks_shown = is_round(step)
         && values.iter().all(|value| is_multiple(*value))
         && values.iter().any(|value| value.abs() >= MIN_MULTIPLE * step);
-    // Two of the three signs are enough.
+    // Accept the step if at least two of the three indicators are present.
     if u8::from(is_slow) + u8::from(is_long) + u8::from(looks_shown) >= 2 { step } else { 0.0 }
 }
 
@@ -80,7 +83,7 @@ fn is_round(step: f64) -> bool {
 mod tests {
     use super::*;
 
-    /// Each value twice, up and down again.
+    /// Returns the values in order and then in reverse, with each value repeated twice.
     fn shown(values: &[f64]) -> Vec<f64> {
         values.iter().chain(values.iter().rev()).flat_map(|value| [*value; 2]).collect()
     }

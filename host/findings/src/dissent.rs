@@ -1,8 +1,8 @@
-//! Readings that contradict the consensus of a belief.
+//! Finds readings that contradict the consensus on which a belief is based.
 //!
-//! A consensus may hide that one instrument read something else. Such a reading is outvoted only if enough other
-//! instruments took a reading *at the same time* that contradicts it; at most `max_faulty` instruments may be outvoted.
-//! A reading is never outvoted if no other instrument was read at that time.
+//! A consensus may hide that one instrument read a different value. Such a reading is outvoted only if enough
+//! other instruments took a contradicting reading *at the same time*. At most `max_faulty` instruments may be
+//! outvoted. A reading is never outvoted if no other instrument was read at that time.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ const RISK: f64 = 0.05;
 /// A reading outside of the asserted range at a time when the consensus lies within it.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Dissent {
-    /// Rank of the instrument.
+    /// The index of the instrument in the table's list of instruments.
     pub(crate) instrument: u32,
     pub(crate) time: Timestamp,
     pub(crate) value: f64,
@@ -30,7 +30,8 @@ pub(crate) struct Dissent {
     pub(crate) is_outvoted: bool,
 }
 
-/// The dissenting readings in time order: those that lie outside of the asserted range by more than their accuracy explains.
+/// Returns the dissenting readings in time order. A reading dissents if it lies further outside the asserted
+/// range than its accuracy can explain.
 pub(crate) fn find(
     estimator: &Estimator<'_, '_>,
     quantity: u32,
@@ -51,7 +52,7 @@ pub(crate) fn find(
             trace.points().iter().enumerate().filter(is_beyond).collect()
         })
         .collect();
-    // If no instrument was read twice, all readings are of one moment.
+    // If no instrument was read twice, all readings belong to a single moment.
     let shortest = traces.iter().filter_map(|trace| trace.sampling_interval).min();
     let mut found = Vec::new();
     for (trace, points) in traces.iter().zip(&beyond) {
@@ -115,7 +116,8 @@ pub(crate) fn may_be_true(
     (value - nearest).abs() <= ONE_SCALE * scale
 }
 
-/// Whether one of the points around a time is less than `reach` away from it.
+/// Returns whether the point before or the point after the time `to` is less than `reach` away from that
+/// time.
 pub(crate) fn is_near(
     (before, after): (Option<Point>, Option<Point>),
     to: Timestamp,
@@ -124,13 +126,13 @@ pub(crate) fn is_near(
     before.into_iter().chain(after).any(|point| point.time == to || point.time.abs_diff(to) < reach)
 }
 
-/// An instrument's readings outside of the asserted range.
+/// A summary of one instrument's readings outside the asserted range.
 #[derive(Debug, Clone, Copy, PartialEq, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Dissenter {
-    /// Time of the first of them.
+    /// The time of the first dissenting reading.
     pub(crate) time: Timestamp,
     pub(crate) value: f64,
-    /// Whether all of them were outvoted.
+    /// Whether all dissenting readings of the instrument were outvoted.
     pub(crate) is_outvoted: bool,
 }
 
@@ -143,11 +145,11 @@ pub(crate) fn remember(dissenters: &mut Dissenters, instrument: &str, dissent: D
     dissenters.entry(instrument.to_owned()).or_insert(first).is_outvoted &= is_outvoted;
 }
 
-/// Dissenting instruments that a finding names.
+/// The maximum number of dissenting instruments that a finding names.
 const MAX_NAMED: usize = 3;
 
-/// Why the dissent withholds a decision; `None` if all dissenting readings were outvoted, and come from at most `max_faulty`
-/// instruments.
+/// Returns the reason to withhold the decision because of dissenting readings. Returns `None` if all of them
+/// were outvoted and they come from at most `max_faulty` instruments.
 pub(crate) fn not_outvoted(dissenters: &Dissenters, max_faulty: usize, unit: &str) -> Option<Withheld> {
     let all_contradicted = dissenters.values().all(|one| one.is_outvoted);
     if all_contradicted && dissenters.len() <= max_faulty {

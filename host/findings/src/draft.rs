@@ -10,7 +10,7 @@ use crate::finding::{Finding, Reason, Remark};
 pub struct Draft(pub(crate) Finding);
 
 impl Draft {
-    /// Puts remarks before those that the finding has.
+    /// Inserts `remarks` before the finding's existing remarks.
     pub fn prepend_remarks(&mut self, remarks: Vec<Remark>) {
         for reason in &mut self.0.reasons_details {
             if let Reason::Remark { position } = reason {

@@ -16,7 +16,7 @@ use crate::reading::Observed;
 
 /// Two records count as copies only if they contain at least this many distinct values.
 const MIN_VALUES: usize = 8;
-/// Distinct values that are kept of each record, to find its resolution.
+/// The maximum number of distinct values that are kept from each record to find its resolution.
 const MAX_VALUES: usize = 64;
 /// The number of readings of each record that are compared. They are the readings with the smallest hashes,
 /// which two copies have in common (bottom-k sketch, Cohen and Kaplan 2007).
@@ -31,8 +31,8 @@ pub(crate) type StandIns<'a> = BTreeMap<(&'a str, &'a str), &'a str>;
 /// A summary of one instrument's readings of one quantity.
 #[derive(Default)]
 struct Given {
-    /// The smallest hashes of the readings. A hash covers time and value; without a time, the value and the one before
-    /// it.
+    /// The smallest hashes of the readings. Each hash covers a reading's time and value. For a reading
+    /// without a time, the hash covers its value and the previous value.
     sketch: BTreeSet<u64>,
     last: Option<u64>,
     values: HashSet<u64>,
@@ -85,7 +85,8 @@ impl Given {
     }
 }
 
-/// A hash made of the steps of SplitMix64. The standard library's hash may differ between machines and releases of Rust.
+/// Hashes three words with the mixing steps of SplitMix64. The standard library's hash is avoided, because it
+/// may differ between machines and Rust releases.
 fn hash_of(words: [u64; 3]) -> u64 {
     words.into_iter().fold(0, |hash, word| {
         let hash = (hash ^ word).wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -97,7 +98,8 @@ fn hash_of(words: [u64; 3]) -> u64 {
 
 pub(crate) fn find<'a>(plan: &'a Plan, observed: &'a [Observed]) -> StandIns<'a> {
     let mut duplicates = StandIns::new();
-    // Instruments that read neither the data source nor a device make up their readings.
+    // Duplicates need at least two instruments that read a data source or a device. Other instruments
+    // generate their own readings.
     if plan.instruments.values().filter(|instrument| plan.reads_something(instrument)).count() < 2 {
         return duplicates;
     }
@@ -112,12 +114,14 @@ pub(crate) fn find<'a>(plan: &'a Plan, observed: &'a [Observed]) -> StandIns<'a>
     let given = given(observed);
     let original = |id: &'a str| declared.get(id).copied().unwrap_or(id);
     let mut groups: BTreeMap<&str, Vec<Vec<&'a str>>> = BTreeMap::new();
-    // Copies share most of their smallest hashes, so one of the first few leads to the group of a copy.
+    // Copies share most of their smallest hashes, so looking up the first few hashes is enough to find a
+    // copy's group.
     let mut by_hash: HashMap<(&str, u64), usize> = HashMap::new();
     for ((quantity, id), one) in &given {
         let groups = groups.entry(quantity).or_default();
         let firsts = || one.sketch.iter().take(MIN_VALUES).map(|hash| (*quantity, *hash));
-        // Without noise, equal readings prove no copy: all good instruments read the same price or counter.
+        // Equal readings indicate a copy only if they contain noise. Independent instruments read exactly the
+        // same price or counter.
         let shows_noise = !plan.is_required(quantity) && one.shows_noise(claimed(plan, quantity, id, one).1);
         let is_alike = |group: &usize| {
             shows_noise

@@ -1,4 +1,4 @@
-//! A message about a file, in which the advice keeps its type.
+//! A message about a data file. The advice in the message is stored as typed values instead of text.
 
 use std::fmt;
 
@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::legacy::losses::sentence;
 use crate::loss::cause::Cause;
 
-/// An error or an assumption of the file reader. It displays in the terms of a manifest, and `report` words it for other readers.
+/// A description of an error or an assumption of the file reader. `Display` words it for the author of a
+/// manifest. `report` words it for other audiences.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Explanation(Vec<Piece>);
@@ -17,9 +18,9 @@ pub struct Explanation(Vec<Piece>);
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Piece {
-    /// Words that are the same for all readers.
+    /// Text that is the same for every audience.
     Text(String),
-    /// Advice that only the author of a manifest can follow. Other readers do not get it.
+    /// Advice that only the author of a manifest can follow. It is omitted for other audiences.
     ForManifest(String),
     /// A parameter with a value.
     Setting(Setting),
@@ -34,7 +35,7 @@ impl Explanation {
     #[must_use]
     pub fn then(mut self, more: impl Into<Self>) -> Self {
         for piece in more.into().0 {
-            // Texts are joined, so that two explanations are equal however they were put together.
+            // Merge adjacent texts, so that equality does not depend on how an explanation was built.
             match (self.0.last_mut(), piece) {
                 (_, Piece::Text(text)) if text.is_empty() => {}
                 (Some(Piece::Text(last)), Piece::Text(text)) => last.push_str(&text),
@@ -55,7 +56,8 @@ impl Explanation {
         &self.0
     }
 
-    /// Whether readers may get different words.
+    /// Returns whether the explanation has any piece other than plain text, so that its wording may depend on
+    /// the audience.
     pub fn has_advice(&self) -> bool {
         self.0.iter().any(|piece| !matches!(piece, Piece::Text(_)))
     }

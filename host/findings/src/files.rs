@@ -12,8 +12,8 @@ use crate::legacy::advice::{deserialize_assumptions, serialize_assumptions};
 pub struct FileRead {
     /// Path as written in the manifest.
     pub path: String,
-    /// SHA-256 of the file as it is stored, lower-case hex. The host records it for its own files, if a one-time inquiry
-    /// writes a report and the file does not change while the step reads it.
+    /// The SHA-256 of the file as stored, in lower-case hex. The host records it only for its own files, and
+    /// only if a one-time inquiry writes a report and the file does not change while the step reads it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sha256: Option<String>,
     /// The numeric columns that the instrument read.
@@ -23,20 +23,20 @@ pub struct FileRead {
     /// First and last time of the selected rows, in nanoseconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub period: Option<(Timestamp, Timestamp)>,
-    /// The time zone of its times.
+    /// The time zone of the file's timestamps.
     pub zone: Zone,
     /// Lines that hold no data: the preamble, rows of units, blank lines, repeated headers and the trailer.
     pub skipped_lines: u64,
-    /// What the reader assumed.
+    /// The assumptions that the file reader made.
     #[serde(flatten, serialize_with = "serialize_assumptions", deserialize_with = "deserialize_assumptions")]
     pub assumptions: Vec<Explanation>,
-    /// The labels in the columns by which the instrument selected its rows.
+    /// The values found in the columns that the instrument used to select its rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub labels: Vec<Label>,
     /// The role of each column of the file for this step, in the file's order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub roles: Vec<ColumnRole>,
-    /// What the file says about its logger.
+    /// The logger details that the file contains.
     #[serde(default, skip_serializing_if = "Logger::is_unknown")]
     pub logger: Logger,
 }
@@ -82,7 +82,7 @@ pub enum Role {
     Time,
     /// Values that the instrument read.
     Reading,
-    /// The minimum, maximum or mean of each interval, which the instrument read too.
+    /// The minimum, maximum or mean of each logging interval. The instrument also read this column.
     Extreme,
     /// Values of the same quantity that the instrument did not read.
     NotChosen,
@@ -103,10 +103,10 @@ pub struct ColumnRead {
     pub name: String,
     /// UCUM code of its unit, if the source states one.
     pub unit: Option<String>,
-    /// The unit that the instrument gave its readings, if that is another one.
+    /// The unit that the instrument assigned to its readings, if it differs from `unit`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taken_as: Option<String>,
-    /// Whether only the manifest states `unit`, and the file does not.
+    /// Whether `unit` comes from the manifest because the file states no unit.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_unit_given: bool,
     /// Cells with a value.
@@ -115,10 +115,10 @@ pub struct ColumnRead {
     pub empty: u64,
     /// Cells with a placeholder such as `---`. They are missing readings.
     pub missing: u64,
-    /// The lines of the first few placeholders.
+    /// The line numbers of the first few placeholders.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_lines: Vec<u64>,
-    /// Cells that say that the value was beyond the instrument's range, such as `Hi`.
+    /// The number of cells that mark a value beyond the instrument's range, such as `Hi`.
     pub overloads: u64,
 }
 
@@ -130,7 +130,7 @@ pub enum Zone {
     NoTimes,
     /// Neither the file nor the manifest states a zone. The times are taken as written, and shown as UTC.
     AsWritten,
-    /// Each time has its own offset, or counts from a known moment.
+    /// Each timestamp includes its own offset, or is counted from a known epoch.
     OwnOffset,
     /// The zone or offset that the file states.
     Stated(String),
@@ -138,15 +138,15 @@ pub enum Zone {
     Given(String),
 }
 
-/// The rows with one label in a column.
+/// One value in a label column, with the number of rows that have this value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Label {
     /// Name of the column.
     pub column: String,
     /// The label.
     pub label: String,
-    /// How many rows have it.
+    /// The number of rows that have this label.
     pub rows: u64,
-    /// Whether the instrument selected it.
+    /// Whether the instrument selected the rows with this label.
     pub is_selected: bool,
 }

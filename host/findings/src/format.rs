@@ -9,13 +9,15 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::arithmetic::power_of_ten;
 
-/// Decimal places within which numbers are written out; beyond them scientific notation is used.
+/// The maximum number of decimal places for plain notation. Numbers that need more are written in scientific
+/// notation.
 const MAX_PLACES: i32 = 12;
 
-/// Value and uncertainty, the uncertainty rounded to two significant digits and the value to the same place.
+/// Formats a value and its uncertainty. The uncertainty is rounded to two significant digits, and the value
+/// to the same decimal place.
 ///
-/// `(5.0213, 0.0587)` becomes `("5.021", "0.059")`. An uncertainty of zero leaves the value as it is, and so does
-/// one that is not finite.
+/// `(5.0213, 0.0587)` becomes `("5.021", "0.059")`. If the uncertainty is zero or not finite, the value is
+/// not rounded.
 pub fn with_uncertainty(value: f64, uncertainty: f64) -> (String, String) {
     if !(uncertainty.is_finite() && uncertainty > 0.0 && value.is_finite()) {
         return (plain(value), plain(uncertainty));
@@ -45,8 +47,8 @@ pub fn estimate(value: f64, expanded: f64, k: f64, code: &str) -> String {
     format!("{} (95 %, k = {})", with_unit(&format!("{value} ± {uncertainty}"), code), significant(k, 3))
 }
 
-/// A number in its shortest form that reads back as the same: plain digits, or scientific notation if plain digits
-/// would be long.
+/// Formats a number in the shortest form that parses back to the same value. Uses scientific notation if
+/// plain digits would be long.
 pub fn plain(value: f64) -> String {
     if value == 0.0 {
         return "0".to_owned();
@@ -57,7 +59,7 @@ pub fn plain(value: f64) -> String {
     format!("{value}")
 }
 
-/// A length of time in the largest unit in which it is a whole number.
+/// Formats a duration in the largest unit that gives a whole number.
 pub fn duration(span: TimeSpan) -> String {
     let nanoseconds = span.as_nanos();
     const UNITS: [(u64, &str); 6] = [
@@ -92,7 +94,7 @@ pub fn elapsed(span: TimeSpan) -> String {
     }
 }
 
-/// A length of time to the last nanosecond, as `2 h 8 s`.
+/// Formats a duration exactly, without rounding, such as `2 h 8 s`.
 pub fn elapsed_in_full(span: TimeSpan) -> String {
     const UNITS: [(u64, &str); 7] = [
         (86_400_000_000_000, "d"),
@@ -129,7 +131,7 @@ pub fn elapsed_beside(span: TimeSpan, limit: TimeSpan) -> String {
     elapsed_in_full(span.round_down(step.unwrap_or(TimeSpan::NANOSECOND)))
 }
 
-/// The start of the second in which a time lies.
+/// Rounds a time down to a whole second.
 pub fn whole_second(time: Timestamp) -> Timestamp {
     time.round_down(TimeSpan::SECOND)
 }
@@ -211,7 +213,8 @@ pub fn significant(value: f64, digits: u8) -> String {
     text.parse::<f64>().map_or(text, plain)
 }
 
-/// A probability with three significant digits; never `0` or `1` unless it is exactly that.
+/// Formats a probability with three significant digits. The result is `0` or `1` only if the probability is
+/// exactly 0 or 1.
 pub fn probability(p: f64) -> String {
     if p > 0.0 && p < 1e-6 {
         return "< 0.000001".to_owned();
@@ -223,7 +226,7 @@ pub fn probability(p: f64) -> String {
     significant(p, complement_digits)
 }
 
-/// [`probability`] within a sentence: `more than 0.999999` in place of `> 0.999999`.
+/// Like [`probability`], but for use in a sentence: `more than 0.999999` instead of `> 0.999999`.
 pub fn probability_in_words(p: f64) -> String {
     probability(p).replace("> ", "more than ").replace("< ", "less than ")
 }
@@ -236,7 +239,8 @@ pub fn p_value(p: f64) -> String {
     if text.starts_with(['<', '>']) { format!("p {text}") } else { format!("p = {text}") }
 }
 
-/// Decimal places that show two significant digits of `uncertainty`, after rounding: 0.0996 becomes 0.10.
+/// Returns the number of decimal places that show two significant digits of `uncertainty` after rounding. For
+/// example, 0.0996 rounds to 0.10, which needs two places.
 fn places_of(uncertainty: f64) -> i32 {
     let text = format!("{uncertainty:.1e}");
     text.split_once('e').and_then(|(_, exponent)| exponent.parse::<i32>().ok()).map_or(0, |e| 1 - e)
@@ -247,7 +251,7 @@ fn exponent_of(value: f64) -> i32 {
     text.split_once('e').and_then(|(_, exponent)| exponent.parse::<i32>().ok()).unwrap_or(0)
 }
 
-/// Rounded to this many decimal places, which may be negative.
+/// Formats a value rounded to `places` decimal places. `places` may be negative.
 fn rounded(value: f64, places: i32) -> String {
     if let Ok(digits) = usize::try_from(places) {
         let text = format!("{value:.digits$}");

@@ -16,7 +16,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use crate::arithmetic;
 use crate::table::{Row, Table};
 
-/// Readings of one instrument about one quantity that have not been excluded, by time, then by row.
+/// The readings of one quantity from one instrument, without the excluded readings. They are sorted by time,
+/// then by row.
 #[derive(Debug, Clone)]
 pub(crate) struct Group {
     /// Number of the quantity.
@@ -27,7 +28,7 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    /// Median distance of distinct times; `None` if there is only one time.
+    /// Returns the median interval between successive distinct times, or `None` if there is only one time.
     pub(crate) fn interval(&self, table: &Table<'_>) -> Option<TimeSpan> {
         let mut gaps: Vec<TimeSpan> = self
             .rows
@@ -42,8 +43,8 @@ impl Group {
         Some(*gaps.select_nth_unstable(middle).1)
     }
 
-    /// The row nearest to `time`, if it is at most `tolerance` away. Of two equally near rows, the earlier
-    /// one.
+    /// Returns the row nearest to `time`, if it is at most `tolerance` away. If two rows are equally near,
+    /// returns the earlier row.
     pub(crate) fn nearest(&self, table: &Table<'_>, time: Timestamp, tolerance: TimeSpan) -> Option<Row> {
         let at = self.rows.partition_point(|row| table.time[*row as usize] < time);
         let distance = |row: &Row| table.time[*row as usize].abs_diff(time);
@@ -59,7 +60,7 @@ impl Group {
     }
 }
 
-/// Readings that `keep` admits, grouped; ordered by quantity, then by instrument.
+/// Groups the readings that `keep` accepts. The groups are sorted by quantity, then by instrument.
 pub(crate) fn group(table: &Table<'_>, keep: impl Fn(Row) -> bool) -> Vec<Group> {
     let mut rows: Vec<Row> = table.rows().filter(|row| keep(*row)).collect();
     let key =
@@ -83,7 +84,8 @@ pub(crate) fn of_quantity(groups: &[Group], quantity: u32) -> &[Group] {
     &groups[from..until]
 }
 
-/// Readings of several instruments, moment by moment.
+/// The readings of several instruments, grouped into moments. A moment holds readings taken at about the same
+/// time.
 #[derive(Debug)]
 pub(crate) struct Moments {
     /// The rows, sorted by moment, then by instrument, then by time.
@@ -120,7 +122,7 @@ impl Moments {
     }
 }
 
-/// The rows of a moment, instrument by instrument.
+/// Splits the rows of a moment into one slice for each instrument.
 pub(crate) fn by_instrument<'r>(table: &'r Table<'_>, moment: &'r [Row]) -> impl Iterator<Item = &'r [Row]> {
     moment.chunk_by(|a, b| table.instrument(*a) == table.instrument(*b))
 }
@@ -142,7 +144,8 @@ pub(crate) fn mean_value(table: &Table<'_>, rows: &[Row]) -> f64 {
     }
 }
 
-/// How long after its first reading a moment ends; `None` if all readings are one moment.
+/// Returns how long a moment lasts, counted from its first reading. Returns `None` if all readings form a
+/// single moment.
 fn tolerance(table: &Table<'_>, groups: &[Group]) -> Option<TimeSpan> {
     let mut intervals: Vec<TimeSpan> = groups.iter().filter_map(|group| group.interval(table)).collect();
     if intervals.is_empty() {

@@ -19,8 +19,8 @@ pub struct Number<'a> {
     pub instrument: &'a str,
     /// The time of the reading.
     pub time: Timestamp,
-    /// Corrected by the calibration, in the unit of its quantity. NaN if the reading was excluded before that, for
-    /// example because its own unit does not convert.
+    /// The value after calibration, in the unit of its quantity. NaN if the reading was excluded before
+    /// calibration, for example because its unit cannot be converted.
     pub value: f64,
     /// The standard uncertainty of `value`, combined from all stated components. NaN if no accuracy is
     /// stated.
@@ -46,7 +46,8 @@ struct Taken<'a> {
 }
 
 impl<'a> Numbers<'a> {
-    /// The numbers of these observations. They must not be used if `stop` was set before they were judged.
+    /// Creates the numeric readings of these observations. Do not use the readings if `stop` was set before
+    /// they were evaluated.
     pub fn new(plan: &'a Plan, observed: &'a [Observed], stop: &'a AtomicBool) -> Self {
         Self { plan, observed, stop, taken: OnceCell::new() }
     }
@@ -56,13 +57,14 @@ impl<'a> Numbers<'a> {
         self.observed
     }
 
-    /// The quantities that have a unit, and this unit, in the order of their first readings.
+    /// Returns each quantity that has a unit, together with that unit. The quantities are in the order of
+    /// their first readings.
     pub fn quantities(&self) -> impl Iterator<Item = (&'a str, &'a str)> {
         let Taken { table, units, .. } = self.taken();
         table.quantities.iter().zip(units).filter_map(|(quantity, unit)| Some((*quantity, (*unit)?)))
     }
 
-    /// The numbers of a quantity, in the plan's order of the steps.
+    /// Returns the numeric readings of a quantity, in the order of the plan's steps.
     pub fn of(&self, quantity: &str) -> impl Iterator<Item = Number<'a>> {
         let Taken { table, judged, .. } = self.taken();
         let quantity = table.quantity_named(quantity);

@@ -1,11 +1,11 @@
-//! The mean of a course whose readings do not come at equal intervals.
+//! The time-weighted mean of a series whose readings are unevenly spaced.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::arithmetic::{Squared, Sum, count};
 use crate::trace::LONGEST_GAP;
 
-/// The course that has these values at these times.
+/// Pairs each time with its value.
 pub(crate) fn timed(times: &[Timestamp], values: &[f64]) -> impl Iterator<Item = (Timestamp, f64)> + Clone {
     times.iter().copied().zip(values.iter().copied())
 }
@@ -28,8 +28,8 @@ pub(crate) fn mean_over_time(
     origin + weighed.value() / total.value()
 }
 
-/// How many times larger the uncertainty of [`mean_over_time`] is than that of a mean with equal weights (GUM 5.1.2 for
-/// wᵢ / Σ w).
+/// Returns the factor by which the uncertainty of [`mean_over_time`] exceeds the uncertainty of a mean with
+/// equal weights (GUM 5.1.2, with the weights wᵢ / Σ w).
 pub(crate) fn widening(course: impl Iterator<Item = (Timestamp, f64)> + Clone, max_gap: TimeSpan) -> f64 {
     let mut n = 0;
     let mut squares = Sum::new();

@@ -22,12 +22,12 @@ pub(crate) struct Point {
 pub(crate) struct PointList<'t> {
     times: &'t Column<'t, Timestamp>,
     values: &'t Column<'t, f64>,
-    /// Empty if the `positions` are the rows themselves.
+    /// The table row at each position. Empty if `positions` holds row numbers directly.
     rows: Vec<Row>,
     positions: Range<usize>,
     /// If set, this time is used in place of every row's own time.
     pub(crate) date: Option<Timestamp>,
-    /// Whether no two rows have the same time.
+    /// Whether the times are strictly increasing.
     is_strict: bool,
 }
 
@@ -49,7 +49,7 @@ impl<'t> PointList<'t> {
         list.with_rows(rows)
     }
 
-    /// A list of other rows, which must be in the order of their times.
+    /// Returns a list of different rows of the same table. `rows` must be sorted by time.
     pub(crate) fn with_rows(&self, rows: Vec<Row>) -> Self {
         let list = Self { positions: 0..rows.len(), rows, ..*self };
         Self { is_strict: list.has_rising_times(), ..list }
@@ -81,7 +81,8 @@ impl<'t> PointList<'t> {
     }
 }
 
-/// Successive points of a list. The methods are those of a slice, and return points by value.
+/// A range of consecutive points of a list. Its methods work like those of a slice, but return points by
+/// value.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Points<'p> {
     list: &'p PointList<'p>,
@@ -99,7 +100,7 @@ impl<'p> Points<'p> {
         self.end == self.start
     }
 
-    /// Whether no two points can have the same time.
+    /// Whether all points are guaranteed to have different times.
     pub(crate) fn is_strict(self) -> bool {
         self.list.is_strict && self.date.is_none()
     }
@@ -135,7 +136,7 @@ impl<'p> Points<'p> {
         (0..self.len()).map(move |index| self.at(index))
     }
 
-    /// Each point with the next one.
+    /// Iterates over each pair of adjacent points.
     #[inline]
     pub(crate) fn pairs(self) -> impl Iterator<Item = [Point; 2]> + use<'p> {
         let mut last = None;
@@ -148,7 +149,7 @@ impl<'p> Points<'p> {
         (Self { end: middle, ..self }, Self { start: middle, ..self })
     }
 
-    /// The points before a time, and the others.
+    /// Splits the points into the points before `time` and the rest.
     pub(crate) fn split_at_time(self, time: Timestamp) -> (Self, Self) {
         let mut low = 0;
         let mut high = self.len();
@@ -159,7 +160,7 @@ impl<'p> Points<'p> {
         self.split_at(low)
     }
 
-    /// The last point before a time, and the point after that one.
+    /// Returns the last point before `time`, and the first point at or after `time`.
     pub(crate) fn around(self, time: Timestamp) -> (Option<Point>, Option<Point>) {
         let (before, after) = self.split_at_time(time);
         (before.last(), after.first())
@@ -173,7 +174,7 @@ impl<'p> Points<'p> {
         later.split_at_time(*period.end() + TimeSpan::NANOSECOND).0
     }
 
-    /// The same points, all at one time.
+    /// Returns the same points, with the time of each replaced by `time`.
     pub(crate) fn dated(self, time: Timestamp) -> Self {
         Self { date: Some(time), ..self }
     }

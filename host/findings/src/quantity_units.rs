@@ -23,13 +23,15 @@ use crate::units::{check_unit, is_comparable};
 /// compared with every other, and a plugin may send any number of units.
 const MAX_CANDIDATES: usize = 32;
 
-/// The unit of each quantity, in the table's order; `None` if no reading has a unit that fits.
+/// Chooses the unit of each quantity, in the table's order. An entry is `None` if no reading of the quantity
+/// has a suitable unit.
 pub(crate) fn choose<'a>(
     plan: &'a Plan,
     table: &Table<'a>,
     earlier: impl Fn(&str) -> Option<&'a str>,
 ) -> Vec<Option<&'a str>> {
-    // For each quantity its units in the order of appearance, each with the instruments that use it.
+    // For each quantity, list its units in order of appearance. Each unit comes with the instruments that use
+    // it.
     let mut candidates: Vec<Vec<(u32, BTreeSet<u32>)>> = vec![Vec::new(); table.quantities.len()];
     for row in table.firsts().filter(|row| table.numeric[*row as usize]) {
         let i = row as usize;
@@ -72,7 +74,7 @@ fn choose_one<'a>(units: &[(&'a str, BTreeSet<u32>)], declared: Option<&str>) ->
         let comparable = fitting.iter().filter(|(other, _)| is_comparable(unit, other));
         comparable.flat_map(|(_, instruments)| instruments).collect::<BTreeSet<_>>().len()
     };
-    // Of units with equal support, the first one wins.
+    // If several units have equal support, the first one wins.
     let mut best: Option<(&'a str, usize)> = None;
     for (unit, _) in &fitting {
         let support = support(unit);

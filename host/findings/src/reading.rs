@@ -7,8 +7,8 @@ use inquisitor_manifest::spec::Subject;
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// Whether a value is ±9.9E37, which meters send for an input beyond their range (SCPI-1999, volume 1, 7.2.1.4). It may have
-/// been rounded to 32 bits on its way.
+/// Whether a value is ±9.9E37, which meters send for an input beyond their range (SCPI-1999, volume 1,
+/// 7.2.1.4). The value may have been rounded to 32 bits on its way.
 pub fn is_overload(value: f64) -> bool {
     (value.abs() / 9.9e37 - 1.0).abs() < 1e-6
 }
@@ -52,14 +52,14 @@ impl Value {
 pub struct Reading {
     /// Name of the quantity.
     pub quantity: String,
-    /// What the instrument found.
+    /// The measured value.
     pub value: Value,
     /// UCUM code; `1` if the value has no unit.
     pub unit: String,
     /// Standard uncertainty (k = 1) in the reading's unit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uncertainty: Option<f64>,
-    /// 0 to 1.
+    /// How much the instrument trusts the reading, from 0 to 1.
     pub confidence: f64,
     /// Nanoseconds since the Unix epoch; `None` means the time of the step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -76,7 +76,8 @@ pub struct Series {
     pub quantity: String,
     /// UCUM code.
     pub unit: String,
-    /// Nanoseconds since the Unix epoch; empty, or one for each value.
+    /// The times in nanoseconds since the Unix epoch. The list is either empty or has one time for each
+    /// value.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub times: Vec<Timestamp>,
     /// Finite values.
@@ -84,7 +85,7 @@ pub struct Series {
     /// Standard uncertainties: none, one for all, or one for each value.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub uncertainties: Vec<f64>,
-    /// 0 to 1.
+    /// How much the instrument trusts the readings, from 0 to 1.
     pub confidence: f64,
     /// Further values that describe every reading of the series, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -94,7 +95,7 @@ pub struct Series {
 /// The readings of one observation.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Observation {
-    /// Readings one by one.
+    /// Individual readings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub readings: Vec<Reading>,
     /// Readings in columns.
@@ -156,7 +157,7 @@ pub struct Observed {
     pub instrument: String,
     /// Name of the step.
     pub step: String,
-    /// When the step ran, nanoseconds since the Unix epoch: the time of readings that have none.
+    /// When the step ran, in nanoseconds since the Unix epoch. Readings without their own time use this time.
     pub time: Timestamp,
     /// The readings.
     pub observation: Observation,
@@ -172,13 +173,13 @@ impl Observed {
     }
 }
 
-/// A measuring step that ended without readings. Its readings would have counted.
+/// A measuring step that ended without readings, although the finding would have used them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepFailure {
     /// Id of the instrument in the manifest.
     pub instrument: String,
     /// Name of the step.
     pub step: String,
-    /// How it ended.
+    /// The message that describes how the step ended.
     pub message: String,
 }

@@ -13,7 +13,7 @@ use crate::finding::{Finding, InvalidBelief, MAX_OF_ONE_KIND, Reason, ShortenedL
 use crate::reading::StepFailure;
 use crate::table::Table;
 
-/// Characters of an instrument's message that are quoted.
+/// The maximum number of characters that a reason quotes from an instrument's message.
 const MAX_MESSAGE_CHARS: usize = 300;
 
 pub(crate) struct ReasonInput<'t, 'a> {
@@ -30,7 +30,7 @@ pub(crate) struct ReasonInput<'t, 'a> {
     pub(crate) now: Option<Timestamp>,
 }
 
-/// All reasons; at least one.
+/// Returns all reasons of the finding. There is always at least one.
 pub(crate) fn all(input: &ReasonInput<'_, '_>) -> Vec<Reason> {
     let finding = input.finding;
     let mut reasons = Vec::new();
@@ -132,7 +132,7 @@ fn estimates(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
         if !one.estimate.accuracy_is_known && one.estimate.expanded_uncertainty.is_some() {
             reasons.push(Reason::ScatterOnly { estimate });
         }
-        // Instruments that are judged one by one stand at different places, so they need not agree.
+        // Instruments that are judged individually measure at different locations, so they need not agree.
         let mut requirements = input.plan.requirements.iter();
         if !requirements.any(|asked| asked.quantity == quantity && asked.of == Some(Subject::EachInstrument))
         {
@@ -181,7 +181,7 @@ fn exclusions(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
 }
 
 fn failures(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
-    // In the plan's order, whatever order the failures came in.
+    // Sort the failures in the order of the plan's steps, regardless of the order in which they arrived.
     let mut failures: Vec<&StepFailure> = input.failures.iter().collect();
     failures.sort_by_cached_key(|&failure| {
         let position = input.plan.steps.iter().position(|step| step.name == failure.step);

@@ -9,10 +9,11 @@ use crate::loss::{Losses, unreadable};
 use crate::table::Table;
 use crate::witnesses::listed;
 
-/// The most instruments whose losses get remarks.
+/// The maximum number of instruments that get remarks about their losses.
 const MAX_INSTRUMENTS: usize = 10;
 
-/// For each instrument, a remark on its latest loss, and one on its unreadable rows.
+/// Returns up to two remarks for each instrument: one about its latest loss, and one about its unreadable
+/// rows.
 pub(crate) fn losses(losses: &Losses, requirements: &[RequirementFinding]) -> Vec<Remark> {
     let mut remarks = Vec::new();
     for (id, spans) in losses.by_instrument().take(MAX_INSTRUMENTS) {
@@ -47,7 +48,9 @@ pub(crate) fn duplicates(table: &Table<'_>) -> Vec<Remark> {
     pairs.into_iter().map(remark).collect()
 }
 
-/// A remark on an estimate that `max_faulty` does not protect. Where a question was asked, its answer says so.
+/// Returns a remark if an estimate relies on a single instrument, so that `max_faulty` cannot protect it.
+/// There is no remark if a requirement or the belief uses the quantity, because their own results report
+/// this.
 pub(crate) fn single_instrument(plan: &Plan, table: &Table<'_>, estimate: &Estimate) -> Option<Remark> {
     let quantity = &estimate.quantity;
     let is_asked = plan.requirements.iter().any(|asked| asked.quantity == *quantity)

@@ -18,7 +18,8 @@ pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
 /// The text that follows the id in the name of a part from before an edit.
 const EARLIER: &str = " (before edit ";
 
-/// The id that all parts of a requirement or an instrument have in the manifest.
+/// Returns the manifest id of a requirement or an instrument, without the suffix that marks a part from an
+/// earlier revision.
 pub fn id_of(part: &str) -> &str {
     part.split_once(EARLIER).map_or(part, |(id, _)| id)
 }
@@ -38,7 +39,7 @@ pub struct Replaced {
 pub struct Edits {
     /// The earlier plans, oldest first.
     pub replaced: Vec<Replaced>,
-    /// When each requirement held for each instrument.
+    /// The time in which each requirement applied to each instrument.
     pub stints: Stints,
 }
 
@@ -47,7 +48,7 @@ impl Edits {
     pub const NONE: Self = Self { replaced: Vec::new(), stints: Stints::new() };
 }
 
-/// The revisions of a manifest as one plan.
+/// All revisions of a manifest, merged into one plan.
 #[derive(Debug, Clone)]
 pub struct Combined {
     /// The newest plan, with the instruments and requirements of the earlier ones.
@@ -57,11 +58,13 @@ pub struct Combined {
     pub renamed: Vec<(String, Timestamp, String)>,
     /// The edits between the revisions.
     pub edits: Edits,
-    /// Requirement → the replaced plan whose axioms, arbitration and formulas apply to it, if they differ from the newest.
+    /// For each requirement, the earlier plan whose axioms, arbitration and formulas apply to it. There is an
+    /// entry only if these differ from the newest plan's.
     pub(crate) rules: BTreeMap<String, Plan>,
 }
 
-/// All that the decision of a requirement depends on, apart from the readings and calibration of a single subject.
+/// Everything that the decision on a requirement depends on, except for the readings and the calibration of a
+/// single subject.
 #[derive(PartialEq)]
 pub(crate) struct Terms<'p> {
     asked: Requirement,
@@ -121,7 +124,7 @@ pub(crate) fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
 }
 
 impl Combined {
-    /// `replaced` has the earlier plans, oldest first.
+    /// Merges the newest plan with the earlier plans in `replaced`, which are ordered oldest first.
     pub fn of(newest: &Plan, replaced: &[Replaced]) -> Self {
         let edits = Edits { replaced: replaced.to_vec(), stints: Stints::new() };
         let mut all = Self { plan: newest.clone(), renamed: Vec::new(), edits, rules: BTreeMap::new() };
@@ -129,7 +132,8 @@ impl Combined {
             return all;
         }
         all.plan.requirements.clear();
-        // Backwards, so that the newest instrument or requirement of each id keeps that id.
+        // Go from the newest plan to the oldest, so that the newest instrument or requirement with an id
+        // keeps that id.
         let (mut names, mut positions) = (BTreeMap::<&str, String>::new(), BTreeMap::<&str, usize>::new());
         let plan_at = |at: usize| replaced.get(at).map_or(newest, |one| &one.plan);
         for at in (0..=replaced.len()).rev() {
@@ -186,7 +190,7 @@ impl Combined {
         }
     }
 
-    /// Returns the position of the new requirement.
+    /// Adds a requirement that applies only before `until`, and returns its position.
     fn add_requirement(&mut self, plan: &Plan, asked: &Requirement, id: String, until: Timestamp) -> usize {
         let [own, newest] =
             [plan, &self.plan].map(|plan| (&plan.falsification, &plan.arbitration, &plan.derived));
@@ -198,7 +202,8 @@ impl Combined {
         self.plan.requirements.len() - 1
     }
 
-    /// Extends a requirement back over the time of one revision, in which it held for these instruments.
+    /// Extends the requirement at `position` backwards to cover `time`, the time of one revision. In that
+    /// revision it applied to the instruments in `names`.
     fn cover<'n>(
         &mut self,
         position: usize,

@@ -28,17 +28,19 @@ pub const MIN_INDEPENDENT: f64 = 8.0;
 pub const MIN_SPECTRUM: usize = 20;
 /// The minimum number of readings for detecting a correlation between neighbouring readings.
 const MIN_CORRELATION: usize = 5;
-/// Correlation of neighbours that counts as chance in a record shorter than [`MIN_SPECTRUM`].
+/// The correlation between neighboring readings that is attributed to chance in a record shorter than
+/// [`MIN_SPECTRUM`].
 const SHORT_CORRELATION: f64 = 0.1;
-/// Numbers of cosine transforms to choose from.
+/// The candidates for q, the number of cosine transforms.
 const TRANSFORMS: [usize; 6] = [2, 4, 8, 16, 32, 64];
 /// The probability, for each comparison, of mistaking independent readings for correlated ones. Too small a
 /// value misses correlations and understates the uncertainty. Too large a value only widens the interval.
 const CAUTION: f64 = 0.2;
-/// Longer series are averaged in blocks first, which leaves the lowest frequencies as they are.
+/// The maximum number of blocks. A series with more values is first averaged in blocks, which does not change
+/// its lowest frequencies.
 const MAX_BLOCKS: usize = 1024;
 
-/// The record is too short to show how long its errors last.
+/// The error for a record that is too short to show how long its measurement errors stay correlated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TooShort;
 
@@ -116,8 +118,8 @@ fn independent_readings(correlation: f64, n: usize) -> f64 {
     n * (1.0 - corrected) / (1.0 + corrected)
 }
 
-/// The long-run variance from the lowest frequencies; `None` if all frequencies have the same power, as for independent
-/// readings.
+/// Estimates the long-run variance from the lowest frequencies. Returns `None` if all frequencies have the
+/// same power, as they do for independent readings.
 fn lowest_frequencies(values: &[f64], spread: &Spread) -> Option<LongRun> {
     let n = values.len();
     let most = *TRANSFORMS.last()?;
@@ -144,7 +146,7 @@ fn lowest_frequencies(values: &[f64], spread: &Spread) -> Option<LongRun> {
     (q < n - 1).then(|| LongRun { variance: total / count(q), degrees_of_freedom: count(q) })
 }
 
-/// Yⱼ² for j from 1 to `most`.
+/// Returns the squared cosine transforms Yⱼ² for j from 1 to `most`.
 fn powers(values: &[f64], mean: f64, most: usize) -> Vec<f64> {
     let size = values.len().div_ceil(MAX_BLOCKS);
     let blocks: Vec<f64> =
@@ -171,7 +173,7 @@ fn powers(values: &[f64], mean: f64, most: usize) -> Vec<f64> {
 mod tests {
     use super::*;
 
-    /// A first-order autoregression with unit variance, always the same for a seed.
+    /// Generates a first-order autoregressive series with unit variance. The same seed gives the same series.
     fn autoregression(correlation: f64, n: usize, seed: u64) -> Vec<f64> {
         let mut state = seed;
         let mut uniform = move || {
@@ -214,7 +216,7 @@ mod tests {
             with += of_mean(&autoregression(0.9, 1000, seed), true).unwrap().unwrap().standard / 50.0;
             without += of_mean(&autoregression(0.0, 1000, seed), true).unwrap().unwrap().standard / 50.0;
         }
-        // √(1/1000) and √(19/1000).
+        // The expected values are √(1/1000) and √(19/1000).
         assert!((0.030..0.040).contains(&without), "{without}");
         assert!((0.115..0.165).contains(&with), "{with}");
     }

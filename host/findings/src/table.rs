@@ -15,72 +15,77 @@ use crate::column::Column;
 use crate::duplicates::StandIns;
 use crate::reading::{Observed, Reading, Series, Value};
 
-/// Most readings of one finding. They take some 4 GB of memory; the arithmetic would allow more.
+/// The maximum number of readings in one finding. This many readings take about 4 GB of memory. The
+/// arithmetic could handle more.
 pub const MAX_READINGS: usize = 50_000_000;
 
-/// Largest magnitude of a value or an uncertainty. Squares of differences of such numbers, summed over all readings,
-/// stay within the range of 64-bit floating point; no physical quantity comes near in any unit.
+/// The largest permitted magnitude of a value or an uncertainty. With this limit, the sum of squared
+/// differences over all readings cannot overflow an `f64`. No physical quantity comes close to the limit in
+/// any unit.
 pub const MAX_MAGNITUDE: f64 = 1e100;
 
-/// Number of a reading in the table.
+/// The index of a reading in the table.
 pub(crate) type Row = u32;
 
 #[derive(Debug)]
 pub(crate) struct Table<'a> {
-    /// Instruments in the order of the plan's first observing step, then those that the plan does not name.
+    /// The instrument ids, in the order in which the plan first observes them. Instruments that the plan does
+    /// not name come last.
     pub(crate) instruments: Vec<&'a str>,
-    /// Readings that are left out because another instrument read the same. See [`crate::duplicates`].
+    /// Readings that are omitted because another instrument read the same data. See [`crate::duplicates`].
     pub(crate) duplicates: StandIns<'a>,
-    /// Instrument and quantity → first and last time of the record, if the instrument states them. They may lie outside
-    /// of its readings.
+    /// The first and last time of each record, keyed by instrument and quantity. There is an entry only if
+    /// the instrument states these times. They may lie outside the time range of the readings.
     pub(crate) records: BTreeMap<(u32, u32), (Timestamp, Timestamp)>,
-    /// Instrument → whether it only reads a finished record, and does not measure when it is called.
+    /// For each instrument, whether it only reads a finished record instead of measuring when it is called.
     pub(crate) reads_record: Vec<bool>,
     /// Quantities in the order of their first reading.
     pub(crate) quantities: Vec<&'a str>,
     /// UCUM codes, as written.
     pub(crate) units: Vec<&'a str>,
-    /// Observations that count, in plan order, with the rank of their instrument.
+    /// The observations that the finding uses, in plan order. Each comes with the index of its instrument in
+    /// `instruments`.
     pub(crate) sources: Vec<(&'a Observed, u32)>,
-    /// Observation → position of the first row of each of its series.
+    /// For each observation, the position of the first row of each of its series.
     series_starts: Vec<Vec<u32>>,
-    /// Row → observation.
+    /// For each row, the index of its observation in `sources`.
     pub(crate) source: Column<'a, u32>,
     /// Row → its position in the observation minus its row number, with wrapping arithmetic. Unlike the
     /// position, this is the same for a whole series.
     offset: Column<'a, u32>,
-    /// Row → quantity.
+    /// For each row, the index of its quantity in `quantities`.
     pub(crate) quantity: Column<'a, u32>,
-    /// Row → unit.
+    /// For each row, the index of its unit in `units`.
     pub(crate) unit: Column<'a, u32>,
-    /// Row → number in the reading's own unit; NaN if the value is not a number.
+    /// The value of each row in the reading's own unit, or NaN if the value is not a number.
     pub(crate) raw: Column<'a, f64>,
-    /// Row → standard uncertainty in the reading's own unit; NaN if none is stated.
+    /// The standard uncertainty of each row in the reading's own unit, or NaN if none is stated.
     pub(crate) raw_uncertainty: Column<'a, f64>,
-    /// Row → confidence.
+    /// The confidence of each row.
     pub(crate) confidence: Column<'a, f64>,
-    /// Row →.
+    /// The time of each row.
     pub(crate) time: Column<'a, Timestamp>,
-    /// Row → whether the value is a number.
+    /// For each row, whether its value is a number.
     pub(crate) numeric: Column<'a, bool>,
-    /// Row → number in the quantity's unit; NaN if it has none. The same as `raw` until the readings are judged.
+    /// The value of each row in the quantity's unit, or NaN if there is no such value. This column equals
+    /// `raw` until the readings are judged.
     pub(crate) value: Column<'a, f64>,
-    /// Row → standard uncertainty in the quantity's unit; NaN if it is unknown.
+    /// The standard uncertainty of each row in the quantity's unit, or NaN if it is unknown.
     pub(crate) uncertainty: Column<'a, f64>,
-    /// Row → standard uncertainty of the error that other instruments share, in the quantity's unit. Empty if no
-    /// calibration names a reference.
+    /// For each row, the standard uncertainty of the error that its instrument shares with other instruments,
+    /// in the quantity's unit. The column is empty if no calibration names a reference.
     pub(crate) shared: Column<'a, f64>,
 }
 
-/// Where a reading lies in the input.
+/// The part of an observation that a row comes from: a single reading or a series.
 pub(crate) enum Place<'a> {
     Single(&'a Reading),
     Of(&'a Series),
 }
 
 impl<'a> Table<'a> {
-    /// Lay out the observations that count, in the plan's order of steps. Observations of steps that the plan does not
-    /// name also count, and come last.
+    /// Builds the table from the observations that the finding uses, in the order of the plan's steps.
+    /// Observations of steps that the plan does not name are also included, and come last.
     pub(crate) fn new(plan: &'a Plan, observed: &'a [Observed]) -> Self {
         let duplicates = crate::duplicates::find(plan, observed);
         let mut instruments = instrument_order(plan, observed);
@@ -196,7 +201,8 @@ impl<'a> Table<'a> {
         self.uncertainty = self.raw_uncertainty.clone();
     }
 
-    /// Note the span of an instrument's record of a quantity, if these attributes state it.
+    /// Extends the time range of a record if `attributes` state a range. `of` identifies the record by
+    /// instrument and quantity.
     fn widen_record(&mut self, of: (u32, u32), attributes: &BTreeMap<String, Value>) {
         if let Some((from, until)) = record(attributes) {
             let known = self.records.entry(of).or_insert((from, until));
@@ -245,7 +251,8 @@ impl<'a> Table<'a> {
         0..Row::try_from(self.len()).unwrap_or(Row::MAX)
     }
 
-    /// The rows in runs: a single reading, or a whole series. The rows of a run differ only in time, value and uncertainty.
+    /// Iterates over the rows in runs. A run is a single reading or a whole series. The rows of a run differ
+    /// only in time, value and uncertainty.
     pub(crate) fn runs(&self) -> impl Iterator<Item = Range<Row>> {
         let run = |first: Row| {
             self.rows().contains(&first).then(|| match self.place(first) {
@@ -265,7 +272,7 @@ impl<'a> Table<'a> {
         self.sources[self.source[row as usize] as usize].1
     }
 
-    /// Whether an instrument gave numbers of more than one quantity.
+    /// Whether an instrument gave numeric readings of more than one quantity.
     pub(crate) fn gives_several(&self, instrument: u32) -> bool {
         let mut own =
             self.firsts().filter(|row| self.instrument(*row) == instrument && self.numeric[*row as usize]);
@@ -309,7 +316,8 @@ impl<'a> Table<'a> {
         self.time[row as usize].min(self.observed(row).time)
     }
 
-    /// The time of the latest reading of each instrument, by rank; `None` if it gave none.
+    /// Returns the time of each instrument's latest reading, in the order of `instruments`. An entry is
+    /// `None` if the instrument gave no reading.
     pub(crate) fn latest(&self) -> Vec<Option<Timestamp>> {
         let mut latest = vec![None; self.instruments.len()];
         for run in self.runs() {
@@ -342,7 +350,7 @@ fn stated(uncertainty: f64) -> f64 {
     if uncertainty.is_nan() { f64::INFINITY } else { uncertainty }
 }
 
-/// What the rows of a series have in common. A single reading is a run of one row.
+/// The fields that all rows of a run share. A run is a series, or a single reading with one row.
 struct Run {
     source: u32,
     /// The position of the run's first row in its observation.
@@ -372,8 +380,9 @@ impl<'a> Names<'a> {
     }
 }
 
-/// Instruments in the order in which the plan first observes them, then the plan's others by id, then those that only
-/// the observations name.
+/// Returns the instrument ids in the table's order. The instruments that the plan observes come first, in the
+/// order of their first step. The plan's other instruments follow, sorted by id. Instruments that appear only
+/// in the observations come last.
 fn instrument_order<'a>(plan: &'a Plan, observed: &'a [Observed]) -> Vec<&'a str> {
     let observing = plan.steps.iter().filter_map(|step| match &step.action {
         Action::Observe { instrument, .. } => Some(instrument.as_str()),

@@ -25,7 +25,7 @@ use crate::display;
 use crate::points::{Point, PointList, Points};
 use crate::table::{Row, Table};
 
-/// The longest time between readings that is bridged by default: one hour.
+/// The longest gap between readings that is bridged by default: one hour.
 pub(crate) const LONGEST_GAP: TimeSpan = TimeSpan::HOUR;
 /// By default, a time of up to this many sampling intervals between readings does not count as a gap.
 pub const INTERVALS_SEEN: u64 = 3;
@@ -46,15 +46,16 @@ pub(crate) struct Trace<'t> {
     /// Rank of the instrument.
     pub(crate) instrument: u32,
     pub(crate) list: PointList<'t>,
-    /// The rows for which the time since the previous point must not be bridged, however short it is.
+    /// The rows whose gap to the previous point must not be bridged, however short the gap is.
     cut_off: BTreeSet<Row>,
     /// Times of excluded readings, in order.
     pub(crate) lost: Vec<Timestamp>,
     /// The longest time between two points that is bridged.
     pub(crate) max_gap: TimeSpan,
-    /// First and last time of any reading, excluded ones too.
+    /// The times of the first and the last reading, including excluded readings.
     pub(crate) span: (Timestamp, Timestamp),
-    /// Median distance of distinct times, including excluded readings; `None` if there is only one time.
+    /// The median interval between successive distinct times, including those of excluded readings. `None` if
+    /// there is only one time.
     pub(crate) between_readings: Option<TimeSpan>,
     /// The median distance between samples, where a short call counts as one sample. `None` if there is only
     /// one sample.
@@ -100,7 +101,8 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
             let mut excluded: Vec<Timestamp> = Vec::new();
             let mut usable = Vec::new();
             let mut cut_off = BTreeSet::new();
-            // Excluded readings since the last point, and the time of the last of them.
+            // The number of excluded readings since the last usable point, and the time of the latest
+            // excluded reading.
             let mut between: Option<(usize, Timestamp)> = None;
             let mut lost_before: Option<Timestamp> = None;
             let mut bridged = Vec::new();
@@ -127,7 +129,8 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
             let mut first = rows.first()?.time;
             let mut last = rows.last()?.time;
             if let Some((from, until)) = table.records.get(&(instrument, quantity)) {
-                // Rows without a value belong to the record, and `max_gap` judges the time that they span.
+                // Rows without a value are still part of the record. The time that they span is checked
+                // against `max_gap`.
                 (first, last) = (first.min(*from), last.max(*until));
             }
             Some(Trace {
@@ -144,7 +147,8 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
         .collect()
 }
 
-/// The interval of one instrument's rows. Of a call that measured for at most [`LONGEST_SAMPLE`], only the first row counts.
+/// Returns the sampling interval of one instrument's rows. If a call measured for at most [`LONGEST_SAMPLE`],
+/// only its first row counts.
 fn sampling_interval(table: &Table<'_>, rows: Points<'_>) -> Option<TimeSpan> {
     if table.reads_record[table.instrument(rows.first()?.row) as usize] {
         return interval(rows.iter().map(|point| point.time));
@@ -157,13 +161,14 @@ fn sampling_interval(table: &Table<'_>, rows: Points<'_>) -> Option<TimeSpan> {
     interval(sampled.map(|point| point.time))
 }
 
-/// Whether another instrument began to lose readings within `together`.
+/// Whether another instrument began to lose readings at most `together` before or after the time `at`.
 fn another_lost(lost: &[(Timestamp, u32)], at: Timestamp, instrument: u32, together: TimeSpan) -> bool {
     let from = lost.partition_point(|(time, _)| *time < at - together);
     lost[from..].iter().take_while(|(time, _)| *time <= at + together).any(|(_, other)| *other != instrument)
 }
 
-/// Median distance of distinct times, which must be in order; `None` if there is only one time.
+/// Returns the median interval between successive distinct times, or `None` if there is only one time.
+/// `times` must be sorted.
 pub(crate) fn interval(times: impl Iterator<Item = Timestamp> + Clone) -> Option<TimeSpan> {
     let mut last = None;
     let gaps = times
@@ -182,10 +187,10 @@ pub(crate) fn interval(times: impl Iterator<Item = Timestamp> + Clone) -> Option
     Some(*sorted.select_nth_unstable((all - 1) / 2).1)
 }
 
-/// Several traces on common moments.
+/// The values of several traces, aligned to the same list of times.
 #[derive(Debug)]
 pub(crate) struct Aligned<'t> {
-    /// In order.
+    /// The common times, in ascending order.
     pub(crate) times: Column<'t, Timestamp>,
     /// For each trace, its value at each moment. NaN where the trace has a gap.
     pub(crate) values: Vec<Column<'t, f64>>,
@@ -193,7 +198,7 @@ pub(crate) struct Aligned<'t> {
 
 impl<'t> Aligned<'t> {
     pub(crate) fn of(traces: &[Trace<'t>]) -> Self {
-        // The moments of one trace with distinct times are its points.
+        // If there is only one trace and its times are distinct, each of its points is a moment.
         if let [only] = traces
             && (only.points().is_strict() || only.points().pairs().all(|[a, b]| a.time < b.time))
         {
@@ -209,7 +214,7 @@ impl<'t> Aligned<'t> {
         Self::at(traces, moments(traces, true))
     }
 
-    /// Whether common moments link all instruments, directly or through others.
+    /// Whether all instruments are linked by shared moments, either directly or through other instruments.
     pub(crate) fn is_connected(&self) -> bool {
         let mut reached = vec![false; self.values.len()];
         reached.iter_mut().take(1).for_each(|first| *first = true);
@@ -254,7 +259,8 @@ fn moments(traces: &[Trace<'_>], with_lost: bool) -> Vec<Timestamp> {
         let mut kept: Vec<Timestamp> = Vec::with_capacity(times.len());
         let mut of_moment: Vec<u32> = Vec::new();
         for (time, instrument) in &times {
-            // Two readings of one instrument are two moments, however close. Otherwise an alarm could be lost.
+            // Two readings of the same instrument are separate moments, however close they are. Merging them
+            // could hide an alarm.
             let is_same = kept.last().is_some_and(|last| time.abs_diff(*last) <= within)
                 && !(once_each && kept.last() != Some(time) && of_moment.contains(instrument));
             if !is_same {
@@ -269,7 +275,8 @@ fn moments(traces: &[Trace<'_>], with_lost: bool) -> Vec<Timestamp> {
     if moments.len().saturating_mul(traces.len()) > MAX_CELLS { close(interval / 2, false) } else { moments }
 }
 
-/// The distinct items in order. There are at most `most`.
+/// Returns the distinct items, sorted. `most` is an upper bound on the number of items, and is used to
+/// reserve memory.
 fn distinct<T: Ord>(items: impl Iterator<Item = T>, most: usize) -> Vec<T> {
     let mut all = Vec::with_capacity(most);
     all.extend(items);
@@ -323,7 +330,8 @@ impl Trace<'_> {
             .collect()
     }
 
-    /// Whether readings were lost beyond `end`, the first or the last point.
+    /// Whether readings were excluded before `end` if it is the first point, or after `end` if it is the last
+    /// point.
     fn lost_beyond(&self, end: Point) -> bool {
         let is_first = self.points().first().is_some_and(|first| first.time == end.time);
         let is_last = self.points().last().is_some_and(|last| last.time == end.time);
@@ -331,8 +339,8 @@ impl Trace<'_> {
             || (is_last && self.lost.last().is_some_and(|lost| *lost > end.time))
     }
 
-    /// The standard uncertainty that the step of the display adds; zero if the readings show no step. The rounding error
-    /// may be anything up to half a step (GUM F.2.2.1).
+    /// Returns the standard uncertainty caused by the display's resolution, or zero if the readings show no
+    /// resolution step. The rounding error may be anything up to half a step (GUM F.2.2.1).
     pub(crate) fn rounding(&self, table: &Table<'_>) -> f64 {
         // A display rounds in its own unit, and before any correction.
         let shown: Vec<f64> = self.points().iter().map(|point| table.raw[point.row as usize]).collect();
@@ -408,7 +416,8 @@ pub(crate) fn rounding_of_means(table: &Table<'_>, traces: &[Trace<'_>]) -> f64 
     if steady.iter().all(fits) { of_mean } else { 0.0 }
 }
 
-/// A standard uncertainty that is at least that of the rounding. An exact value stays exact.
+/// Raises a standard uncertainty to at least the rounding uncertainty. An uncertainty of zero means an exact
+/// value, and stays zero.
 pub(crate) fn rounded(standard: f64, rounding: f64) -> f64 {
     if standard > 0.0 { standard.max(rounding) } else { standard }
 }

@@ -1,8 +1,8 @@
 //! Units: UCUM codes, and conversion of values, differences and uncertainties between them.
 //!
-//! The grammar and the table of units are the `ucum-units` crate's. What this module adds is the difference between
-//! converting a *value* (20 Cel is 293.15 K) and an *uncertainty* (0.5 Cel is 0.5 K), and converters that are made
-//! once for a pair of units and then used for millions of readings.
+//! The `ucum-units` crate provides the grammar and the table of units. This module adds the distinction
+//! between converting a *value* (20 Cel is 293.15 K) and an *uncertainty* (0.5 Cel is 0.5 K). It also adds
+//! converters, which are built once for a pair of units and then used for millions of readings.
 
 use std::collections::BTreeMap;
 
@@ -13,11 +13,11 @@ use thiserror::Error;
 
 use crate::curves::{Scale, is_curved};
 
-/// Longest UCUM code accepted, in bytes. The longest codes in use have some forty; the bound keeps a hostile code
-/// from costing more than a lookup.
+/// The maximum length of a UCUM code in bytes. The longest codes in use have about forty bytes. The limit
+/// keeps a malicious code from costing more than a lookup.
 pub const MAX_UNIT_BYTES: usize = 128;
 
-/// Why a code is not a unit, or a value cannot be expressed in another one.
+/// Why a code is not a valid unit, or why a value cannot be converted to another unit.
 #[derive(Debug, Clone, PartialEq, Eq, Error, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum UnitError {
@@ -27,15 +27,15 @@ pub enum UnitError {
     /// The code is longer than a UCUM code can be.
     #[error("the unit has {bytes} bytes; a UCUM code has at most {MAX_UNIT_BYTES}")]
     TooLong {
-        /// Its length.
+        /// The length of the code in bytes.
         bytes: usize,
     },
-    /// The unit is written as people write it, and UCUM spells it otherwise.
+    /// The unit is written in a common notation that differs from its UCUM code.
     #[error("`{unit}` is not a UCUM code: write `{spelling}`")]
     Misspelled {
         /// The unit as it was written.
         unit: String,
-        /// Its UCUM code.
+        /// The correct UCUM code of the unit.
         spelling: String,
     },
     /// UCUM does not know the code.
@@ -59,7 +59,7 @@ pub enum UnitError {
 /// Whether values in one unit can be expressed in another.
 ///
 /// # Errors
-/// When one of them is not a unit, or they measure different things.
+/// If `from` or `to` is not a unit, or if they measure different things.
 pub fn check_conversion(from: &str, to: &str) -> Result<(), UnitError> {
     Converter::between(from, to)?;
     Ok(())
@@ -114,24 +114,25 @@ pub fn is_comparable(from: &str, to: &str) -> bool {
     Converter::between(from, to).is_ok()
 }
 
-/// A value of `from` expressed in `to`. Not finite if the value has no counterpart, such as the logarithm of a negative
-/// number.
+/// Converts a value from the unit `from` to the unit `to`. The result is not finite if the value has no
+/// equivalent, as with the logarithm of a negative number.
 ///
 /// # Errors
-/// When one of them is not a unit, or they measure different things.
+/// If `from` or `to` is not a unit, or if they measure different things.
 pub fn convert(value: f64, from: &str, to: &str) -> Result<f64, UnitError> {
     Ok(Converter::between(from, to)?.value(value))
 }
 
-/// A standard uncertainty of a value in `from`, expressed in `to`: only the scale counts, not the zero point.
+/// Converts the standard uncertainty of `value` from the unit `from` to the unit `to`. Only the scale of the
+/// units affects the result, not their zero points.
 ///
 /// # Errors
-/// When one of them is not a unit, or they measure different things.
+/// If `from` or `to` is not a unit, or if they measure different things.
 pub fn convert_uncertainty(value: f64, uncertainty: f64, from: &str, to: &str) -> Result<f64, UnitError> {
     Ok(Converter::between(from, to)?.uncertainty(value, uncertainty))
 }
 
-/// How values of one unit become values of another.
+/// Converts values from one unit to another.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Converter(Kind);
 
@@ -146,11 +147,11 @@ enum Kind {
 }
 
 impl Converter {
-    /// The converter of a pair of units. Equal codes always convert, even those of arbitrary units such as `[IU]`,
-    /// which convert to nothing else.
+    /// Creates the converter for a pair of units. A code always converts to itself. This includes arbitrary
+    /// units such as `[IU]`, which cannot be converted to any other unit.
     ///
     /// # Errors
-    /// When one of them is not a unit, or they measure different things.
+    /// If `from` or `to` is not a unit, or if they measure different things.
     pub fn between(from: &str, to: &str) -> Result<Self, UnitError> {
         check_unit(from)?;
         if from == to {
@@ -158,7 +159,7 @@ impl Converter {
         }
         check_unit(to)?;
         let not_comparable = || UnitError::NotComparable { from: from.to_owned(), to: to.to_owned() };
-        // A conversion of an ordinary value tells whether the crate converts between the two at all.
+        // Convert a test value to find out whether the `ucum` crate supports this pair of units.
         ucum::convert(1.0, from, to).map_err(|_| not_comparable())?;
         let a = ucum::analyze(from).map_err(|_| not_comparable())?;
         let b = ucum::analyze(to).map_err(|_| not_comparable())?;
@@ -174,13 +175,15 @@ impl Converter {
         }))
     }
 
-    /// A value in the other unit. Not finite if it has no counterpart.
+    /// Converts a value to the target unit. The result is not finite if the value has no equivalent in that
+    /// unit.
     pub fn value(&self, value: f64) -> f64 {
         match &self.0 {
             Kind::Same => value,
             Kind::Affine { from_factor, from_offset, to_factor, to_offset } => {
                 if from_offset == to_offset {
-                    // Without a shift of zero point the ratio is taken first, which loses fewer digits.
+                    // If both units have the same zero point, divide the factors first. This loses less
+                    // precision.
                     value * (from_factor / to_factor)
                 } else {
                     (from_factor * value + from_offset - to_offset) / to_factor
@@ -190,8 +193,8 @@ impl Converter {
         }
     }
 
-    /// A standard uncertainty in the other unit. For curved units the sensitivity is taken as half the difference
-    /// of the converted ends of `value ± uncertainty` (GUM 5.1.3, note 2).
+    /// Converts a standard uncertainty to the target unit. For logarithmic and trigonometric units, it
+    /// converts both ends of `value ± uncertainty` and returns half their difference (GUM 5.1.3, note 2).
     pub fn uncertainty(&self, value: f64, uncertainty: f64) -> f64 {
         match &self.0 {
             Kind::Same => uncertainty,
@@ -203,12 +206,12 @@ impl Converter {
     }
 }
 
-/// Converters by pair of units, each made once.
+/// A cache of converters, keyed by pair of units.
 #[derive(Debug, Default)]
 pub struct Converters<'a>(BTreeMap<(&'a str, &'a str), Result<Converter, UnitError>>);
 
 impl<'a> Converters<'a> {
-    /// No converters yet.
+    /// Creates an empty cache.
     pub fn new() -> Self {
         Self::default()
     }
@@ -216,7 +219,7 @@ impl<'a> Converters<'a> {
     /// The converter of a pair of units.
     ///
     /// # Errors
-    /// When one of them is not a unit, or they measure different things.
+    /// If `from` or `to` is not a unit, or if they measure different things.
     pub fn get(&mut self, from: &'a str, to: &'a str) -> Result<&Converter, &UnitError> {
         self.0.entry((from, to)).or_insert_with(|| Converter::between(from, to)).as_ref()
     }
@@ -255,7 +258,7 @@ mod tests {
 
     #[test]
     fn logarithmic_units_convert_with_their_slope() {
-        // 10 dB are a factor of ten; the slope there is ln(10)/10 of the factor.
+        // 10 dB is a factor of ten. At that point, the factor changes by ln(10)/10 of its value per dB.
         close(convert(10.0, "dB", "1").unwrap(), 10.0);
         let u = convert_uncertainty(10.0, 0.001, "dB", "1").unwrap();
         assert!((u - 0.001 * 10.0_f64.ln()).abs() < 1e-7, "{u}");

@@ -6,7 +6,8 @@ use inquisitor_manifest::plan::{Action, Plan};
 
 use crate::table::Table;
 
-/// The instruments that should measure a quantity: those listed, or else each one that
+/// Returns the instruments that should measure a quantity. These are the instruments in `listed`, or if that
+/// is empty, each instrument that
 /// - declares the quantity,
 /// - gave a reading of it, or
 /// - may measure any quantity, and gave no reading at all.
@@ -55,7 +56,8 @@ pub(crate) fn measuring<'p>(
         .collect()
 }
 
-/// The instruments that should have measured a quantity: those that requirements list, or else all that measure it.
+/// Returns the instruments that should have measured a quantity. These are the instruments that its
+/// requirements list. If they list none, returns all instruments that measure the quantity.
 pub(crate) fn listed<'p>(plan: &'p Plan, table: &Table<'p>, quantity: &'p str) -> BTreeSet<&'p str> {
     let asked = plan.requirements.iter().filter(|asked| asked.quantity == quantity);
     let listed: BTreeSet<&str> =

@@ -166,10 +166,10 @@ impl Folder {
         Ok(written?)
     }
 
-    /// A descriptor of this folder, to pass on.
+    /// Returns a duplicate of this folder's file descriptor, which the caller can pass on.
     ///
     /// # Errors
-    /// When the process has no more descriptors.
+    /// If the process has run out of file descriptors.
     pub fn descriptor(&self) -> io::Result<File> {
         Ok(self.0.try_clone()?.into_std_file())
     }
@@ -185,7 +185,7 @@ pub fn file(path: &Path) -> Result<File, Error> {
     regular(File::options().read(true).custom_flags(nonblocking()).open(path)?)
 }
 
-/// Without this flag, opening a pipe would wait for a writer.
+/// Returns the `O_NONBLOCK` flag. Without it, opening a pipe would wait for a writer.
 fn nonblocking() -> i32 {
     OFlags::NONBLOCK.bits().cast_signed()
 }
@@ -198,7 +198,7 @@ fn regular(file: File) -> Result<File, Error> {
     Err(Error::NotAFile(if kind.is_dir() { "a directory" } else { "a device or a pipe" }))
 }
 
-/// The names in a relative path, without `.` and `..`.
+/// Splits a relative path into its names, resolving `.` and `..`.
 fn names(path: &Path) -> Result<Vec<&OsStr>, Error> {
     let mut names = Vec::new();
     for component in path.components() {

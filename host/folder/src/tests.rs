@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::*;
 
-/// A folder `inside` with a file and symbolic links, and a folder with a secret beside it.
+/// Creates a folder `inside` with a file and symbolic links, and a sibling folder that holds a secret.
 fn folders() -> (tempfile::TempDir, Folder) {
     let root = tempfile::tempdir().unwrap();
     let inside = root.path().join("inside");

@@ -1,4 +1,5 @@
-//! What a record keeps about the call of an instrument, beside its readings: the transcript, the resources used, and the log.
+//! The data that a record keeps about an instrument's call in addition to the readings: the transcript, the
+//! resources used, and the log.
 
 use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
@@ -12,9 +13,11 @@ use serde::{Deserialize, Serialize};
 pub struct Transcript {
     /// Seed of the random generator.
     pub seed: [u8; 32],
-    /// Wall-clock readings in the order in which the guest made them, nanoseconds since the Unix epoch.
+    /// The wall-clock times that the guest read, in the order in which it read them. They are in nanoseconds
+    /// since the Unix epoch.
     pub wall_clock: Vec<i64>,
-    /// Monotonic readings in the order in which the guest made them, nanoseconds since the session was opened.
+    /// The monotonic clock values that the guest read, in the order in which it read them. They are in
+    /// nanoseconds since the session was opened.
     pub monotonic_clock: Vec<u64>,
     /// The BLAKE3 hash of all substrate batches, in the order in which the guest pulled them, in lower-case
     /// hex. Empty if there were no batches. SHA-256 is not used because it would take a third of the time
@@ -22,24 +25,24 @@ pub struct Transcript {
     pub substrate_digest: String,
     /// Digests of the network responses, in order of arrival. Empty if no network access was granted.
     pub network: Vec<String>,
-    /// Whether the fields above hold all that the component saw.
+    /// Whether the fields above capture every input that the component saw.
     pub complete: bool,
 }
 
 /// Resources that a session used so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Usage {
-    /// The wall time in calls.
+    /// The wall-clock time spent in calls.
     pub wall: TimeSpan,
     /// Fuel consumed; `None` without a limit on fuel.
     pub fuel: Option<u64>,
-    /// Largest linear memory, bytes.
+    /// The peak size of the linear memory, in bytes.
     pub peak_memory: u64,
-    /// Calls to the host.
+    /// The number of calls to the host.
     pub host_calls: u64,
-    /// Rows pulled from the substrate.
+    /// The number of rows read from the data source.
     pub rows: u64,
-    /// Log lines dropped over the limit.
+    /// The number of log lines that were dropped because they exceeded the limit.
     pub dropped_log_lines: u64,
 }
 
@@ -50,9 +53,9 @@ pub struct Usage {
 pub enum LogLevel {
     /// Every detail.
     Trace,
-    /// For the author.
+    /// Details for the plugin's author.
     Debug,
-    /// For the operator, when all is well.
+    /// Information for the operator about normal operation.
     Info,
     /// Something is odd.
     Warn,
@@ -67,10 +70,10 @@ pub struct LogLine {
     /// `trace`, `debug`, `info`, `warn` or `error`.
     #[schema(value_type = String)]
     pub level: LogLevel,
-    /// Text, control characters escaped, cut at 8 KiB.
+    /// The text of the line. Control characters are escaped, and the text is truncated at 8 KiB.
     pub message: String,
-    /// Attributes, name and value.
-    // Generators of API clients do not support pairs.
+    /// The attributes of the line, as pairs of name and value.
+    // The schema declares nested lists, because generators of API clients do not support tuples.
     #[schema(value_type = Vec<Vec<String>>)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attributes: Vec<(String, String)>,

@@ -13,7 +13,8 @@ use crate::record::StepRecord;
 use crate::reports::InlineReports;
 use crate::saved::{Savable, SavedKind};
 
-/// A change of state. Every wall-clock value is stamped by the proposer, so that applying is deterministic.
+/// A change to the journal's state. The proposer fills in every wall-clock time, so that applying the command
+/// is deterministic.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "command", rename_all = "snake_case")]
 pub enum Command {
@@ -23,20 +24,22 @@ pub enum Command {
         inquiry: InquiryId,
         /// The compiled plan.
         plan: Box<Plan>,
-        /// SHA-256 of the manifest's text, under which it can be read as a blob.
+        /// The SHA-256 of the manifest's text. The text can be read as a blob with this digest.
         manifest: Digest,
-        /// The text, if it is small enough to travel with the command. `None`: it is already stored as a blob.
+        /// The manifest's text, if it is small enough to be sent with the command. `None` if it is already
+        /// stored as a blob.
         text: Option<String>,
-        /// Folder that relative paths of the manifest are relative to; `None` if the inquiry may read no files.
+        /// The base folder for relative paths in the manifest, or `None` if the inquiry may not read files.
         base_dir: Option<String>,
         /// The inquiry's tenant, and the tenant's limits at the time of submission.
         bounds: Box<Bounds>,
-        /// Who asked for it.
+        /// The submitter of the inquiry.
         origin: Origin,
         /// If the same tenant submits the same manifest with the same key again, no second inquiry is
         /// created.
         idempotency_key: Option<String>,
-        /// The running inquiry that ends with this submission, and whose lineage the new one continues.
+        /// The running inquiry that this submission replaces, if any. That inquiry ends, and the new one
+        /// continues its lineage.
         takeover: Option<Takeover>,
         /// When the command was proposed.
         at: Timestamp,
@@ -74,14 +77,14 @@ pub enum Command {
         /// Whether the step gets no further attempt.
         is_final: bool,
     },
-    /// Renew the lease of a step for its next attempt, and give that attempt's round its final record. Refused unless the lease
-    /// is from the present leader's term.
+    /// Renew a step's lease for its next attempt, and store the final record of that attempt's round, in one
+    /// command. Refused unless the lease is from the current leader's term.
     Round {
         /// The inquiry.
         inquiry: InquiryId,
         /// Position of the step in the plan.
         step: usize,
-        /// As in [`Command::Lease`].
+        /// The number of the round, as in [`Command::Lease`].
         round: u32,
         /// The term of the lease, and the number of this attempt.
         token: Token,
@@ -122,7 +125,7 @@ pub enum Command {
         inquiry: InquiryId,
         /// The finding.
         finding: Box<Finding>,
-        /// The reports written, name and blob.
+        /// The name and blob digest of each report that was written.
         artifacts: Vec<(String, Digest)>,
         /// The reports that are carried in the command and not stored as blobs.
         inline: InlineReports,
@@ -141,14 +144,14 @@ pub enum Command {
     /// Make a change together with the access decision that allowed it. Both are committed at once. If the
     /// change is refused, the decision is still recorded. This command cannot be nested.
     Authorized {
-        /// The decision.
+        /// The access decision.
         access: Box<Access>,
-        /// The change.
+        /// The command that was authorized.
         change: Box<Command>,
     },
     /// Record an access decision that has no accompanying change. This is usually a refusal.
     Decide {
-        /// The decision.
+        /// The access decision.
         access: Box<Access>,
     },
     /// Add a tenant.
@@ -168,7 +171,7 @@ pub enum Command {
     /// Remove a tenant with its keys and plugins. Refused while the tenant has inquiries that have not ended.
     /// Its ended inquiries stay readable for callers who can see all tenants.
     RemoveTenant {
-        /// Its name.
+        /// The name of the tenant.
         tenant: String,
         /// When the command was proposed.
         at: Timestamp,
@@ -182,7 +185,7 @@ pub enum Command {
     },
     /// Revoke a key. It stays listed.
     RevokeKey {
-        /// Its id.
+        /// The id of the key.
         id: String,
         /// When the command was proposed.
         at: Timestamp,
@@ -198,7 +201,7 @@ pub enum Command {
     },
     /// Remove a plugin; refused while an inquiry that has not ended was planned with it.
     RemovePlugin {
-        /// Its digest.
+        /// The digest of the plugin.
         digest: Digest,
         /// The tenant that owns the plugin, or `None` if all tenants share it.
         tenant: Option<String>,
@@ -227,7 +230,7 @@ pub enum Command {
     Push {
         /// The inquiry.
         inquiry: InquiryId,
-        /// JSON lines, an object for each row.
+        /// The rows as JSON Lines, with one object for each row.
         rows: String,
         /// When the command was proposed.
         at: Timestamp,
@@ -248,7 +251,7 @@ pub enum Command {
         tenant: String,
         /// The kind of value.
         kind: SavedKind,
-        /// Its name.
+        /// The name of the value.
         name: String,
         /// The value as JSON, or `None` to remove the value.
         json: Option<String>,
@@ -258,7 +261,7 @@ pub enum Command {
 }
 
 impl Command {
-    /// The command that saves a value now.
+    /// Returns a command that saves a value, stamped with the current time.
     pub fn save<T: Savable>(tenant: &str, name: &str, value: &T) -> Self {
         let json = Some(serde_json::json!(value).to_string());
         Self::Save {
@@ -281,8 +284,8 @@ impl Command {
         }
     }
 
-    /// The oldest format that can carry this command. A command needs a later format if an older member could not read it,
-    /// or would act differently because it ignores a field.
+    /// Returns the oldest data format that supports this command. A command needs a later format if an older
+    /// member could not read it, or would act differently because it ignores a field.
     pub fn format(&self) -> DataFormat {
         match self {
             Self::Authorized { change, .. } => change.format(),
@@ -367,7 +370,7 @@ pub enum Refusal {
         "another manifest with the id `{id}` is running as inquiry {inquiry}; cancel it first, choose another id, or take over from it with `inquisitor submit --replace`"
     )]
     ManifestIdInUse {
-        /// The manifest's id.
+        /// The id that both manifests have.
         id: String,
         /// The inquiry that is running.
         inquiry: InquiryId,
@@ -378,7 +381,7 @@ pub enum Refusal {
         /// The name asked for.
         tenant: String,
     },
-    /// There is a tenant of this name.
+    /// A tenant with this name already exists.
     #[error("there is a tenant `{tenant}` already")]
     TenantExists {
         /// The name.
@@ -391,7 +394,8 @@ pub enum Refusal {
         /// The name.
         tenant: String,
     },
-    /// The tenant has inquiries that have not ended, or is the one that always exists.
+    /// The tenant cannot be removed, because it has unfinished inquiries or is the default tenant, which
+    /// always exists.
     #[error("the tenant `{tenant}` cannot be removed: {reason}")]
     TenantInUse {
         /// The name.
@@ -417,7 +421,7 @@ pub enum Refusal {
     /// There is no such plugin.
     #[error("there is no plugin {plugin}")]
     NoSuchPlugin {
-        /// What was asked for.
+        /// The plugin that was requested.
         plugin: String,
     },
     /// Another component has this name and version.
@@ -429,21 +433,21 @@ pub enum Refusal {
         name: String,
         /// Its version.
         version: String,
-        /// Digest of that component.
+        /// The digest of the existing component.
         digest: Digest,
     },
     /// An inquiry that has not ended was planned with the plugin.
     #[error("the plugin is in use by inquiry {inquiry}, which has not ended")]
     PluginInUse {
-        /// One such inquiry.
+        /// One of the inquiries that use the plugin.
         inquiry: InquiryId,
     },
-    /// The limit is reached.
+    /// A limit on the number of items has been reached.
     #[error("there are {limit} {what} already, and no more are possible")]
     TooMany {
-        /// What is counted.
+        /// The kind of item that is limited.
         what: String,
-        /// How many there may be.
+        /// The maximum number of items.
         limit: usize,
     },
     /// Too many pushed rows wait to be read.
@@ -451,15 +455,16 @@ pub enum Refusal {
         "the instruments have not read what was pushed before, of which {limit} bytes are kept; send it again later"
     )]
     RowsUnread {
-        /// How many bytes may wait.
+        /// The maximum number of bytes that may wait to be read.
         limit: u64,
     },
-    /// Only the observing steps of a continuous inquiry have more than one round, and round numbers only grow.
+    /// The requested round cannot follow the step's last round. Round numbers only increase, and only the
+    /// observing steps of a continuous inquiry have more than one round.
     #[error("round {asked} of the step cannot follow round {last}")]
     RoundOutOfOrder {
         /// The round asked for.
         asked: u32,
-        /// The last one.
+        /// The step's last round.
         last: u32,
     },
     /// The inquiry has ended.
@@ -471,7 +476,7 @@ pub enum Refusal {
         /// The inquiry.
         inquiry: InquiryId,
     },
-    /// The step has its final record.
+    /// The step already has its final record.
     #[error("the step has been recorded")]
     StepDone,
     /// The token is not the step's current lease.
@@ -488,7 +493,7 @@ pub enum Refusal {
     /// A step is not recorded yet, so the inquiry cannot conclude.
     #[error("step {step} is not recorded yet")]
     StepsMissing {
-        /// Position of the first one.
+        /// The position of the first step that is not recorded.
         step: usize,
     },
     /// An inquiry can take over only from a running continuous inquiry of the same tenant.

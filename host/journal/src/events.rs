@@ -15,9 +15,9 @@ use crate::inquiry::Abort;
 pub enum Event {
     /// Work on the inquiry starts, or goes on after an interruption.
     Started {
-        /// Steps in the plan.
+        /// The number of steps in the plan.
         steps: usize,
-        /// Steps that were recorded before.
+        /// The number of steps that were already recorded.
         recorded: usize,
     },
     /// An attempt at a step starts.
@@ -30,16 +30,16 @@ pub enum Event {
         executor: String,
         /// The round number. It is always 0 except in continuous inquiries.
         round: u32,
-        /// Attempt, from 1, counted over all rounds.
+        /// The number of the attempt. It starts at 1 and counts across all rounds.
         attempt: u32,
     },
     /// The instrument reports its progress.
     StepProgress {
         /// Name of the step.
         step: String,
-        /// 0 to 1.
+        /// The progress, from 0 to 1.
         fraction: f64,
-        /// What is being done.
+        /// A description of what the step is doing.
         message: String,
     },
     /// The instrument logs a line.
@@ -58,17 +58,17 @@ pub enum Event {
         instrument: String,
         /// The plugin's own name.
         plugin: String,
-        /// Its version.
+        /// The plugin's version.
         version: String,
         /// `completed`, or the name of the failure, such as `memory-limit`.
         outcome: &'static str,
-        /// The time that it took, without the wait for a free slot.
+        /// The duration of the attempt, not counting the wait for a free slot.
         took_ns: TimeSpan,
-        /// What it used: fuel, memory, calls to the host.
+        /// The resources that the attempt used: fuel, memory and calls to the host.
         usage: Usage,
         /// The round number.
         round: u32,
-        /// Attempt, from 1.
+        /// The number of the attempt, starting at 1.
         attempt: u32,
     },
     /// An attempt failed and another will follow.
@@ -77,7 +77,7 @@ pub enum Event {
         step: String,
         /// The attempt that failed.
         attempt: u32,
-        /// Why, in a sentence.
+        /// A sentence that says why the attempt failed.
         failure: String,
         /// Milliseconds until the next attempt.
         wait_ms: u64,
@@ -93,7 +93,7 @@ pub enum Event {
         round: u32,
         /// The attempt that was lost.
         attempt: u32,
-        /// Why, in a sentence.
+        /// A sentence that says why the attempt was lost.
         reason: String,
     },
     /// A round of a step got its final record.
@@ -104,7 +104,7 @@ pub enum Event {
         round: u32,
         /// The number of readings, or `None` if the step failed or was skipped.
         readings: Option<usize>,
-        /// Why it failed or was skipped.
+        /// Why the round failed or was skipped.
         failure: Option<String>,
         /// Milliseconds that the last attempt took.
         took_ms: u64,
@@ -125,9 +125,9 @@ pub enum Event {
     StateChanged(SubjectState),
     /// The inquiry has ended, with a finding or without.
     Ended {
-        /// How.
+        /// How the inquiry ended.
         ending: Ending,
-        /// Milliseconds since it was submitted.
+        /// The milliseconds since the inquiry was submitted.
         took_ms: u64,
     },
 }
@@ -136,14 +136,14 @@ pub enum Event {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "ending", rename_all = "snake_case")]
 pub enum Ending {
-    /// With a finding.
+    /// The inquiry ended with a finding.
     Concluded {
         /// Its verdict.
         verdict: Verdict,
     },
     /// Without a finding.
     Aborted {
-        /// Why.
+        /// Why the inquiry was aborted.
         reason: Abort,
     },
 }
@@ -167,7 +167,7 @@ impl Ending {
 /// Receives events. An implementation must not block, because the code that runs the inquiry calls it
 /// directly.
 pub trait Observer: Send + Sync {
-    /// Something happened in the inquiry with this id.
+    /// Receives an event of the inquiry with the id `inquiry`.
     fn event(&self, inquiry: &InquiryId, event: Event);
 }
 

@@ -25,7 +25,7 @@ pub struct Assignment {
     pub step: usize,
     /// The round number.
     pub round: u32,
-    /// The lease.
+    /// The fencing token of the lease.
     pub token: Token,
     /// How many other executors are known to have crashed on this step.
     #[serde(rename = "deaths")]
@@ -38,17 +38,20 @@ pub struct Assignment {
     pub predecessor: Option<InquiryId>,
     /// The tracing span that the attempt belongs to, as serialized by [`Propagation`].
     pub trace: Option<String>,
-    /// What the attempt may use. Only the driver's host needs this, so it is not sent.
+    /// The data that the attempt may access. Only the host that drives the inquiry needs this field, so it is
+    /// not sent to other hosts.
     #[serde(skip)]
     pub scope: Scope,
 }
 
-/// What an attempt may use, beside the plan of its inquiry and the rows that were pushed for its step.
+/// The data that an attempt may access, in addition to its inquiry's plan and the rows that were pushed for
+/// its step.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Scope {
     /// The tenant whose quota the result counts against.
     pub tenant: String,
-    /// The blobs that it may read: its plugin, its state and the files that came with the submission.
+    /// The blobs that the attempt may read: its plugin, its state and the files that came with the
+    /// submission.
     pub blobs: Vec<Digest>,
 }
 
@@ -65,7 +68,7 @@ pub fn is_worker(executor: &str) -> bool {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 pub struct Lost {
-    /// Why, in words for the log.
+    /// Why the attempt was lost. This text is written to the log.
     pub reason: String,
     /// Whether the executor stopped responding, in which case the attempt may have crashed it.
     pub is_silent: bool,
@@ -74,12 +77,12 @@ pub struct Lost {
 }
 
 impl Lost {
-    /// Lost for a reason that the executor itself gives.
+    /// Creates the error for an attempt that the executor itself reports as lost.
     pub fn new(reason: impl Into<String>) -> Self {
         Self { reason: reason.into(), is_silent: false, may_have_run: true }
     }
 
-    /// Lost before the executor began it.
+    /// Creates the error for an attempt that was lost before the executor started it.
     pub fn unstarted(reason: impl Into<String>) -> Self {
         Self { may_have_run: false, ..Self::new(reason) }
     }
@@ -107,13 +110,13 @@ pub trait Executor: Send + Sync {
 
 /// An executor that reports how many attempts it accepts.
 pub trait Worker: Executor {
-    /// How many attempts it takes now.
+    /// Returns how many attempts this executor currently accepts.
     ///
     /// # Errors
-    /// If it takes none.
+    /// If it accepts no attempts.
     fn offer(&self) -> Result<Offer, Declined>;
 
-    /// The names of its serial ports.
+    /// Returns the names of this executor's serial ports.
     fn serial_ports(&self) -> Vec<String> {
         Vec::new()
     }
@@ -145,14 +148,15 @@ pub trait Executors: Send + Sync {
     /// Removes an executor until it is offered again.
     fn withdraw(&self, name: &str);
 
-    /// Removes the executors whose names fail the test.
+    /// Removes the executors for whose names `keeps` returns false.
     fn retain(&self, keeps: &dyn Fn(&str) -> bool);
 }
 
-/// How many attempts an executor takes.
+/// The number of attempts that an executor accepts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offer {
-    /// Attempts that it runs at once. With 0, it takes only the attempts that need its serial ports.
+    /// The number of attempts that the executor runs at once. If this is 0, it accepts only attempts that
+    /// need its serial ports.
     #[serde(rename = "places")]
     pub slots: u32,
     /// The number of slots that other calls occupy. Leased attempts are not included, because the driver
@@ -160,7 +164,7 @@ pub struct Offer {
     pub busy: u32,
 }
 
-/// Carries traces from one host to another. The default carries none.
+/// Propagates the tracing context from one host to another. The default methods propagate nothing.
 pub trait Propagation: Send + Sync {
     /// Returns the current span as a W3C `traceparent`.
     fn current(&self) -> Option<String> {
@@ -174,7 +178,7 @@ pub trait Propagation: Send + Sync {
     }
 }
 
-/// Carries no traces.
+/// A [`Propagation`] that propagates no tracing context.
 pub struct Untraced;
 
 impl Propagation for Untraced {}
@@ -186,9 +190,9 @@ impl Propagation for Untraced {}
 pub enum InstrumentMessage {
     /// A progress report.
     Progress {
-        /// 0 to 1.
+        /// The progress, from 0 to 1.
         fraction: f64,
-        /// What is being done.
+        /// A description of what the instrument is doing.
         message: String,
     },
     /// A log line.
@@ -196,7 +200,7 @@ pub enum InstrumentMessage {
 }
 
 impl InstrumentMessage {
-    /// The message of an event; `None` if the event is not from an instrument.
+    /// Converts an event into an instrument's message. Returns `None` if the event is not from an instrument.
     pub fn of(event: &Event) -> Option<Self> {
         match event {
             Event::StepProgress { fraction, message, .. } => {

@@ -15,7 +15,7 @@ use crate::record::StepRecord;
 pub struct Token {
     /// Term of the leader that gave the lease.
     pub term: u64,
-    /// Attempt, from 1.
+    /// The number of the attempt, starting at 1.
     pub attempt: u32,
 }
 
@@ -26,17 +26,17 @@ pub struct Inquiry {
     pub id: InquiryId,
     /// The plan.
     pub plan: Plan,
-    /// The manifest's text, as a blob.
+    /// The digest of the blob that holds the manifest's text.
     pub manifest: Digest,
-    /// Folder that relative paths of the manifest are relative to.
+    /// The base folder for relative paths in the manifest.
     pub base_dir: Option<String>,
     /// The tenant, and the tenant's limits at the time of submission.
     pub bounds: Bounds,
-    /// Who asked for it.
+    /// The submitter of the inquiry.
     pub origin: Origin,
     /// When it was submitted.
     pub submitted: Timestamp,
-    /// When somebody asked for it to end, if anybody did.
+    /// The time at which cancellation was requested, if it was.
     pub cancel_requested: Option<Timestamp>,
     /// Whether the inquiry is running, and otherwise how it ended.
     pub status: Status,
@@ -60,18 +60,18 @@ impl Inquiry {
     }
 }
 
-/// What a dispatcher must know of an inquiry.
+/// The summary of an inquiry that a dispatcher needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outline {
     /// The tenant that it belongs to.
     pub tenant: String,
     /// Whether some of its steps are repeated in rounds.
     pub continuous: bool,
-    /// Whether it has not ended.
+    /// Whether the inquiry is still running.
     pub running: bool,
-    /// Whether somebody asked for its end.
+    /// Whether cancellation of the inquiry was requested.
     pub cancel_requested: bool,
-    /// About how many bytes of memory its plan takes.
+    /// The approximate memory size of the inquiry's plan, in bytes.
     pub plan_memory: usize,
 }
 
@@ -92,7 +92,7 @@ impl From<Inquiry> for Outline {
 pub struct Interim {
     /// The finding.
     pub finding: Finding,
-    /// When it was drawn.
+    /// When the finding was computed.
     pub at: Timestamp,
 }
 
@@ -100,22 +100,22 @@ pub struct Interim {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "status", rename_all = "snake_case")]
 pub enum Status {
-    /// Steps are running or wait.
+    /// The inquiry's steps are running or waiting.
     Running,
     /// Ended with a finding.
     Concluded {
         /// The finding.
         finding: Box<Finding>,
-        /// Reports, name and blob.
+        /// The name and blob digest of each report.
         artifacts: Vec<(String, Digest)>,
-        /// When.
+        /// When the inquiry ended.
         at: Timestamp,
     },
     /// Ended without a finding.
     Aborted {
-        /// Why.
+        /// Why the inquiry was aborted.
         reason: Abort,
-        /// When.
+        /// When the inquiry ended.
         at: Timestamp,
     },
 }
@@ -152,13 +152,13 @@ pub enum Abort {
     },
     /// Every step has its record, but no finding can be computed.
     NoFinding {
-        /// Why.
+        /// Why the inquiry has no finding.
         message: String,
     },
 }
 
 impl Abort {
-    /// The reason in a word.
+    /// Returns a short name for the reason, such as `timed-out`.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Cancelled => "cancelled",
@@ -194,17 +194,17 @@ pub struct StepState {
     pub token: Token,
     /// The executor that holds or held the lease.
     pub executor: String,
-    /// When it was leased last. `None` if an older version of the host leased it.
+    /// When the step was last leased. `None` if an older version of the host leased it.
     #[serde(default)]
     pub leased: Option<Timestamp>,
     /// The round of the last lease; 0 except for the observing steps of a continuous inquiry.
     pub round: u32,
-    /// Rounds that were never leased because their time had passed.
+    /// The number of rounds that were never leased because their time had passed.
     pub missed: u64,
     /// Failed attempts of this round before the final one, oldest first.
     pub earlier: Vec<StepRecord>,
     /// The one final record of this round.
     pub record: Option<StepRecord>,
-    /// Final records of earlier rounds, oldest first, as many as the plan's `execution.history` keeps.
+    /// The final records of earlier rounds, oldest first. The plan's `execution.history` limits their number.
     pub history: Vec<(u32, StepRecord)>,
 }

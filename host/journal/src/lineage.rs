@@ -18,7 +18,7 @@ use crate::reports::InlineReports;
 /// The maximum number of pauses in a lineage that have not ended.
 pub const MAX_PAUSES: usize = 100;
 
-/// Makes a new inquiry take over from one that runs.
+/// The request that a new inquiry take over from a running inquiry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Takeover {
     /// The inquiry that ends.
@@ -30,16 +30,16 @@ pub struct Takeover {
 /// The position of an inquiry in its lineage.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Link {
-    /// The id of the lineage, which is that of its first inquiry.
+    /// The id of the lineage. It equals the id of the lineage's first inquiry.
     #[serde(rename = "thread")]
     pub lineage: InquiryId,
-    /// How this inquiry began, if it took over from another.
+    /// The takeover with which this inquiry began, if it replaced another inquiry.
     pub takeover: Option<Takeover>,
     /// The inquiry that took over from this one.
     pub successor: Option<InquiryId>,
     /// The number of batches in which rounds of this inquiry were archived.
     pub batches: u64,
-    /// The last archived round of each step, by position.
+    /// The last archived round of each step, keyed by the step's position in the plan.
     pub archived: BTreeMap<usize, u32>,
 }
 
@@ -67,16 +67,16 @@ pub struct Chunk {
     pub readings: u64,
     /// Its size.
     pub bytes: u64,
-    /// Where the bytes are.
+    /// The chunk's bytes, or a reference to the blob that holds them.
     pub data: ChunkData,
 }
 
-/// Where the bytes of a chunk are.
+/// How the bytes of a chunk are stored.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChunkData {
-    /// In the state.
+    /// The bytes are stored directly in the conductor's state.
     Inline(Vec<u8>),
-    /// In a blob.
+    /// The bytes are stored in the blob with this digest.
     Blob(Digest),
     /// Like `Inline`, with the times of the first and the last entry. This needs data format 9.
     DatedInline(Vec<u8>, (Timestamp, Timestamp)),
@@ -101,12 +101,12 @@ impl Chunk {
         self.inline().map_or_else(Clone::clone, Digest::of)
     }
 
-    /// The blob that it names, if any.
+    /// Returns the digest of the chunk's blob, or `None` if the chunk is stored inline.
     pub fn blob(&self) -> Option<&Digest> {
         self.inline().err()
     }
 
-    /// The times of its first and its last entry, if it states them.
+    /// Returns the times of the chunk's first and last entry, or `None` if the chunk does not record them.
     pub fn span(&self) -> Option<(Timestamp, Timestamp)> {
         match self.data {
             ChunkData::Inline(_) | ChunkData::Blob(_) => None,
@@ -114,7 +114,7 @@ impl Chunk {
         }
     }
 
-    /// Whether it may have an entry in this range.
+    /// Whether the chunk may have an entry in the range `times`.
     pub fn touches(&self, times: &Range<Timestamp>) -> bool {
         self.span().is_none_or(|(first, last)| first < times.end && times.start <= last)
     }
@@ -125,26 +125,27 @@ impl Chunk {
 pub struct SeriesChunk {
     /// Its position among the chunks of its lineage.
     pub number: u64,
-    /// The tenant, whose retention applies.
+    /// The tenant whose retention policy applies to the chunk.
     pub tenant: String,
     /// When its latest readings were archived.
     pub archived: Timestamp,
-    /// Whether it was merged from smaller chunks, and the ledger has its digest.
+    /// Whether the chunk is sealed. A sealed chunk was merged from smaller chunks, and its digest is in the
+    /// ledger.
     pub is_sealed: bool,
     /// The readings.
     pub chunk: Chunk,
 }
 
-/// Which chunks of a lineage are wanted.
+/// Selects which chunks of a lineage to read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Chunks {
     /// The chunks that wait for their period to close.
     Open,
-    /// All that may have an entry in this range.
+    /// All chunks that may have an entry in this time range.
     Touching(Range<Timestamp>),
 }
 
-/// Chunks of a lineage, as they were at one moment.
+/// A snapshot of chunks of a lineage.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredReadings {
     /// The lineage.
@@ -156,10 +157,11 @@ pub struct StoredReadings {
     pub chunks: Vec<Chunk>,
 }
 
-/// A closed period, as lists show it.
+/// The summary of a closed period, for lists of periods.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Period {
-    /// A name such as `2026-03-29`. Later parts of the same day are `2026-03-29.2` and so on.
+    /// A name such as `2026-03-29`. If the day is split into several periods, the later ones are
+    /// `2026-03-29.2` and so on.
     pub name: String,
     /// The inquiry whose requirements were applied.
     pub inquiry: InquiryId,
@@ -188,7 +190,7 @@ pub struct PeriodFinding {
     pub json: String,
     /// The reports that are stored inline and not as blobs.
     pub inline: InlineReports,
-    /// The digests of the other reports.
+    /// The digests of the reports that are stored as blobs instead of inline.
     pub blobs: Vec<Digest>,
 }
 
@@ -203,11 +205,11 @@ pub struct ClosedPeriod {
     pub readings: Chunk,
     /// The chunks with a lower number than this are replaced by `readings` and `rest`.
     pub chunks_until: u64,
-    /// The readings of those chunks that belong to later periods.
+    /// The readings in the replaced chunks that belong to later periods.
     pub rest: Chunk,
 }
 
-/// An alarm and its owner.
+/// An alarm, with the tenant, lineage and manifest that it belongs to.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StoredAlarm {
     /// The tenant.
@@ -221,7 +223,7 @@ pub struct StoredAlarm {
     pub alarm: Alarm,
 }
 
-/// The notices of an alarm that one receiver has accepted.
+/// Records which notices of an alarm one receiver has accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delivery {
     /// The time at which the receiver accepted the opening notice or the latest reminder.
@@ -230,17 +232,17 @@ pub struct Delivery {
     pub is_closed: bool,
 }
 
-/// What a notice says of an alarm.
+/// The kind of a notice about an alarm.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Notice {
     /// The alarm has opened.
     Opened,
-    /// Nobody has acknowledged it.
+    /// A reminder that nobody has acknowledged the alarm yet.
     Reminder,
-    /// Somebody has acknowledged it.
+    /// Somebody has acknowledged the alarm.
     Acknowledged,
-    /// It has closed.
+    /// The alarm has closed.
     Closed,
 }
 
@@ -263,20 +265,21 @@ pub struct Receipt {
     pub receiver: String,
     /// The notice that the receiver accepted.
     pub notice: Notice,
-    /// When.
+    /// When the receiver accepted the notice.
     pub at: Timestamp,
 }
 
 /// A change of a lineage.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum LineageChange {
-    /// Open or close an alarm. A transition that is not later than the last one of its topic changes nothing.
+    /// Open or close an alarm. A transition is ignored unless it is later than the last transition of its
+    /// topic.
     Alarm(Transition),
     /// Acknowledge an alarm.
     Acknowledge {
         /// Id of the alarm.
         alarm: u64,
-        /// Who, when and why.
+        /// Who acknowledged the alarm, when, and why.
         signature: Signature,
     },
     /// Note that a receiver has accepted a notice.
@@ -300,7 +303,7 @@ pub enum LineageChange {
         /// Id of the pause.
         pause: u64,
     },
-    /// Keep the readings of rounds.
+    /// Archive the readings of finished rounds.
     Archive {
         /// The expected value of [`Link::batches`] before this change. If the actual value differs, nothing
         /// changes.
@@ -312,25 +315,25 @@ pub enum LineageChange {
     },
     /// Close the next period.
     ClosePeriod(Box<ClosedPeriod>),
-    /// Note that the destinations have the reports of all periods up to a time.
+    /// Record that the reports of all periods up to `until` have reached their destinations.
     Delivered {
         /// The end of the last delivered period.
         until: Timestamp,
     },
-    /// Remove the periods, alarms and pauses that ended before a time. The newest period stays.
+    /// Remove the periods, alarms and pauses that ended before `before`. The newest period is always kept.
     Expire {
-        /// That time.
+        /// The cutoff time.
         before: Timestamp,
-        /// Whether only the readings of those periods are removed.
+        /// Whether to remove only the readings of the expired periods.
         only_readings: bool,
         /// The rule that caused the removal. This is written to the ledger.
         rule: String,
     },
     /// Like `Archive`, for an inquiry without periods.
     Append {
-        /// As in `Archive`.
+        /// The expected value of [`Link::batches`] before this change, as in `Archive`.
         batch: u64,
-        /// As in `Archive`.
+        /// The new [`Link::archived`], as in `Archive`.
         archived: BTreeMap<usize, u32>,
         /// The readings.
         chunk: Chunk,
@@ -338,14 +341,15 @@ pub enum LineageChange {
     /// Replace appended chunks with one merged chunk, and record its digest. Nothing changes if one of the
     /// chunks is missing or already sealed.
     Seal {
-        /// Their numbers, ascending.
+        /// The numbers of the chunks to merge, in ascending order.
         numbers: Vec<u64>,
-        /// All their readings.
+        /// The merged chunk, with the readings of all those chunks.
         chunk: Chunk,
     },
-    /// Remove the appended chunks that were archived before a time. The command names the lineage, whose inquiries may have ended.
+    /// Remove the appended chunks that were archived before `before`. The command identifies the lineage by
+    /// its own id, because the lineage's inquiries may have ended.
     ExpireSeries {
-        /// That time.
+        /// The cutoff time.
         before: Timestamp,
         /// The rule that caused the removal. This is written to the ledger.
         rule: String,
@@ -360,13 +364,13 @@ pub enum LineageChange {
     /// Like `Archive`, but also writes the ledger entry for the rounds that have none yet. That entry commits
     /// to the readings.
     Commit {
-        /// As in `Archive`.
+        /// The expected value of [`Link::batches`] before this change, as in `Archive`.
         batch: u64,
-        /// As in `Archive`.
+        /// The new [`Link::archived`], as in `Archive`.
         archived: BTreeMap<usize, u32>,
-        /// As in `Archive`.
+        /// The readings, if the rounds had any.
         chunk: Option<Chunk>,
-        /// One for each period in which the chunk has readings.
+        /// One commitment for each period in which the chunk has readings.
         commitments: Vec<Commitment>,
     },
 }
@@ -383,14 +387,14 @@ impl LineageChange {
         }
     }
 
-    /// The blobs that the change names.
+    /// Returns the digests of the blobs that the change refers to.
     pub fn blobs(&self) -> Vec<&Digest> {
         let reports =
             if let Self::ClosePeriod(closed) = self { closed.finding.blobs.as_slice() } else { &[] };
         reports.iter().chain(self.chunks().into_iter().filter_map(Chunk::blob)).collect()
     }
 
-    /// The oldest format that can carry the change.
+    /// Returns the oldest data format that supports the change.
     pub fn format(&self) -> DataFormat {
         match self {
             Self::Alarm(Transition::GoOn(..))

@@ -20,7 +20,7 @@ pub struct StepRecord {
     pub result: StepResult,
     /// Resources used.
     pub usage: Usage,
-    /// `None` for steps without an instrument.
+    /// The transcript of the instrument's call. `None` for steps without an instrument.
     pub transcript: Option<Attached<Transcript>>,
     /// The recording of the component's input, or `None` if no component was called. Older members neither
     /// write nor need this field.
@@ -47,7 +47,8 @@ pub struct StepRecord {
     /// ignore it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<FileRead>,
-    /// The data that existed and were not read. Older members ignore this field, and judge the record by its gaps alone.
+    /// The data that existed but were not read. Members of older versions ignore this field, and judge the
+    /// record only by its gaps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub losses: Vec<Loss>,
     /// When the attempt began.
@@ -77,7 +78,7 @@ impl StepRecord {
         }
     }
 
-    /// The blobs that the record names.
+    /// Returns the digests of the blobs that the record refers to.
     pub fn blobs(&self) -> impl Iterator<Item = &Digest> {
         let readings = match &self.result {
             StepResult::Blob { digest, .. } => Some(digest),
@@ -99,13 +100,15 @@ impl StepRecord {
     }
 }
 
-/// The state of an instrument between two steps. It is stored and sent as a string, because earlier formats have a digest there.
+/// The state that an instrument keeps between two steps. It is serialized as a string, because earlier data
+/// formats have a digest string in this field.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub enum KeptState {
-    /// In a blob.
+    /// The state is stored in the blob with this digest.
     Blob(Digest),
-    /// In the record, from data format 9 on. It has at most [`MAX_ATTACHED_BYTES`].
+    /// The state is stored in the record itself, and has at most [`MAX_ATTACHED_BYTES`] bytes. This needs
+    /// data format 9 or later.
     Inline(Vec<u8>),
 }
 
@@ -144,7 +147,7 @@ impl KeptState {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Attached<T> {
-    /// Digest of the blob that holds its JSON.
+    /// The digest of the blob that holds the value's JSON.
     Blob(Digest),
     /// The value itself. Its JSON has at most [`MAX_ATTACHED_BYTES`].
     Inline(T),
@@ -182,13 +185,15 @@ impl<T> Attached<T> {
 pub enum StepResult {
     /// A small set of readings, stored in the record itself.
     Inline(Observation),
-    /// Readings in a blob ([`encode_readings`](inquisitor_codec::encode_readings)): sets whose JSON is larger than [`inquisitor_codec::MAX_INLINE_READINGS_BYTES`].
+    /// The readings are stored in a blob ([`encode_readings`](inquisitor_codec::encode_readings)). This
+    /// variant is used if their JSON is larger than [`inquisitor_codec::MAX_INLINE_READINGS_BYTES`].
     Blob {
         /// The blob.
         digest: Digest,
         /// How many readings it holds.
         readings: usize,
-        /// Memory in bytes that they take ([`Observation::memory`]). 0 if an older version of the host recorded them.
+        /// The memory size of the readings in bytes ([`Observation::memory`]). 0 if an older version of the
+        /// host recorded them.
         #[serde(default)]
         memory: usize,
     },
@@ -196,7 +201,7 @@ pub enum StepResult {
     Failed(Failure),
     /// The step never ran, because a step that it depends on failed or because the inquiry ended first.
     Skipped {
-        /// Which and why.
+        /// Why the step was skipped.
         reason: SkipReason,
     },
 }

@@ -10,7 +10,8 @@ pub const MAX_TAPE_BYTES: usize = 32 << 20;
 /// The maximum size of a host file that is kept whole. For a larger file, the tape holds the rows that were
 /// read.
 pub const MAX_KEPT_FILE_BYTES: usize = 128 << 20;
-/// The fastest level that still halves tables of readings.
+/// The Zstandard level for recordings. It is the fastest level that still halves the size of tables of
+/// readings.
 pub const COMPRESSION_LEVEL: i32 = 1;
 
 /// The recorded input of an attempt's component.
@@ -19,7 +20,7 @@ pub const COMPRESSION_LEVEL: i32 = 1;
 pub enum Recording {
     /// The attempt can be replayed.
     Kept {
-        /// Every answer of the host.
+        /// Every response that the host gave to the instrument.
         tape: StoredTape,
         /// How the attempt used its session.
         #[serde(default, skip_serializing_if = "SessionUse::is_once")]
@@ -31,16 +32,16 @@ pub enum Recording {
     },
     /// The attempt cannot be replayed.
     Missing {
-        /// The reason, as a clause.
+        /// Why there is no recording, phrased as a clause that fits into a sentence.
         why: String,
-        /// SHA-256 of the tape, if a policy keeps only that.
+        /// The SHA-256 of the tape, if a policy keeps the digest but not the tape.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         digest: Option<String>,
     },
 }
 
 impl Recording {
-    /// The blobs that it names.
+    /// Returns the digests of the blobs that the recording refers to.
     pub fn blobs(&self) -> Vec<&Digest> {
         let Self::Kept { tape, files, .. } = self else { return Vec::new() };
         tape.blob().into_iter().chain(files.iter().flatten().map(|file| &file.blob)).collect()
@@ -51,9 +52,9 @@ impl Recording {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StoredTape {
-    /// A small one, in Base64.
+    /// A small tape, stored inline as Base64.
     Inline(String),
-    /// A large one.
+    /// A large tape, stored in the blob with this digest.
     Blob(Digest),
 }
 
@@ -78,12 +79,13 @@ impl StoredTape {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SessionUse {
-    /// It opened the session and closed it.
+    /// The attempt opened the session and closed it.
     #[default]
     Once,
-    /// It opened a session that a later round may continue.
+    /// The attempt opened a session that a later round may continue.
     Opens,
-    /// It continued the session that the attempt with this number left open.
+    /// The attempt continued a session. The field is the number of the earlier attempt that left the session
+    /// open.
     Continues(u32),
 }
 
@@ -93,13 +95,14 @@ impl SessionUse {
     }
 }
 
-/// A file of the host as an attempt read it.
+/// A copy of a file on the host, with the content that an attempt read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptFile {
-    /// The path as the plan has it.
+    /// The file's path as written in the plan.
     pub path: String,
     /// SHA-256 of the content, lower-case hex.
     pub sha256: String,
-    /// The name of the tenant, a zero byte, and the content compressed with Zstandard.
+    /// The digest of a blob that holds the tenant's name, a zero byte, and the file's content compressed with
+    /// Zstandard.
     pub blob: Digest,
 }

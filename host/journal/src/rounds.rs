@@ -2,8 +2,9 @@
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
-/// The rounds of one step: round k is at `anchor + k · interval` and may begin until the next one is due. The anchor is when
-/// the inquiry was submitted, so the rounds are the same after a restart and on another member, and never drift.
+/// The schedule of one step's rounds. Round k is due at `anchor + k · interval`, and may begin at any time
+/// until the next round is due. The anchor is the time at which the inquiry was submitted. The schedule is
+/// therefore the same after a restart and on another member, and never drifts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rounds {
     /// When round 0 is due.
@@ -15,9 +16,9 @@ pub struct Rounds {
 /// The next round of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Due {
-    /// This round, now. All between the last one and this one are missed.
+    /// The round with this number is due now. Any rounds between the last round and this one count as missed.
     Now(u32),
-    /// The next round, at this time.
+    /// The next round is due at this time.
     At(Timestamp),
 }
 
@@ -33,8 +34,8 @@ impl Rounds {
         if self.start(next).since(now) <= self.interval {
             return Due::At(self.start(next));
         }
-        // The clock was set back, so the numbers of rounds are ahead of it. Until it has caught up with them, each round begins one
-        // interval after the last one ended.
+        // The clock was set back, so the round numbers are ahead of the clock. Until the clock catches up,
+        // each round begins one interval after the previous round ended.
         match ended + self.interval {
             at if ended <= now && at > now => Due::At(at),
             _ => Due::Now(next),
@@ -54,7 +55,7 @@ impl Rounds {
     }
 }
 
-/// Rounds that were missed when `round` begins after `last`.
+/// Returns the number of rounds that are missed if `round` is the next round to begin after `last`.
 pub fn missed(last: u32, round: u32) -> u64 {
     u64::from(round.saturating_sub(last).saturating_sub(1))
 }
@@ -132,8 +133,8 @@ mod tests {
     }
 
     proptest! {
-        /// However long calls and delays take: round numbers only grow, each round begins within its own time, and each is either
-        /// run or missed.
+        /// Checks three properties for any duration of calls and delays. Round numbers only increase. Each
+        /// round begins within its own time slot. Every round is either run or counted as missed.
         #[test]
         fn every_round_is_run_or_missed(
             anchor in -1_000_000_000_i64..4_000_000_000_000_000_000,

@@ -34,7 +34,7 @@ pub enum SavedKind {
 }
 
 impl SavedKind {
-    /// The name in the plural.
+    /// Returns the name of this kind of value, in the plural.
     pub fn name(self) -> &'static str {
         match self {
             Self::Secret => "saved secrets",
@@ -51,16 +51,16 @@ impl SavedKind {
 
 /// A type whose values can be saved.
 pub trait Savable: Serialize + DeserializeOwned {
-    /// The kind under which they are saved.
+    /// The kind under which values of this type are saved.
     const KIND: SavedKind;
 }
 
 /// A saved value with its tenant, name and time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Saved<T> {
-    /// Its owner.
+    /// The tenant that owns the value.
     pub tenant: String,
-    /// Unique among the tenant's values of this kind.
+    /// The value's name, which is unique among the tenant's values of this kind.
     pub name: String,
     /// When it was saved.
     pub at: Timestamp,
@@ -98,9 +98,9 @@ pub struct VerdictNotice {
     pub inquiry: InquiryId,
     /// The position of the webhook in the manifest's `notify`.
     pub webhook: usize,
-    /// The verdict and its time. `None` stands for the verdict with which the inquiry ends.
+    /// The interim verdict and its time. `None` means that the notice is about the inquiry's final verdict.
     pub interim: Option<(Verdict, Timestamp)>,
-    /// The verdict before it.
+    /// The previous verdict.
     pub before: Option<Verdict>,
 }
 

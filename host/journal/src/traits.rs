@@ -23,7 +23,7 @@ pub struct Checkpoint {
     pub root: String,
 }
 
-/// Why the journal gave no answer.
+/// Why a request to the journal failed.
 #[derive(Debug, thiserror::Error)]
 pub enum JournalError {
     /// There is no leader or no quorum now; the command may or may not be applied later.
@@ -63,13 +63,14 @@ pub trait AttemptStore: Send + Sync {
     /// [`JournalError::TooEarly`] if a member is not known to read the format.
     async fn use_format(&self, format: DataFormat) -> Result<(), JournalError>;
 
-    /// The format that the cluster has, as far as this member knows. It never goes back.
+    /// Returns the cluster's data format, as far as this member knows. The format never decreases.
     fn format(&self) -> DataFormat;
 
     /// Returns the current state of the inquiry.
     async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
 
-    /// The inquiry in outline. A journal that stores outlines separately need not read the whole inquiry.
+    /// Returns the outline of an inquiry. A journal that stores outlines separately can override this method
+    /// to avoid reading the whole inquiry.
     async fn outline(&self, id: &InquiryId) -> Result<Option<Outline>, JournalError> {
         Ok(self.inquiry(id).await?.map(Outline::from))
     }
@@ -107,12 +108,12 @@ pub trait Journal: AttemptStore {
         false
     }
 
-    /// The verifier key of the key that signs the ledger's checkpoints, if there is one.
+    /// Returns the public key for verifying the ledger's checkpoints, or `None` if there is no signing key.
     fn verifier_key(&self) -> Option<String> {
         None
     }
 
-    /// Positions of the steps that failed to read pushed rows, and have not caught up with them.
+    /// Returns the positions of the steps that failed to read pushed rows and have not caught up since.
     async fn behind(&self, inquiry: &InquiryId) -> Result<Vec<usize>, JournalError> {
         let _ = inquiry;
         Ok(Vec::new())
@@ -124,7 +125,7 @@ pub trait Journal: AttemptStore {
         self.format() >= DataFormat::V9 && self.lineages().is_ok()
     }
 
-    /// The alarms, pauses and periods.
+    /// Returns the store of alarms, pauses and periods.
     ///
     /// # Errors
     /// If this journal does not support [`Command::Lineage`].

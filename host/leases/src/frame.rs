@@ -1,4 +1,5 @@
-//! The frames that an executor sends while it runs an attempt. Each is a kind, a length and that many bytes.
+//! The frames that an executor sends while it runs an attempt. Each frame consists of a kind, a length, and a
+//! body of that length.
 
 use bytes::{Buf as _, Bytes, BytesMut};
 
@@ -6,7 +7,7 @@ use bytes::{Buf as _, Bytes, BytesMut};
 /// plus the instrument's texts about denials and a failure.
 pub(crate) const MAX_FRAME_BYTES: usize = 1 << 20;
 
-/// One byte for the kind, four for the length.
+/// The size of a frame's header: one byte for the kind and four bytes for the length.
 const HEAD_BYTES: usize = 5;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,15 +16,17 @@ pub(crate) enum Frame {
     Beat,
     /// A message from the instrument, as JSON.
     Message(Bytes),
-    /// JSON of the record. The last frame.
+    /// The attempt's record as JSON. This frame ends the stream.
     Record(Bytes),
-    /// The reason why there will be no record. The last frame.
+    /// The reason why the attempt will have no record. This frame ends the stream.
     Lost(String),
 }
 
 impl Frame {
+    /// Encodes the frame.
+    ///
     /// # Errors
-    /// When it is larger than [`MAX_FRAME_BYTES`].
+    /// If the frame's body is larger than [`MAX_FRAME_BYTES`].
     pub(crate) fn encode(&self) -> Result<Bytes, String> {
         let (kind, body): (u8, &[u8]) = match self {
             Self::Beat => (0, &[]),

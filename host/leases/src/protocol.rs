@@ -6,7 +6,8 @@ use inquisitor_journal::execution::{Assignment, Offer};
 use inquisitor_values::{DataFormat, InquiryId, MAX_BLOB_BYTES};
 use serde::{Deserialize, Serialize};
 
-/// Any member answers with a [`MemberReport`]. Only the leader answers the other requests.
+/// The path for requesting a [`MemberReport`]. Any member answers this request. Only the leader answers the
+/// other requests.
 pub(crate) const STATUS: &str = "/worker/status";
 /// The request is a [`Poll`]. The leader responds with a list of [`Order`]s as soon as it has an order, or
 /// after [`POLL_WAIT`].
@@ -14,42 +15,45 @@ pub(crate) const POLL: &str = "/worker/poll";
 /// The path ends with the ticket of an order. The request body is the stream of the attempt. The response
 /// stays open as long as the leader wants the attempt to run.
 pub(crate) const CLAIM: &str = "/worker/claim/";
-/// The id of an inquiry, answered by the inquiry without the states of its steps.
+/// The path for reading an inquiry. The request holds the inquiry's id, and the response holds the inquiry
+/// without the states of its steps.
 pub(crate) const INQUIRY: &str = "/worker/inquiry";
-/// The saved secrets of a leased inquiry.
+/// The path for reading the saved secrets of a leased inquiry.
 pub(crate) const SECRETS: &str = "/worker/secrets";
-/// A digest, answered by the bytes of the blob.
+/// The path for reading a blob. The request holds a digest, and the response holds the blob's bytes.
 pub(crate) const BLOB: &str = "/worker/blob";
-/// A [`StepOf`], answered by the batches of rows that were pushed for it, each as a string.
+/// The path for reading pushed rows. The request holds a [`StepOf`], and the response holds the batches of
+/// rows that were pushed for that step, each as a string.
 pub(crate) const PUSHED: &str = "/worker/pushed";
-/// The bytes of a blob, answered by its digest.
+/// The path for storing a blob. The request holds the blob's bytes, and the response holds its digest.
 pub(crate) const PUT: &str = "/worker/put";
 /// The request is the [`DataFormat`] that a result needs. The response is a [`FormatReply`].
 pub(crate) const FORMAT: &str = "/worker/format";
 
 /// How often a worker asks each member for its status.
 pub const STATUS_EVERY: Duration = Duration::from_millis(500);
-/// How long the leader holds a poll for which it has no order.
+/// How long the leader keeps a poll waiting while it has no order for the worker.
 pub(crate) const POLL_WAIT: Duration = Duration::from_secs(1);
 
-/// A blob above this size is large.
+/// The largest blob that counts as small. Uploads of larger blobs are limited to `MAX_LARGE_PUTS` at a time.
 pub(crate) const SMALL_PUT_BYTES: u64 = 1 << 20;
 /// The number of large blobs that the leader reads at once, which bounds its memory. A worker also sends no
 /// more than this at once. Unread bodies would use up the connection's flow-control window and stall the
 /// bodies that are being read.
 pub(crate) const MAX_LARGE_PUTS: usize = 2;
 
-/// The largest body of a request, by path. `None` if the path is unknown.
+/// Returns the size limit for the body of a request to `path`, or `None` if the path is unknown.
 pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
     match path {
         STATUS | POLL | INQUIRY | SECRETS | BLOB | PUSHED | FORMAT => Some(64 << 10),
         PUT => Some(MAX_BLOB_BYTES as u64),
-        // The stream lasts as long as the attempt. Each of its frames has a limit.
+        // A claim's stream lasts as long as the attempt, so its total size is unlimited. Each frame has its
+        // own limit.
         _ => path.starts_with(CLAIM).then_some(u64::MAX),
     }
 }
 
-/// What a member tells workers about itself and its cluster.
+/// The status that a member reports to workers about itself and its cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberReport {
     /// Whether the member is ready for requests.
@@ -58,7 +62,7 @@ pub struct MemberReport {
     pub leads_in: Option<u64>,
     /// All members of the cluster.
     pub members: Vec<ListedMember>,
-    /// Name and version of the plugins that have series of their own in the metrics.
+    /// The name and version of each plugin that has its own time series in the metrics.
     pub plugins: Vec<(String, String)>,
 }
 
@@ -73,7 +77,7 @@ pub struct ListedMember {
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Poll {
-    /// `None` if the worker takes no more attempts.
+    /// The number of attempts that the worker accepts, or `None` if it accepts no more.
     pub(crate) offer: Option<Offer>,
     pub(crate) serial_ports: Vec<String>,
     /// The newest format that the worker reads.
@@ -95,5 +99,6 @@ pub(crate) struct Order {
 /// An inquiry, and the position of one of its steps.
 pub(crate) type StepOf = (InquiryId, usize);
 
-/// The error names the members that do not read the format.
+/// The response to a request to switch the data format. The error names the members that cannot read the
+/// format.
 pub(crate) type FormatReply = Result<(), String>;

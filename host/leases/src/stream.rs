@@ -17,13 +17,14 @@ use crate::frame::{Frame, Frames, MAX_FRAME_BYTES};
 /// How often each side sends a heartbeat.
 pub(crate) const BEAT: Duration = Duration::from_secs(1);
 
-/// Frames that may wait for the network. When the queue is full, messages of the instrument are dropped, and the record waits.
+/// The maximum number of frames that wait to be sent. When the queue is full, the instrument's messages are
+/// dropped, but the record waits for space.
 const MAX_WAITING: usize = 64;
 
 /// The executor's end of the stream.
 pub struct Sender(mpsc::Sender<Frame>);
 
-/// A new stream: the executor's end, and the body that goes to the leader.
+/// Opens a stream. Returns the executor's end, and the request body that is sent to the leader.
 pub fn open() -> (Sender, Payload) {
     let (frames, waiting) = mpsc::channel(MAX_WAITING);
     let body = futures::stream::unfold(Some(waiting), |waiting| async {
@@ -77,7 +78,7 @@ fn encode(record: &StepRecord) -> Result<Bytes, Lost> {
 /// Reads the stream up to its record. Returns the record and the length of its JSON.
 ///
 /// # Errors
-/// If the executor gives the attempt up, falls silent, or sends something else than frames.
+/// If the executor abandons the attempt, stops sending, or sends data that are not valid frames.
 pub async fn receive(body: &mut Body, on_message: &OnMessage) -> Result<(StepRecord, usize), Lost> {
     let malformed =
         |problem: &dyn std::fmt::Display| Lost::new(format!("its answer cannot be read: {problem}"));

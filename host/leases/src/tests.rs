@@ -160,7 +160,7 @@ impl Setup {
         Self { leader, address, worker, executor, stop }
     }
 
-    /// Leases step 0 of the inquiry `mine`, which may read these blobs.
+    /// Leases step 0 of the inquiry `mine` and has the worker run `work`. The attempt may read `blobs`.
     async fn lease<F: Future<Output = StepRecord> + Send + 'static>(
         &self,
         blobs: Vec<Digest>,
@@ -198,7 +198,7 @@ fn with_state(state: Option<Digest>) -> StepRecord {
 async fn a_worker_reads_the_inputs_of_its_lease_and_nothing_else() {
     let setup = Setup::new().await;
     let journal = &setup.leader.journal;
-    // This keeps the cluster in its first format.
+    // An old member keeps the cluster in its first data format.
     *journal.old_member.lock().unwrap() = Some("east".to_owned());
     ["mine", "other"].into_iter().for_each(|id| journal.submit(id, "acme", plan("", "")));
     let own = journal.put_blob(b"own".into()).await.unwrap();

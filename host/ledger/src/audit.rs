@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Checkpoint, Entry, Frontier, LedgerError};
 
-/// Reads entries one by one and keeps the tree over them.
+/// Reads a ledger's entries one by one, and builds the Merkle tree over them.
 #[derive(Debug, Clone, Default)]
 pub struct Auditor {
     tree: Frontier,
@@ -22,14 +22,14 @@ impl Auditor {
     /// Reads the next entry.
     ///
     /// # Errors
-    /// When the bytes are no canonical entry, or name another position.
+    /// If the bytes are not a canonical entry, or if the entry's index is not the next position.
     pub fn entry(&mut self, bytes: &[u8]) -> Result<Entry, LedgerError> {
         let entry = Entry::parse(bytes, self.tree.size())?;
         self.tree.append(bytes);
         Ok(entry)
     }
 
-    /// Size and root of what was read so far.
+    /// Returns the size and root hash of the entries read so far.
     pub fn checkpoint(&self) -> Checkpoint {
         self.tree.checkpoint()
     }
@@ -65,7 +65,7 @@ struct LastLine {
 /// The last line of an export, without its newline.
 ///
 /// # Errors
-/// When the size is larger than a JSON number can be.
+/// If the size is too large for a JSON number to represent exactly.
 pub fn export_checkpoint_line(checkpoint: &Checkpoint) -> Result<Vec<u8>, LedgerError> {
     crate::canonical_bytes(&LastLine { checkpoint: *checkpoint })
 }

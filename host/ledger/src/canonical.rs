@@ -6,7 +6,8 @@ use serde_json::{Map, Value};
 
 use crate::LedgerError;
 
-/// Largest integer that every JSON reader keeps exactly: 2^53 − 1. Larger ones go in as decimal strings.
+/// The largest integer that every JSON parser represents exactly: 2^53 − 1. Larger integers must be written
+/// as decimal strings.
 pub const MAX_SAFE_INTEGER: u64 = (1 << 53) - 1;
 
 /// The maximum size of an entry's canonical form. Entries are kept for ever and are read whole, so data
@@ -38,8 +39,8 @@ pub(crate) fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, LedgerError> {
     Ok(bytes)
 }
 
-/// A time as RFC 3339 in UTC with all nine digits, such as `2026-01-31T12:00:00.000000001Z`. It is exact, and sorting
-/// such texts sorts the times.
+/// Formats a time as RFC 3339 in UTC with nine fractional digits, such as `2026-01-31T12:00:00.000000001Z`.
+/// The text loses no precision, and such texts sort in time order.
 pub fn rfc3339(time: Timestamp) -> String {
     format!("{:.9}", time.to_jiff())
 }
@@ -90,7 +91,7 @@ pub(crate) fn check_object<'a>(
     Ok(())
 }
 
-/// A step of a JSON Pointer.
+/// One segment of a JSON Pointer.
 pub(crate) enum PathPart<'a> {
     Member(&'a str),
     Position(usize),

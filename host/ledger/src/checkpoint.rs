@@ -27,7 +27,8 @@ impl Checkpoint {
     }
 }
 
-/// Three lines: a header with the format's version, the size, the root; each ends in a newline.
+/// Writes three lines: a header with the format's version, the size, and the root. Each line ends in a
+/// newline.
 impl fmt::Display for Checkpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{HEADER}\n{}\n{}\n", self.size, self.root)
@@ -37,7 +38,8 @@ impl fmt::Display for Checkpoint {
 impl FromStr for Checkpoint {
     type Err = LedgerError;
 
-    /// Reads the text form. The last newline may be missing; nothing else may differ.
+    /// Parses the text form. The text must match the format exactly, except that the final newline may be
+    /// missing.
     fn from_str(text: &str) -> Result<Self, LedgerError> {
         let bad = |problem: &str| LedgerError::CheckpointText { problem: problem.to_owned() };
         let mut lines = text.strip_suffix('\n').unwrap_or(text).split('\n');

@@ -6,7 +6,8 @@ use serde_json::{Map, Value};
 use crate::canonical::{check_object, encode};
 use crate::{LedgerError, MAX_ENTRY_BYTES, MAX_SAFE_INTEGER};
 
-/// The format that this crate writes and reads, the `v` of each entry.
+/// The version of the entry format that this crate writes and reads. It is stored in the field `v` of each
+/// entry.
 pub const FORMAT: u32 = 1;
 
 /// One entry. The fields are declared in alphabetical order, which is their order in the canonical bytes.
@@ -18,13 +19,13 @@ pub struct Entry {
     /// The position in the ledger, starting at 0. It is part of the hashed bytes, which ties the entry to its
     /// position.
     pub index: u64,
-    /// The inquiry that it is about.
+    /// The inquiry that the entry is about.
     pub inquiry: String,
     /// What happened, such as `inquiry-submitted`.
     pub kind: String,
-    /// When, as [`crate::rfc3339`] writes it.
+    /// The time of the event, formatted by [`crate::rfc3339`].
     pub time: String,
-    /// Format of the entry; [`FORMAT`].
+    /// The version of the entry's format, which is [`FORMAT`].
     pub v: u32,
 }
 

@@ -2,7 +2,7 @@
 
 use crate::Hash;
 
-/// What is wrong, and where.
+/// An error in a ledger, an entry or a proof, with its location.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LedgerError {
     /// A text is not a valid hash.
@@ -24,7 +24,7 @@ pub enum LedgerError {
     NotCanonical {
         /// JSON Pointer to the value.
         pointer: String,
-        /// What is wrong and what would be right.
+        /// A description of the problem and of how to correct it.
         problem: String,
     },
     /// An entry is larger than an entry may be.
@@ -32,9 +32,9 @@ pub enum LedgerError {
         "entry of {bytes} bytes; at most {limit} are allowed, put the data into a blob and its digest here"
     )]
     EntryTooLarge {
-        /// Bytes it has.
+        /// The size of the entry in bytes.
         bytes: usize,
-        /// Bytes allowed.
+        /// The maximum size of an entry in bytes.
         limit: usize,
     },
     /// An entry is malformed.
@@ -45,7 +45,7 @@ pub enum LedgerError {
         /// What is wrong.
         problem: String,
     },
-    /// An exported log ends without its checkpoint, or goes on after it.
+    /// An exported log ends without its checkpoint, or has more lines after the checkpoint.
     #[error("the export is not whole: {problem}")]
     BadExport {
         /// What is wrong.
@@ -54,12 +54,12 @@ pub enum LedgerError {
     /// The number of entries in the log differs from the checkpoint's size.
     #[error("the log has {found} entries, the checkpoint is of {expected}")]
     SizeMismatch {
-        /// Entries of the checkpoint.
+        /// The number of entries according to the checkpoint.
         expected: u64,
-        /// Entries found.
+        /// The number of entries in the log.
         found: u64,
     },
-    /// The log's root is not the checkpoint's.
+    /// The log's root hash differs from the checkpoint's root hash.
     #[error(
         "the root of the {size} entries is {found}, the checkpoint says {expected}: an entry was changed"
     )]
@@ -68,7 +68,7 @@ pub enum LedgerError {
         size: u64,
         /// Root of the checkpoint.
         expected: Hash,
-        /// Root computed.
+        /// The root hash computed from the entries.
         found: Hash,
     },
     /// A position is outside of the ledger.
@@ -87,7 +87,7 @@ pub enum LedgerError {
         /// The number of hashes in the proof.
         found: usize,
     },
-    /// A proof leads to another root.
+    /// The root hash computed from a proof differs from the checkpoint's root hash.
     #[error("the proof does not hold: it leads to the root {found}, not {expected}")]
     ProofMismatch {
         /// Root of the checkpoint.
@@ -95,14 +95,14 @@ pub enum LedgerError {
         /// Root that the proof leads to.
         found: Hash,
     },
-    /// The stored parts of a tree do not belong together.
+    /// The number of stored subtree hashes does not match the size of the tree.
     #[error("a tree of {size} entries has {expected} complete subtrees, {found} were given")]
     BadFrontier {
         /// Number of entries.
         size: u64,
-        /// Subtrees that such a tree has.
+        /// The number of complete subtrees that a tree of this size has.
         expected: usize,
-        /// Subtrees given.
+        /// The number of subtree hashes that were given.
         found: usize,
     },
 }

@@ -1,4 +1,4 @@
-//! The growing tree, of which only the right edge is kept.
+//! An append-only Merkle tree that keeps only the hashes along its right edge.
 
 use crate::{Checkpoint, Hash, LedgerError, empty_root, leaf_hash, node_hash};
 
@@ -6,7 +6,7 @@ use crate::{Checkpoint, Hash, LedgerError, empty_root, leaf_hash, node_hash};
 /// changes, so it can be stored for ever.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Node {
-    /// Height over the leaves; 0 is a leaf.
+    /// The height above the leaves. A leaf has level 0.
     pub level: u8,
     /// Position among the subtrees of this height, from 0.
     pub index: u64,
@@ -14,8 +14,8 @@ pub struct Node {
     pub hash: Hash,
 }
 
-/// The part of the tree that appending needs: one hash for each 1 bit of the size, that is, for each complete subtree,
-/// largest first. At most 64 hashes.
+/// The part of the tree that is needed to append leaves. It holds the hash of each complete subtree, largest
+/// first. There is one such subtree for each 1 bit of the size, so there are at most 64 hashes.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Frontier {
     size: u64,
@@ -50,8 +50,9 @@ impl Frontier {
         &self.peaks
     }
 
-    /// Adds an entry's bytes as the next leaf. Returns the subtrees that it completes, smallest first: always the leaf
-    /// itself, on average two. Store them if you want to serve proofs.
+    /// Adds an entry's bytes as the next leaf. Returns the subtrees that the leaf completes, smallest first.
+    /// The result always includes the leaf itself, and has two nodes on average. Store these nodes if you
+    /// want to serve proofs.
     pub fn append(&mut self, entry: &[u8]) -> Vec<Node> {
         self.append_leaf(leaf_hash(entry))
     }
@@ -75,8 +76,9 @@ impl Frontier {
         completed
     }
 
-    /// The root: the peaks joined from the smallest up (RFC 6962, section 2.1: a tree of n leaves splits at the largest
-    /// power of two below n).
+    /// Computes the root hash by combining the hashes of the complete subtrees, starting with the smallest.
+    /// This follows RFC 6962, section 2.1, where a tree of n leaves splits at the largest power of two below
+    /// n.
     pub fn root(&self) -> Hash {
         let mut peaks = self.peaks.iter().rev();
         match peaks.next() {

@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 /// The name of every key that this program signs with. The name is independent of the ledger's origin, so
 /// that one key can sign many ledgers.
 const KEY_NAME: &str = "inquisitor";
-/// The signature type of Ed25519.
+/// The byte that identifies Ed25519 as the signature algorithm.
 const ALGORITHM: u8 = 1;
 /// The maximum number of signatures on a note. Witnesses may add their own signatures.
 const MAX_SIGNATURES: usize = 100;
@@ -30,7 +30,7 @@ pub enum NoteError {
         "a verifier key looks like `inquisitor+1a2b3c4d+AT…`, as `inquisitor ledger key` prints it; copy all of it"
     )]
     VerifierKey,
-    /// The text does not have the format.
+    /// The text is not in the expected format, which the field names.
     #[error("it is not {0}")]
     Malformed(&'static str),
     /// The key has not signed the note.
@@ -41,7 +41,7 @@ pub enum NoteError {
     BadSignature(VerifierKey),
 }
 
-/// A public key with its name. Its text is `name+id+key`.
+/// A public key with its name. Its text form is `name+id+key`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VerifierKey {
     name: String,
@@ -101,7 +101,7 @@ impl FromStr for VerifierKey {
 pub struct Signer(Vec<(VerifierKey, Ed25519KeyPair)>);
 
 impl Signer {
-    /// The text of the private key with these random bytes.
+    /// Returns the text form of the private key that has this random seed.
     pub fn key_text(seed: &[u8; 32]) -> String {
         BASE64.encode(seed)
     }
@@ -141,7 +141,7 @@ pub(crate) fn unverified_text(note: &str) -> Result<&str, NoteError> {
     Ok(parts(note)?.0)
 }
 
-/// The name of a key, and its id followed by the signature.
+/// A parsed signature line: the name of the key, and the bytes of the key's id followed by the signature.
 type Signature<'a> = (&'a str, Vec<u8>);
 
 fn parts(note: &str) -> Result<(&str, Vec<Signature<'_>>), NoteError> {

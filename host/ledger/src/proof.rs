@@ -23,7 +23,7 @@ pub enum ProofError<E> {
     /// A subtree hash that a ledger of this size must have is missing from the store.
     #[error("the hash of the ledger's subtree {index} at level {level} is missing from the store")]
     Missing {
-        /// Height over the leaves.
+        /// The subtree's height above the leaves.
         level: u8,
         /// Position among the subtrees of this height.
         index: u64,
@@ -49,7 +49,7 @@ impl Span {
     }
 }
 
-/// The hash over a span. Takes one read for each complete subtree in it.
+/// Computes the hash of a range of leaves. This takes one read for each complete subtree in the range.
 fn span_hash<N: NodeReader>(nodes: &N, span: Span) -> Result<Hash, ProofError<N::Error>> {
     let mut lefts = Vec::new();
     let mut rest = span;
@@ -68,7 +68,7 @@ fn complete_hash<N: NodeReader>(nodes: &N, span: Span) -> Result<Hash, ProofErro
     nodes.node(level, index).map_err(ProofError::Store)?.ok_or(ProofError::Missing { level, index })
 }
 
-/// The root that the ledger had at a size.
+/// Returns the root hash that the ledger had when it held `size` entries.
 ///
 /// # Errors
 /// When a hash is missing or cannot be read.
@@ -124,8 +124,8 @@ pub fn consistency_proof<N: NodeReader>(
     }
     let mut path = Vec::new();
     let mut span = Span { start: 0, len: to };
-    // Descend to the span at which the old tree ends. If it does not start at zero, the verifier does not know its
-    // hash, so the proof needs it.
+    // Descend to the span at which the old tree ends. If that span does not start at zero, the verifier does
+    // not know the span's hash, so the proof must include it.
     while span.start + span.len != from {
         let (left, right) = span.split();
         if from <= right.start {

@@ -11,7 +11,8 @@ use crate::{Checkpoint, Hash, NoteError, Signer, VerifierKey};
 
 const PROOF_HEADER: &str = "c2sp.org/tlog-proof@v1";
 
-/// A checkpoint as a signed note. Parsing one checks no signature; [`SignedCheckpoint::verify`] does.
+/// A checkpoint in the form of a signed note. Parsing does not check any signature. Use
+/// [`SignedCheckpoint::verify`] for that.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignedCheckpoint {
     origin: String,
@@ -36,10 +37,10 @@ impl SignedCheckpoint {
         self.checkpoint
     }
 
-    /// Checks that a key has signed it.
+    /// Checks that `key` has signed this checkpoint.
     ///
     /// # Errors
-    /// If it has no valid signature of that key.
+    /// If the checkpoint has no valid signature from that key.
     pub fn verify(&self, key: &VerifierKey) -> Result<(), NoteError> {
         key.open(&self.note).map(drop)
     }
@@ -66,7 +67,8 @@ impl FromStr for SignedCheckpoint {
     }
 }
 
-/// The proof that an entry is in a ledger, with the signed checkpoint that it leads to.
+/// A proof that an entry is in a ledger, together with the signed checkpoint against which the proof is
+/// verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TlogProof {
     /// Unauthenticated extra data. A host puts the entry here.
@@ -110,7 +112,7 @@ impl FromStr for TlogProof {
     }
 }
 
-/// A number without a sign or leading zeros.
+/// Parses a number that has no sign and no leading zeros.
 fn number(text: &str) -> Option<u64> {
     text.parse().ok().filter(|number: &u64| number.to_string() == text)
 }

@@ -1,5 +1,5 @@
-//! Checking proofs. Needs nothing but the proof and the checkpoints; the algorithms are those of RFC 9162, sections
-//! 2.1.3.2 and 2.1.4.2, which check proofs of RFC 6962's trees.
+//! Verifies proofs, using only the proof and the checkpoints. The algorithms are from RFC 9162, sections
+//! 2.1.3.2 and 2.1.4.2, and apply to the trees of RFC 6962.
 
 use crate::{Checkpoint, Hash, LedgerError, node_hash};
 
@@ -108,7 +108,7 @@ fn inclusion_length(index: u64, size: u64) -> usize {
     (inner + border) as usize
 }
 
-/// Hashes in a consistency proof of two sizes, `0 < older < newer`.
+/// Returns the number of hashes in a consistency proof between two sizes. Requires `0 < older < newer`.
 fn consistency_length(older: u64, newer: u64) -> usize {
     let (mut start, mut len, mut count) = (0_u64, newer, 0_usize);
     while start + len != older {

@@ -11,7 +11,7 @@ use inquisitor_ledger::{
 use proptest::prelude::*;
 use sha2::{Digest, Sha256};
 
-/// RFC 6962, 2.1: MTH, word by word.
+/// A literal implementation of MTH, the Merkle tree hash of RFC 6962, section 2.1.
 fn mth(leaves: &[Vec<u8>]) -> [u8; 32] {
     match leaves.len() {
         0 => Sha256::digest([]).into(),
@@ -243,7 +243,7 @@ fn impossible_positions_and_gaps_are_errors() {
     assert!(matches!(consistency_proof(&stored, 9, 8), Err(ProofError::Ledger(_))));
     assert!(verify_inclusion(&checkpoints[1].root, 8, &[], &checkpoints[8]).is_err());
     assert!(verify_consistency(&checkpoints[8], &checkpoints[7], &[]).is_err());
-    // The extremes of the number range neither panic nor verify.
+    // Extreme sizes and indexes must fail verification without a panic.
     let huge = Checkpoint { size: u64::MAX, ..checkpoints[8] };
     for index in [0, 1, u64::MAX / 2, u64::MAX - 1] {
         assert!(

@@ -16,13 +16,14 @@ pub(crate) struct Field {
 
 /// How a field of the Rust type is written in a manifest.
 pub(crate) enum Role {
-    /// As one field with a name.
+    /// The field is written as one named field.
     Named(Box<NamedField>),
-    /// As the fields of the object `written`.
+    /// The fields of the object `written` appear directly in the enclosing object.
     Flattened { written: Box<Type>, is_option: bool },
-    /// As any number of fields whose names the author chooses, with values of this type.
+    /// The field is written as any number of fields whose names the manifest's author chooses. Their values
+    /// have this type.
     Rest(Box<Type>),
-    /// Not at all.
+    /// The field cannot be written in a manifest.
     Skipped,
 }
 
@@ -31,22 +32,23 @@ pub(crate) struct NamedField {
     pub(crate) after: Option<Ident>,
     pub(crate) is_sign: bool,
     about: String,
-    /// An expression of the trait `ValueKind`.
+    /// An expression whose value implements the trait `ValueKind`.
     kind: Expr,
     /// The type that `kind` reads.
     value_type: Type,
     if_missing: IfMissing,
 }
 
-/// What a missing or unreadable field becomes.
+/// What happens if a field is missing or unreadable.
 enum IfMissing {
     /// The field is optional, and becomes `None`.
     None,
     /// The field is optional, and gets this value.
     Default(Expr),
-    /// The field is required, and gets this value.
+    /// The field is required. It gets this placeholder value, so that the rest of the object can still be
+    /// checked.
     Placeholder(Expr),
-    /// The field is required, and the whole object is unreadable.
+    /// The field is required, and the whole object is unreadable without it.
     NoObject,
 }
 
@@ -135,7 +137,7 @@ impl Field {
         }
     }
 
-    /// A statement that adds the field to the shape in the variable `object`.
+    /// Generates a statement that adds this field to the shape in the variable `object`.
     pub(crate) fn describe(&self) -> TokenStream {
         match &self.role {
             Role::Named(named) => {
@@ -161,7 +163,8 @@ impl Field {
         }
     }
 
-    /// An expression for the field's value in the object `at`. It may return `None` from the enclosing function.
+    /// Generates an expression that reads the field's value from the object `at`. The generated code may
+    /// return `None` from its enclosing function.
     pub(crate) fn read(&self) -> TokenStream {
         match &self.role {
             Role::Named(named) => {
@@ -188,7 +191,8 @@ impl Field {
 }
 
 impl NamedField {
-    /// An expression for the value in the object `at`, which is `None` if the field is missing or unreadable.
+    /// Generates an expression that reads the field's value from the object `at`. The expression evaluates to
+    /// `None` if the field is missing or unreadable.
     pub(crate) fn read_if_given(&self, ident: &Ident) -> TokenStream {
         let Self { kind, value_type, .. } = self;
         let constant = constant_name(ident);
@@ -215,7 +219,7 @@ fn flattened(setting: &ParseNestedMeta<'_>, field_type: &Type) -> Result<Role> {
     Ok(Role::Flattened { written: Box::new(written), is_option: inner.is_some() })
 }
 
-/// `T`, if the type is written as `Option<T>`.
+/// Returns `T` if the type is written as `Option<T>`.
 fn type_in_option(field_type: &Type) -> Option<&Type> {
     if let Type::Path(path) = field_type
         && let Some(last) = path.path.segments.last()

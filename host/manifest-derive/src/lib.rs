@@ -48,9 +48,10 @@ use syn::{Data, DeriveInput, Error, Result, parse_macro_input};
 /// - `#[tagged(what = "source type", about = "…")]`: each variant is an object, and its field `type` holds the variant's
 ///   name. `about` describes that field, whose constant is `TAG`. A variant may have `#[object(skip)]`, or
 ///   `#[object(from = Written)]` if it is written as that struct.
-/// - `#[forms(what = "an axiom", precedence(B, A))]`: each variant is an object, which is recognized by its fields with
-///   `#[field(sign)]`. An object with the signs of several variants is a mistake. The partial manifest then has the first
-///   of them in `precedence`, or the last one listed if no sign can be read.
+/// - `#[forms(what = "an axiom", precedence(B, A))]`: each variant is an object, which is recognized by its
+///   fields with `#[field(sign)]`. Such a field is called a sign. An object with the signs of several
+///   variants is a mistake. The partial manifest then has the first of them in `precedence`, or the last one
+///   listed if no sign can be read.
 #[proc_macro_derive(Declared, attributes(object, field, words, word, tagged, forms))]
 pub fn derive_declared(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     let input = parse_macro_input!(input as DeriveInput);

@@ -73,7 +73,7 @@ impl Object {
         }
     }
 
-    /// An expression for the object's shape.
+    /// Generates an expression that builds the object's shape.
     pub(crate) fn describe(&self) -> TokenStream {
         let Self { name, about, .. } = self;
         let one_of = self.one_of.iter().map(constant_name);
@@ -86,7 +86,8 @@ impl Object {
         })
     }
 
-    /// An expression that reads the object `at` into `constructor`, which is `Self` or one of its variants.
+    /// Generates an expression that reads the object `at` and builds `constructor` from it. `constructor` is
+    /// `Self` or one of its variants.
     pub(crate) fn read(&self, constructor: &TokenStream) -> TokenStream {
         let idents = self.fields.iter().map(|field| &field.ident);
         let values = self.fields.iter().map(Field::read);
@@ -94,7 +95,7 @@ impl Object {
     }
 }
 
-/// Moves each field with `after` behind the field that it names.
+/// Moves each field that has the setting `after` to just after the field that the setting names.
 fn in_listed_order(fields: Vec<Field>) -> Result<Vec<Field>> {
     let mut listed = Vec::new();
     let mut moved = Vec::new();
@@ -135,7 +136,8 @@ pub(crate) fn constants<'a>(
     })
 }
 
-/// The implementation of `Declared` with these bodies. `read` has the variable `at`.
+/// Generates the implementation of `Declared`, with `shape` and `read` as the method bodies. The code in
+/// `read` can use the variable `at`.
 pub(crate) fn implement_declared(owner: &Ident, shape: &TokenStream, read: &TokenStream) -> TokenStream {
     quote! {
         impl crate::declare::Declared for #owner {

@@ -9,7 +9,8 @@ pub(crate) fn constant_name(field: &Ident) -> Ident {
     Ident::new(&field.unraw().to_string().to_uppercase(), field.span())
 }
 
-/// A name in camel case as lower-case words with a separator: `time_series` for `TimeSeries`.
+/// Converts a camel-case name to lower-case words joined by `separator`. For example, `TimeSeries` becomes
+/// `time_series`.
 pub(crate) fn separated(name: &Ident, separator: char) -> String {
     let mut words = String::new();
     for letter in name.to_string().chars() {
@@ -45,7 +46,8 @@ pub(crate) fn description(owner: &Ident, attributes: &[Attribute]) -> Result<Str
     Ok(lines.join(" "))
 }
 
-/// Calls `each` for every setting in the attributes of this name, as for `default` in `#[field(default)]`.
+/// Calls `each` for every setting in the attributes named `name`. For example, `default` is a setting in
+/// `#[field(default)]`.
 pub(crate) fn for_each_setting(
     attributes: &[Attribute],
     name: &str,

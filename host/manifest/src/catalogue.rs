@@ -13,30 +13,31 @@ use crate::parameters_schema::ParametersSchema;
 use crate::problem::ParameterProblem;
 use crate::spec::Manifest;
 
-/// What the compiler needs to know of an installed plugin.
+/// The information that the compiler needs about an installed plugin.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PluginInfo {
-    /// Its own name.
+    /// The plugin's own name, as opposed to an alias.
     pub name: String,
     /// Semantic version.
     pub version: String,
     /// SHA-256 of the component, lower-case hex.
     pub digest: Digest,
-    /// Other names that manifests may use; the name of another plugin takes precedence.
+    /// Other names by which manifests may refer to the plugin. If an alias equals another plugin's name, that
+    /// plugin takes precedence.
     pub aliases: Vec<String>,
     /// JSON Schema of the session's parameters.
     pub parameters_schema: ParametersSchema,
     /// JSON Schema of a step's parameters.
     pub step_parameters_schema: ParametersSchema,
-    /// Quantities that it may measure.
+    /// The quantities that the plugin may measure.
     pub quantities: Vec<Quantity>,
     /// The capabilities that the plugin requests.
     pub capabilities: Vec<WantedCapability>,
-    /// Bytes of linear memory that it needs to start.
+    /// The bytes of linear memory that the plugin needs to start.
     pub minimum_memory: u64,
 }
 
-/// What a plugin measures.
+/// A quantity that a plugin measures.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quantity {
     /// Its name.
@@ -53,9 +54,9 @@ pub enum WantedCapability {
     Http(String),
     /// Outgoing TCP to this address, or `*` if the parameters determine the address.
     Tcp(String),
-    /// This directory, to read.
+    /// Read access to this directory.
     ReadFiles(String),
-    /// This directory, to read and to write.
+    /// Read and write access to this directory.
     WriteFiles(String),
 }
 
@@ -87,7 +88,8 @@ pub trait Catalogue {
         Ok(())
     }
 
-    /// The quantities that the formula of a derived quantity uses. The default names none.
+    /// Checks the formula of a derived quantity, and returns the quantities that it uses. The default
+    /// implementation returns an empty list.
     ///
     /// # Errors
     /// The text is not a formula; the message says why.
@@ -126,18 +128,18 @@ pub enum ParameterOwner {
 pub struct PluginReference {
     /// Name or alias.
     pub name: String,
-    /// Which of the plugins with that name.
+    /// Selects one of the plugins with that name.
     pub selector: Selector,
 }
 
-/// Which of several plugins with the same name.
+/// Selects one of several plugins with the same name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Selector {
     /// The newest.
     Newest,
     /// Exactly this version.
     Version(String),
-    /// Exactly these bytes: SHA-256 of the component, lower-case hex.
+    /// The component with exactly this SHA-256 digest, in lower-case hex.
     Digest(String),
 }
 
@@ -155,7 +157,7 @@ pub enum ReferenceError {
     Digest,
 }
 
-/// Longest name of a plugin in characters; the plugin contract sets it.
+/// The maximum length of a plugin's name in characters, as defined by the plugin contract.
 const MAX_NAME: usize = 64;
 
 impl FromStr for PluginReference {
@@ -208,7 +210,7 @@ pub enum ResolveError {
     NotInstalled {
         /// The name.
         name: String,
-        /// Installed ones, the most similar first; may be empty.
+        /// Similar names to suggest, the most similar first. The list may be empty.
         nearest: Vec<String>,
     },
     /// The host has a plugin of this name but has not loaded it yet.
@@ -222,7 +224,7 @@ pub enum ResolveError {
     Ambiguous {
         /// The name.
         name: String,
-        /// A reference to each of them.
+        /// A reference to each matching plugin.
         candidates: Vec<String>,
     },
     /// Plugins of that name are installed, but not the requested version or digest.
@@ -236,13 +238,14 @@ pub enum ResolveError {
 }
 
 impl ResolveError {
-    /// No plugin has the name. `others` are further names to suggest, beside those of the installed plugins.
+    /// Creates the error for a name that no plugin has. The suggestions are chosen from the names of the
+    /// installed plugins and from `others`.
     pub fn not_installed<'a>(
         name: &str,
         installed: impl IntoIterator<Item = &'a PluginInfo>,
         others: impl IntoIterator<Item = &'a str>,
     ) -> Self {
-        /// More suggestions than this cannot be compared at a glance.
+        /// The maximum number of suggestions. A reader cannot compare more at a glance.
         const MOST: usize = 5;
         let of_installed = installed
             .into_iter()

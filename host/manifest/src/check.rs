@@ -11,19 +11,19 @@ use crate::source::Span;
 use crate::text_rule::{check_secrets, suggest};
 use crate::tree::{At, Scalar};
 
-/// Gathers what is wrong with a document.
+/// Collects the mistakes in a document.
 pub(crate) struct Checker<'a> {
     pub(crate) diagnostics: &'a mut Diagnostics,
 }
 
-/// What should have stood in the place of a value of the wrong type.
+/// The type that was expected where a value has the wrong type.
 #[derive(Clone, Copy)]
 enum Expected<'a> {
     Text,
     Boolean,
     List,
     Object,
-    /// Anything for which there is no special help, in words.
+    /// A description of any other type. There is no specific help text for such a type.
     Other(&'a str),
 }
 
@@ -470,7 +470,7 @@ impl Checker<'_> {
     }
 }
 
-/// A word with the article that it takes.
+/// Prefixes a word with "a" or "an".
 fn with_article(word: &str) -> String {
     let article = if word.starts_with(['a', 'e', 'i', 'o', 'u']) { "an" } else { "a" };
     format!("{article} {word}")
@@ -483,7 +483,7 @@ fn entries(count: usize) -> String {
     }
 }
 
-/// A length of time in words.
+/// Formats a duration with a unit suffix, such as `5s` or `20ms`.
 fn say_duration(span: TimeSpan) -> String {
     match span.as_nanos() {
         n if n % 1_000_000_000 == 0 => format!("{}s", n / 1_000_000_000),

@@ -1,4 +1,5 @@
-//! The defaults that depend on other fields of the manifest. Every other default stands in its field's declaration.
+//! The defaults that depend on other fields of the manifest. Every other default is written in its field's
+//! declaration.
 
 use std::collections::BTreeSet;
 
@@ -9,12 +10,12 @@ use crate::spec::{
     WrittenExecution, WrittenMonitoring,
 };
 
-/// Hex digits of the text's digest in the default id of a manifest.
+/// The number of hex digits of the text's digest that appear in a manifest's default id.
 const ID_DIGITS: usize = 12;
-/// Instruments that the default name of a manifest lists.
+/// The maximum number of instruments that a manifest's default name lists.
 const NAMED_INSTRUMENTS: usize = 3;
 
-/// Completes a manifest that was read from `body`. `digest` is that of the whole text.
+/// Fills in the defaults of a manifest that was read from `body`. `digest` is the digest of the whole text.
 pub(crate) fn fill(manifest: &mut Manifest, body: At<'_>, resource_name: Option<String>, digest: &str) {
     fill_instrument_ids(&mut manifest.instruments, body);
     fill_requirement_ids(&mut manifest.requirements, body);
@@ -25,7 +26,8 @@ pub(crate) fn fill(manifest: &mut Manifest, body: At<'_>, resource_name: Option<
     }
 }
 
-/// A Kubernetes resource without a protocol has more phases than the other spellings.
+/// Fills in the default phases of a Kubernetes resource that has no protocol. A resource gets more default
+/// phases than a manifest in the other layouts.
 pub(crate) fn fill_resource_protocol(manifest: &mut Manifest, body: At<'_>) {
     if body.get(Manifest::PROTOCOL).is_some() {
         return;
@@ -67,7 +69,7 @@ fn file_or_plugin_name(instrument: &Instrument) -> String {
 fn fill_requirement_ids(requirements: &mut [Requirement], body: At<'_>) {
     let written = || body.items_of(Manifest::REQUIREMENTS);
     let mut taken: BTreeSet<String> = written().filter_map(|at| text(at, Requirement::ID)).collect();
-    // An unreadable requirement is missing from the manifest.
+    // Skip unreadable requirements, because the parsed manifest omits them.
     let readable = written().filter(|at| Requirement::read(*at).is_some());
     for (requirement, at) in requirements.iter_mut().zip(readable) {
         if text(at, Requirement::ID).is_none() {
@@ -108,7 +110,7 @@ fn fill_execution(manifest: &mut Manifest, body: At<'_>) {
     }
 }
 
-/// Any field about alarms or periods turns monitoring on.
+/// Whether the manifest has any field about alarms or periods. Any such field turns monitoring on.
 fn asks_for_monitoring(body: At<'_>) -> bool {
     body.get(WrittenMonitoring::ALARMS).is_some()
         || body.get(WrittenMonitoring::PERIOD).is_some()

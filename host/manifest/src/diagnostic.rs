@@ -27,10 +27,10 @@ pub enum Severity {
     Warning,
 }
 
-/// Declares the codes once: variant, name, severity, meaning.
+/// Declares each diagnostic code in one place, with its variant, name, severity and description.
 macro_rules! codes {
     ($($(#[doc = $doc:literal])+ $variant:ident = $name:literal, $severity:ident;)+) => {
-        /// What kind of mistake it is. The names are stable: scripts may rely on them.
+        /// The kind of mistake that a diagnostic reports. The names are stable, so scripts may rely on them.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         pub enum Code {
             $($(#[doc = $doc])+ #[serde(rename = $name)] $variant,)+
@@ -45,7 +45,8 @@ macro_rules! codes {
                 match self { $(Self::$variant => $name,)+ }
             }
 
-            /// Whether it stops a run. Every diagnostic with this code has the same severity.
+            /// Returns the severity, which says whether the diagnostic stops a run. Every diagnostic with
+            /// this code has the same severity.
             pub fn severity(self) -> Severity {
                 match self { $(Self::$variant => Severity::$severity,)+ }
             }
@@ -86,19 +87,19 @@ codes! {
     UnknownValue = "unknown-value", Error;
     /// A text that does not have the form that the field takes.
     InvalidValue = "invalid-value", Error;
-    /// Part of the format, but not supported by this version of the host.
+    /// A feature that is part of the format, but that this version of the host does not support.
     Unsupported = "unsupported", Error;
     /// Two fields contradict each other.
     Conflict = "conflict", Error;
     /// A name that must be unique is given twice.
     DuplicateName = "duplicate-name", Error;
-    /// An instrument is named that is not declared.
+    /// The manifest refers to an instrument that it does not declare.
     UnknownInstrument = "unknown-instrument", Error;
     /// `depends_on` names a step that does not exist.
     UnknownDependency = "unknown-dependency", Error;
     /// Steps wait for each other.
     DependencyCycle = "dependency-cycle", Error;
-    /// A state is named that `belief.states` does not have.
+    /// The manifest refers to a state that is not in `belief.states`.
     UnknownState = "unknown-state", Error;
     /// More than one state has no range, so nothing tells them apart.
     UnobservedState = "unobserved-state", Error;
@@ -120,7 +121,7 @@ codes! {
     PluginNotInstalled = "plugin-not-installed", Error;
     /// The host has the plugin but has not loaded it yet.
     PluginNotLoaded = "plugin-not-loaded", Error;
-    /// The plugin is installed in other versions.
+    /// The plugin is installed, but not in the requested version.
     PluginVersionNotInstalled = "plugin-version-not-installed", Error;
     /// More than one installed plugin goes by this name.
     AmbiguousPlugin = "ambiguous-plugin", Error;
@@ -140,7 +141,8 @@ codes! {
     UnmeasuredQuantity = "unmeasured-quantity", Warning;
     /// A requirement or a derived quantity that no reading could ever answer.
     ImpossibleRequirement = "impossible-requirement", Error;
-    /// The history of a continuous inquiry forgets readings too early.
+    /// The history of a continuous inquiry is so short that readings are dropped before the axioms have
+    /// judged them.
     HistoryTooShort = "history-too-short", Error;
     /// It is unknown which instruments measure the quantity, and the manifest does not list them.
     UnlistedInstruments = "unlisted-instruments", Warning;
@@ -171,41 +173,42 @@ pub struct Diagnostic {
     /// `error`, which stops a run, or `warning`.
     #[schema(value_type = String)]
     pub severity: Severity,
-    /// What kind of mistake it is; stable.
+    /// A stable code for the kind of mistake.
     #[schema(value_type = String, example = "unknown-field")]
     pub code: Code,
-    /// Name of the file, as the caller gave it; `manifest` for what came over the network.
+    /// The name of the file, as the caller gave it. It is `manifest` if the text was received over the
+    /// network.
     pub file: String,
     /// Line, from 1.
     pub line: usize,
     /// Column in characters, from 1.
     pub column: usize,
-    /// The stretch of the text that is wrong, in bytes.
+    /// The byte range of the text that is wrong.
     pub span: Span,
-    /// The field; empty where the mistake is in no field.
+    /// The path of the field with the mistake. It is empty if the mistake is not in a field.
     #[schema(example = "manifest.protocol.phases[0].steps[1].instrument")]
     pub path: String,
     /// What is wrong.
     pub message: String,
-    /// What would be right.
+    /// Advice on how to correct the mistake.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub help: Option<String>,
-    /// Another place that belongs to it, such as the first of two.
+    /// Another location in the text that is relevant to the mistake, such as the first of two duplicates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub related: Option<Related>,
 }
 
-/// Another place that belongs to a diagnostic.
+/// Another location in the text that is relevant to a diagnostic.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = RelatedPlace)]
 pub struct Related {
-    /// What is there.
+    /// A description of the text at this location.
     pub message: String,
     /// Line, from 1.
     pub line: usize,
     /// Column in characters, from 1.
     pub column: usize,
-    /// The stretch of the text, in bytes.
+    /// The byte range of the location in the text.
     pub span: Span,
 }
 
@@ -254,7 +257,7 @@ impl Diagnostic {
     }
 }
 
-/// Diagnostics: at most [`MAX_DIAGNOSTICS`] of them, and how many there are in all.
+/// A list of diagnostics. It keeps at most [`MAX_DIAGNOSTICS`] of them, but counts all of them.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Diagnostics {
     kept: Vec<Diagnostic>,
@@ -298,7 +301,7 @@ impl Diagnostics {
         self.errors + self.warnings == 0
     }
 
-    /// How many were only counted, not kept.
+    /// Returns the number of diagnostics that were counted but not kept.
     pub fn omitted(&self) -> usize {
         self.errors + self.warnings - self.kept.len()
     }
@@ -321,7 +324,7 @@ impl Diagnostics {
         summary
     }
 
-    /// Whether there are so many that further suggestions are not worth the time it takes to find them.
+    /// Whether there are so many diagnostics that computing further suggestions is not worth the time.
     pub(crate) fn are_many(&self) -> bool {
         self.kept.len() >= HELPED
     }
@@ -341,19 +344,19 @@ impl Diagnostics {
         }
     }
 
-    /// These diagnostics and one more.
+    /// Adds a diagnostic, and returns the sorted list.
     pub fn with(mut self, diagnostic: Diagnostic) -> Self {
         self.push(diagnostic);
         self.sort();
         self
     }
 
-    /// Put them in the order of the text.
+    /// Sorts the diagnostics by their position in the text.
     pub(crate) fn sort(&mut self) {
         self.kept.sort_by_key(|kept| (kept.span, kept.severity, kept.code));
     }
 
-    /// These diagnostics and others, in the order of the text.
+    /// Merges `others` into these diagnostics, and sorts the result by position in the text.
     pub fn merged(mut self, others: Self) -> Self {
         let errors = self.errors + others.errors;
         let warnings = self.warnings + others.warnings;
@@ -376,7 +379,7 @@ impl<'a> IntoIterator for &'a Diagnostics {
     }
 }
 
-/// A text cut to a number of characters, marked with an ellipsis where it was longer.
+/// Truncates a text to `most` characters, and appends an ellipsis if it was longer.
 pub(crate) fn shorten(text: String, most: usize) -> String {
     match text.char_indices().nth(most) {
         Some((at, _)) => format!("{}…", &text[..at]),
@@ -384,12 +387,12 @@ pub(crate) fn shorten(text: String, most: usize) -> String {
     }
 }
 
-/// The word that was probably meant.
+/// Returns the candidate that the author most likely meant by `word`.
 pub(crate) fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     similar(word, candidates).first().copied()
 }
 
-/// The words that may have been meant, the most similar first.
+/// Returns the candidates that the author may have meant by `word`, the most similar first.
 pub(crate) fn similar<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
     /// The longest word that is compared. Names are short, so a longer word is not a misspelt name. The cost
     /// of the edit distance is the product of the two lengths.
@@ -416,18 +419,18 @@ pub(crate) fn similar<'a>(word: &str, candidates: impl IntoIterator<Item = &'a s
     similar.into_iter().map(|(_, candidate)| candidate).collect()
 }
 
-/// Words as a choice for people: `a, b or c`.
+/// Joins words as alternatives: `a, b or c`.
 pub(crate) fn list<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
     join(words, "or")
 }
 
-/// Words that all apply: `a, b and c`.
+/// Joins words with "and": `a, b and c`.
 pub(crate) fn list_all<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
     join(words, "and")
 }
 
 fn join<'a>(words: impl IntoIterator<Item = &'a str>, conjunction: &str) -> String {
-    /// More choices than this help nobody.
+    /// The maximum number of words to list. A longer list would not help the reader.
     const MOST: usize = 40;
     let words: Vec<&str> = words.into_iter().take(MOST + 1).collect();
     match words.as_slice() {

@@ -1,4 +1,4 @@
-//! The spellings of a manifest's file: the body alone, below `manifest`, or as a Kubernetes resource.
+//! The three layouts of a manifest file: the body alone, the body below `manifest`, or a Kubernetes resource.
 
 #![deny(dead_code, unused_variables, reason = "a field that is declared and never read would be ignored")]
 
@@ -10,9 +10,9 @@ use crate::defaults;
 use crate::path::Path;
 use crate::spec::{MAX_DECLARATIONS, Manifest};
 
-/// `apiVersion` of the Kubernetes spelling.
+/// The `apiVersion` of a manifest that is written as a Kubernetes resource.
 pub const API_VERSION: &str = "apparatus.wadelabs.io/v1";
-/// `kind` of the Kubernetes spelling.
+/// The `kind` of a manifest that is written as a Kubernetes resource.
 pub const RESOURCE_KIND: &str = "InquiryManifest";
 
 /// An inquiry manifest.
@@ -129,7 +129,8 @@ impl Layout {
         }
     }
 
-    /// The manifest in a document whose text has this digest; `None` if the body is not an object.
+    /// Reads the manifest from a document. `digest` is the digest of the document's text. Returns `None` if
+    /// the body is not an object.
     pub(crate) fn read(self, root: At<'_>, digest: &str) -> Option<Manifest> {
         let body = self.body(root).filter(|body| body.is_map())?;
         let mut resource_name = None;

@@ -1,13 +1,14 @@
 //! The inquiry manifest: from YAML text to a checked value, and from there to a plan.
 //!
-//! It is pure: no file, no clock, no network. It knows plugins only through a [`Catalogue`], asks the catalogue to
-//! judge units and expressions, and runs nothing.
+//! This crate is pure: it uses no files, no clock and no network. It knows plugins only through a
+//! [`Catalogue`], asks the catalogue to judge units and expressions, and runs nothing.
 //!
-//! Where to start reading: [`parse`] below, which runs the stages in order. `yaml` builds a tree of `tree`. The types of
-//! [`spec`] declare each field of the manifest once, with the traits of `declare`, which gives their `shape`. `check`
-//! judges the tree by that shape, `document` reads it into those types, and `rules` checks everything that a shape cannot
-//! express. [`compile`] resolves instruments and orders steps. [`schema`] writes the shape as JSON Schema. Every mistake
-//! is a [`Diagnostic`] with its place, and every stage goes on after one, so that an author sees all mistakes at once.
+//! Where to start reading: [`parse`] below, which runs the stages in order. `yaml` builds the document tree,
+//! whose types are in `tree`. The types of [`spec`] declare each field of the manifest once, with the traits
+//! of `declare`, which gives their `shape`. `check` judges the tree by that shape, `document` reads it into
+//! those types, and `rules` checks everything that a shape cannot express. [`compile`] resolves instruments
+//! and orders steps. [`schema`] writes the shape as JSON Schema. Every mistake is a [`Diagnostic`] with its
+//! location. Every stage continues after a mistake, so that an author sees all mistakes at once.
 
 mod catalogue;
 mod changes;

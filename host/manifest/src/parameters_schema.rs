@@ -19,7 +19,7 @@ const MAX_KEPT: usize = 200_000;
 /// The current total number of values in the schemas whose validators are cached.
 static KEPT: AtomicUsize = AtomicUsize::new(0);
 
-/// A JSON Schema of parameters. Clones share the kept validator.
+/// A JSON Schema of parameters. Clones share the cached validator.
 #[derive(Clone)]
 pub struct ParametersSchema(Arc<Inner>);
 
@@ -28,11 +28,11 @@ struct Inner {
     validator: OnceLock<Kept>,
 }
 
-/// A kept validator, which counts towards [`MAX_KEPT`] until it is dropped.
+/// A cached validator. Its size counts towards [`MAX_KEPT`] until it is dropped.
 struct Kept(Arc<Guarded>);
 
 impl Kept {
-    /// `None` if the limit is reached.
+    /// Reserves room in the cache for the validator. Returns `None` if the cache would exceed `limit`.
     fn new(guarded: &Arc<Guarded>, limit: usize) -> Option<Self> {
         let nodes = guarded.nodes.get();
         let fits = |kept: usize| kept.checked_add(nodes).filter(|sum| *sum <= limit);

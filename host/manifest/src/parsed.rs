@@ -1,4 +1,4 @@
-//! A manifest's text, as far as the parser understood it.
+//! The result of parsing a manifest's text. It holds as much as the parser could understand.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,7 @@ pub struct Parsed {
     /// is partial: wrong values have their default or are missing. [`Parsed::valid`] returns it only if there
     /// are no errors.
     pub manifest: Option<Manifest>,
-    /// What is wrong, in the order of the text.
+    /// The errors and warnings, in the order of the text.
     pub diagnostics: Diagnostics,
     /// SHA-256 of the text, lower-case hex.
     pub digest: String,
@@ -119,8 +119,11 @@ impl Parsed {
         Self { manifest: None, diagnostics, digest, source, tree, layout: Layout::Bare, matches }
     }
 
-    /// Find the files that the manifest's patterns match. `list` returns the names of the files in a folder, given as it is
-    /// written in the manifest: empty, or with a slash at its end. Without this call, no pattern matches a file.
+    /// Finds the files that the manifest's patterns match. Unless this method is called, no pattern matches
+    /// any file.
+    ///
+    /// `list` returns the names of the files in a folder. It receives the folder as written in the manifest,
+    /// which is either empty or ends with a slash.
     #[must_use]
     pub fn with_files(mut self, mut list: impl FnMut(&str) -> Vec<String>) -> Self {
         let mut folders: BTreeMap<String, Vec<String>> = BTreeMap::new();
@@ -187,7 +190,7 @@ impl Parsed {
         Document { source: &self.source, tree: &self.tree }.root()
     }
 
-    /// The body with the path that leads to it.
+    /// Returns the node of the manifest's body.
     pub(crate) fn body(&self) -> Option<At<'_>> {
         self.layout.body(self.root()?)
     }

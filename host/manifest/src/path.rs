@@ -1,9 +1,9 @@
-//! The names of fields, and the paths that diagnostics give.
+//! Field names, and the paths by which diagnostics point to a field.
 
 use std::fmt;
 
-/// The name of a field that the format declares, such as `Requirement::MAX_GAP`. Looking a field up by its key, and not
-/// by a text, lets the compiler refuse a name that does not exist.
+/// The name of a field that the manifest format declares, such as `Requirement::MAX_GAP`. Fields are looked
+/// up by `Key` instead of by string, so a name that does not exist is a compile error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Key(&'static str);
 
@@ -13,7 +13,7 @@ impl Key {
         Self(name)
     }
 
-    /// The name as a manifest writes it.
+    /// Returns the name as it appears in a manifest.
     pub(crate) const fn name(self) -> &'static str {
         self.0
     }
@@ -49,7 +49,7 @@ impl<'a> Path<'a> {
         Path::Index(self, index)
     }
 
-    /// This path as text, appended to a parent path that is text already.
+    /// Formats this path and appends it to `parent`, which is an already formatted path.
     pub(crate) fn within(&self, mut parent: String) -> String {
         let own = self.to_string();
         if !parent.is_empty() && !own.starts_with('[') {

@@ -17,7 +17,7 @@ pub(crate) fn is_pattern(path: &str) -> bool {
     name_of(path).contains(['*', '?']) && !secret::text_has_secret(path)
 }
 
-/// The folder of a path as it is written: empty, or with a slash at its end.
+/// Returns the folder part of a path. The result is empty or ends with a slash.
 pub fn folder_of(path: &str) -> &str {
     path.rfind('/').map_or("", |slash| &path[..=slash])
 }
@@ -27,8 +27,9 @@ pub fn name_of(path: &str) -> &str {
     &path[folder_of(path).len()..]
 }
 
-/// The sorted paths of the files that match, given the names in the pattern's folder. As in a shell, a wildcard does not
-/// match a leading dot. The result has at most one path more than a source may have.
+/// Returns the sorted paths of the files that match `pattern`. `names` lists the files in the pattern's
+/// folder. As in a shell, a wildcard does not match a leading dot. The result is truncated to `MAX_FILES + 1`
+/// paths, one more than a source may have.
 pub(crate) fn matching(pattern: &str, names: &[String]) -> Vec<String> {
     let (folder, pattern) = (folder_of(pattern), name_of(pattern));
     let wildcards = WildMatch::new(pattern);
@@ -39,7 +40,8 @@ pub(crate) fn matching(pattern: &str, names: &[String]) -> Vec<String> {
     names.into_iter().take(MAX_FILES + 1).map(|name| format!("{folder}{}", secret::escape(name))).collect()
 }
 
-/// The id of an instrument that reads this file: its name without extension. `None` if that cannot be an id.
+/// Returns the id for an instrument that reads this file, which is the file name without its extension.
+/// Returns `None` if that name is not a valid id.
 pub fn id_of(path: &str) -> Option<String> {
     let name = name_of(path);
     let name = name.strip_suffix(".gz").unwrap_or(name);
@@ -52,7 +54,8 @@ pub fn id_of(path: &str) -> Option<String> {
 /// returns it.
 pub fn unique(name: &str, taken: &mut BTreeSet<String>) -> String {
     let mut id = name.to_owned();
-    // A longer list is refused anyway, and counting through all of it would take quadratic time.
+    // A list with more than `MAX_INSTRUMENTS` instruments is rejected anyway. Trying every suffix from 1
+    // would take quadratic time for such a list.
     let mut count = if taken.len() > MAX_INSTRUMENTS { taken.len() } else { 1 };
     while !taken.insert(id.clone()) {
         count += 1;

@@ -1,5 +1,5 @@
-//! The plan: what a manifest becomes once its instruments are resolved. It is complete in itself: a host can run it
-//! without the manifest and without looking up names.
+//! The plan, which is a compiled manifest with its instruments resolved. A plan is self-contained: a host can
+//! run it without the manifest and without looking up names.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -35,7 +35,8 @@ pub struct Plan {
     pub instruments: BTreeMap<String, PlannedInstrument>,
     /// Steps in a topological order: a step depends only on steps before it.
     pub steps: Vec<PlannedStep>,
-    /// The source of every instrument that has none of its own. Ask [`Plan::source_of`] what an instrument reads.
+    /// The default data source, for instruments that have no source of their own. Use [`Plan::source_of`] to
+    /// get an instrument's source.
     pub substrate: Option<Substrate>,
     /// Concurrency, retries, time limits.
     pub execution: Execution,
@@ -45,7 +46,7 @@ pub struct Plan {
     pub falsification: Falsification,
     /// How readings are combined.
     pub arbitration: Arbitration,
-    /// What must hold of the quantities.
+    /// The requirements that the quantities must meet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub requirements: Vec<Requirement>,
     /// Quantities that are calculated from others.
@@ -63,7 +64,7 @@ pub struct Plan {
     /// Alarms and periods. A plan with this field needs data format 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub monitoring: Option<Monitoring>,
-    /// Limits of each call.
+    /// The resource limits for each call of an instrument.
     pub limits: Limits,
     /// The capabilities requested for all instruments.
     pub capabilities: Capabilities,
@@ -84,7 +85,7 @@ pub fn memory_of(json: &[u8]) -> usize {
 }
 
 impl Plan {
-    /// The names of all secrets that it refers to.
+    /// Returns the names of all secrets that the plan refers to.
     pub fn secret_names(&self) -> std::collections::BTreeSet<String> {
         serde_json::json!(self).as_object().map(crate::secret::names_in).unwrap_or_default()
     }
@@ -111,23 +112,24 @@ impl Plan {
         instrument.map(|own| self.capabilities.and(&own.capabilities)).unwrap_or_default()
     }
 
-    /// Every source: the substrate, then those of the instruments.
+    /// Returns all data sources: first the substrate, then each instrument's own source.
     pub fn sources(&self) -> impl Iterator<Item = &Substrate> {
         self.substrate.iter().chain(self.instruments.values().filter_map(|one| one.source.as_ref()))
     }
 
-    /// Like [`Plan::sources`], to change them.
+    /// Like [`Plan::sources`], but returns mutable references.
     pub fn sources_mut(&mut self) -> impl Iterator<Item = &mut Substrate> {
         self.substrate.iter_mut().chain(self.instruments.values_mut().filter_map(|one| one.source.as_mut()))
     }
 
-    /// The source whose rows are pushed to the inquiry. If several instruments have one, they are equal.
+    /// Returns the source whose rows are pushed to the inquiry. If several instruments have a push source,
+    /// those sources are all equal.
     pub fn pushed_source(&self) -> Option<&Substrate> {
         self.sources().find(|source| matches!(source, Substrate::Push { .. }))
     }
 
-    /// SHA-256 of each blob that must be there to run the plan, ascending: its components, and the files that came
-    /// with the manifest.
+    /// Returns the SHA-256 digests of the blobs that are needed to run the plan, in ascending order. These
+    /// blobs are the plugin components and the files that were sent with the manifest.
     pub fn blobs(&self) -> BTreeSet<&Digest> {
         let components = self.instruments.values().map(|instrument| &instrument.digest);
         components.chain(self.sources().flat_map(Substrate::blobs)).collect()
@@ -184,12 +186,12 @@ impl Plan {
             || self.sources().any(Substrate::is_of_instrument)
     }
 
-    /// How the record is divided into periods, if it is.
+    /// Returns the calendar that divides the record into periods, or `None` if the plan has no periods.
     pub fn calendar(&self) -> Option<&Calendar> {
         self.monitoring.as_ref()?.calendar.as_ref()
     }
 
-    /// The zone of the periods, or else UTC.
+    /// Returns the time zone of the periods, or UTC if the plan has none.
     pub fn time_zone(&self) -> jiff::tz::TimeZone {
         self.calendar()
             .and_then(|calendar| crate::spec::time_zone_named(&calendar.time_zone))
@@ -206,7 +208,8 @@ impl Plan {
         self.instruments.values().filter_map(|planned| planned.probe_interval).max().unwrap_or(TimeSpan::ZERO)
     }
 
-    /// The time after which a reading has arrived, and no axiom can exclude it any more.
+    /// Returns the settling time. Once this time has passed, a reading has arrived and no axiom can still
+    /// exclude it.
     pub fn settling(&self) -> TimeSpan {
         let frozen = self.falsification.axioms.iter().filter_map(|axiom| match axiom {
             Axiom::Frozen { longest, .. } => Some(*longest),
@@ -243,7 +246,7 @@ impl Plan {
         self.source_of(instrument).is_some() || self.reaches_a_network(instrument)
     }
 
-    /// Instruments that can read nothing but the data source.
+    /// Returns the ids of the instruments that have a data source and cannot reach any device or service.
     pub fn readers_of_the_source(&self) -> BTreeSet<&str> {
         let readers = self.instruments.iter().filter(|(_, instrument)| !self.reaches_a_network(instrument));
         readers
@@ -282,7 +285,8 @@ impl Plan {
         duplicates
     }
 
-    /// All access that the plan asks for: for instruments, the data source, notices and destinations.
+    /// Returns all access that the plan requests, for its instruments, data sources, notices and report
+    /// destinations.
     pub fn asked(&self) -> Capabilities {
         let own = self.instruments.values().map(|instrument| &instrument.capabilities);
         let own = own.filter(|own| !own.is_empty());
@@ -305,7 +309,7 @@ impl Plan {
     }
 }
 
-/// An instrument, resolved to the bytes that will run.
+/// An instrument whose plugin has been resolved to a specific component.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PlannedInstrument {
     /// The plugin's own name.
@@ -314,10 +318,10 @@ pub struct PlannedInstrument {
     pub version: String,
     /// SHA-256 of the component, lower-case hex.
     pub digest: Digest,
-    /// The signer whose key the host found on the plugin, if the tenant's policy asks for one.
+    /// The signer of the plugin, as verified by the host. Only set if the tenant's policy requires a signer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signer: Option<String>,
-    /// Its own source, which replaces [`Plan::substrate`].
+    /// The instrument's own data source, which overrides [`Plan::substrate`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<Substrate>,
     /// Parameters of the session. May hold secret references, never secrets.
@@ -325,7 +329,7 @@ pub struct PlannedInstrument {
     /// The line of the manifest in which the instrument's script begins, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub script_line: Option<usize>,
-    /// Interval at which a continuous inquiry observes it.
+    /// The interval at which a continuous inquiry observes the instrument.
     pub probe_interval: Option<TimeSpan>,
     /// The known measurement errors of the instrument.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -339,37 +343,38 @@ pub struct PlannedInstrument {
 }
 
 impl PlannedInstrument {
-    /// Whether it declares the quantity.
+    /// Whether the instrument declares this quantity.
     pub fn declares(&self, quantity: &str) -> bool {
         self.quantities.iter().any(|declared| declared == quantity)
     }
 
-    /// Whether its parameters decide what it measures.
+    /// Whether the instrument can measure any quantity, depending on its parameters.
     pub fn measures_anything(&self) -> bool {
         self.declares(ANY_QUANTITY)
     }
 }
 
-/// The name under which a plugin declares that its parameters decide what it measures.
+/// The wildcard quantity. A plugin declares it if the quantities that it measures depend on its parameters.
 pub const ANY_QUANTITY: &str = "*";
 
 /// A step of the plan.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PlannedStep {
-    /// Unique in the plan.
+    /// The step's name, which is unique in the plan.
     pub name: String,
-    /// The phase it belongs to.
+    /// The phase that the step belongs to.
     pub phase: String,
-    /// What it does.
+    /// The action that the step performs.
     pub action: Action,
-    /// Positions in [`Plan::steps`] of the steps that must be done before; ascending, all smaller than its own.
+    /// The indices in [`Plan::steps`] of the steps that must finish before this one. They are in ascending
+    /// order, and all are smaller than this step's index.
     pub after: Vec<usize>,
     /// The steps of `after` that the manifest names in `depends_on`. If one of them fails or is skipped, this step is
     /// skipped. A failure of any other step in `after` does not stop it.
     pub needs: Vec<usize>,
     /// Whether the failure of this step ends the inquiry.
     pub break_on_failure: bool,
-    /// Whether each round has one attempt at most. The manifest says so with `repeatable: false`.
+    /// Whether the step is attempted at most once per round. A manifest sets this with `repeatable: false`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub at_most_once: bool,
 }
@@ -378,7 +383,7 @@ pub struct PlannedStep {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "action", rename_all = "snake_case")]
 pub enum Action {
-    /// Open the instrument and calibrate it, to see that it can measure.
+    /// Open and calibrate the instrument, to check that it is able to measure.
     SelfTest {
         /// Id of the instrument.
         instrument: String,
@@ -389,7 +394,8 @@ pub enum Action {
         instrument: String,
         /// Parameters of the step.
         parameters: Parameters,
-        /// Whether its readings enter the finding; those of diagnostic and calibration steps are only recorded.
+        /// Whether the step's readings are used in the finding. Readings of diagnostic and calibration steps
+        /// are only recorded.
         counts: bool,
     },
     /// Run the analysis section; its result is part of the finding.

@@ -1,19 +1,19 @@
-//! Mistakes in parameters that the manifest's own format does not describe: those of a data source, a test, a chart
-//! or a report.
+//! Errors in the parameters of a data source, a test, a chart or a report. The manifest format itself does
+//! not describe these parameters.
 
 use std::fmt::Write as _;
 
-/// What is wrong with a parameter.
+/// A problem with one parameter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ParameterProblem {
-    /// JSON Pointer to the parameter, within the parameters' owner.
+    /// A JSON Pointer to the parameter, relative to the object that owns the parameters.
     pub pointer: String,
     /// A description of the problem and of its fix.
     pub message: String,
 }
 
 impl ParameterProblem {
-    /// Problems as one line of text.
+    /// Formats the problems as one line of text.
     pub fn list(problems: &[Self]) -> String {
         let mut text = String::new();
         for problem in problems {

@@ -1,4 +1,4 @@
-//! Diagnostics for people: each with its source line, underlined.
+//! Renders diagnostics for people to read, each with its source line underlined.
 
 use std::borrow::Cow;
 
@@ -8,7 +8,7 @@ use crate::diagnostic::{Diagnostic, Diagnostics, Severity};
 use crate::parsed::Parsed;
 use crate::source::{Source, Span};
 
-/// With or without colour.
+/// Whether diagnostics are rendered with colour.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Style {
     /// Plain text.
@@ -17,14 +17,15 @@ pub enum Style {
     Coloured,
 }
 
-/// Bytes of a source line that are shown. A JSON manifest may be one line of megabytes.
+/// The maximum number of bytes shown of a source line. A JSON manifest can be a single line that is megabytes
+/// long.
 const MAX_SHOWN: usize = 160;
-/// Bytes shown before the mistake if the line is cut.
+/// The number of bytes shown before the error if the line is truncated.
 const SHOWN_BEFORE: usize = 60;
 
-/// Every diagnostic with its source line underlined, and a last line with the counts.
+/// Renders each diagnostic with its source line underlined, followed by a line with the counts.
 ///
-/// `diagnostics` are those of `parsed`, or those of compiling it, or both merged.
+/// `diagnostics` must come from parsing `parsed`, from compiling it, or from both.
 pub fn render(parsed: &Parsed, diagnostics: &Diagnostics, style: Style) -> String {
     let renderer = match style {
         Style::Plain => Renderer::plain(),
@@ -94,7 +95,7 @@ fn snippet<'a>(group: Group<'a>, source: &'a Source, place: Place, label: Option
     group.element(origin).element(snippet)
 }
 
-/// The part of a line around a byte.
+/// Returns the part of `line` to show, which is at most about `MAX_SHOWN` bytes around the offset `at`.
 fn window(source: &Source, line: Span, at: usize) -> Span {
     if line.end - line.start <= MAX_SHOWN {
         return line;

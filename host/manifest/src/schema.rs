@@ -1,7 +1,8 @@
-//! The description of the format as JSON Schema (2020-12), for editors and for programs that write manifests.
+//! The manifest format as a JSON Schema (2020-12), for editors and for programs that write manifests.
 //!
-//! It is made from the same description that the parser uses, so both agree on fields, words and ranges.
-//! Further checks of the parser (unique names, references that resolve) cannot be expressed in a schema.
+//! The schema is generated from the same description that the parser uses, so both agree on fields, keywords
+//! and ranges. The parser makes further checks that a schema cannot express, such as that names are unique
+//! and that references resolve.
 
 use std::collections::BTreeMap;
 

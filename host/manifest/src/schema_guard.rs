@@ -1,8 +1,9 @@
-//! A plugin's JSON Schema comes from the plugin's author, and may be made to hang or crash the host. A schema that
-//! passes this guard has a bounded cost.
+//! Bounds the cost of a plugin's JSON Schema. The schema comes from the plugin's author, and could be crafted
+//! to hang or crash the host.
 //!
-//! References count each time they are used, and must not form a loop. So neither compiling nor validating can
-//! recurse without end or grow exponentially. Patterns are few and small, and run in linear time. Nothing is fetched.
+//! A reference counts towards the limits each time it is used, and references must not form a cycle.
+//! Compiling and validating therefore cannot recurse endlessly or grow exponentially. Patterns are limited in
+//! number and size, and run in linear time. External references are never fetched.
 
 use std::io;
 use std::num::NonZeroUsize;
@@ -14,7 +15,7 @@ use serde_json::Value;
 /// The maximum size of a schema in bytes. The largest generated schemas of real parameters have a few tens of
 /// thousands of bytes.
 const MAX_SCHEMA_BYTES: usize = 256 << 10;
-/// How deep a schema may be, references included.
+/// The maximum nesting depth of a schema, with references expanded.
 const MAX_SCHEMA_DEPTH: usize = 64;
 /// The maximum number of values in a schema. The target of a reference counts each time it is used.
 const MAX_SCHEMA_NODES: usize = 20_000;
@@ -32,7 +33,7 @@ const DIALECT: &str = "https://json-schema.org/draft/2020-12/schema";
 /// A schema that is safe to use.
 pub(crate) struct Guarded {
     pub(crate) validator: Validator,
-    /// Values in the schema: roughly the cost of validating one value of the parameters.
+    /// The number of JSON values in the schema. This is roughly the cost of validating one parameter value.
     pub(crate) nodes: NonZeroUsize,
     /// The total number of automaton states of all patterns. This is an upper bound on the cost per byte of
     /// text.
@@ -73,7 +74,7 @@ pub(crate) fn guard(schema: &Value) -> Result<Guarded, String> {
     Ok(Guarded { validator, nodes, pattern_states: walk.pattern_states })
 }
 
-/// Counts bytes and refuses beyond the bound.
+/// A writer that counts bytes, and fails once the count exceeds `MAX_SCHEMA_BYTES`.
 struct Counter(usize);
 
 impl io::Write for Counter {

@@ -13,13 +13,13 @@ use crate::source::Span;
 use crate::spec::{Instrument, Manifest};
 use crate::tree::At;
 
-/// `contentMediaType` of a script begins with this.
+/// The prefix of `contentMediaType` that marks a parameter as a script.
 const MEDIA_TYPE: &str = "text/x-";
 
-/// An instrument that is a script.
+/// An instrument whose plugin runs a script from the manifest.
 #[derive(Debug, Clone)]
 pub struct Script<'a> {
-    /// Its instrument.
+    /// The instrument that contains the script.
     pub instrument: &'a Instrument,
     /// The plugin that runs the script.
     pub plugin: Arc<PluginInfo>,
@@ -28,7 +28,7 @@ pub struct Script<'a> {
 }
 
 impl ParametersSchema {
-    /// The parameter that is a script, if any.
+    /// Returns the name of the parameter that holds a script, if there is one.
     pub fn script(&self) -> Option<&str> {
         let is_script = |schema: &serde_json::Value| {
             schema.get("contentMediaType")?.as_str().map(|media_type| media_type.starts_with(MEDIA_TYPE))
@@ -39,7 +39,7 @@ impl ParametersSchema {
 }
 
 impl Parsed {
-    /// The instruments that are scripts. Those whose plugin is not installed are left out.
+    /// Returns the instruments that run scripts. Instruments whose plugin is not installed are omitted.
     pub fn scripts(&self, catalogue: &dyn Catalogue) -> Vec<Script<'_>> {
         let instruments = self.manifest.iter().flat_map(|manifest| &manifest.instruments).enumerate();
         instruments
@@ -52,7 +52,8 @@ impl Parsed {
             .collect()
     }
 
-    /// A plugin's complaint about a script. If `pointer` names another parameter, the diagnostic points there.
+    /// Converts an error that a plugin reported about a script into a diagnostic. If `pointer` names a
+    /// parameter other than the script, the diagnostic points to that parameter.
     pub fn script_mistake(&self, script: &Script<'_>, pointer: &str, message: &str) -> Diagnostic {
         let own = pointer == format!("/{}", script.parameter);
         let first = self.script_line(script.index, &script.parameter).filter(|_| own);
@@ -90,8 +91,8 @@ impl Parsed {
         Some(self.in_script(Code::ScriptFailed, self.source().text_of_line(line), index, &pointer, rest))
     }
 
-    /// The line of the manifest in which a script begins. `None` if its lines are not lines of the manifest, as in a
-    /// quoted text.
+    /// Returns the manifest line on which a script begins. Returns `None` if the script's lines do not
+    /// correspond to lines of the manifest, as in a quoted string.
     pub(crate) fn script_line(&self, index: usize, parameter: &str) -> Option<usize> {
         let at = self.parameters(index)?.entry(parameter)?;
         let lines: Vec<&str> = at.text()?.lines().map(str::trim).collect();

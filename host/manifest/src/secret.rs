@@ -1,5 +1,5 @@
-//! Secret references: `${NAME}` in the text values of parameters and in paths. Manifests, plans and ledgers hold only
-//! the reference. [`resolve`] puts in the secret at the moment of use.
+//! Secret references, which are written as `${NAME}` in string parameters and in paths. Manifests, plans and
+//! ledgers hold only the reference. [`resolve`] substitutes the secret when the value is used.
 
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ pub enum SecretError {
     Unknown(String),
 }
 
-/// A piece of a text.
+/// A segment of a string that may contain secret references.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Piece<'a> {
     /// Text to be used as it is.
@@ -85,7 +85,7 @@ pub(crate) fn names(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Whether a text is exactly one secret reference. Then the type of its value is unknown.
+/// Whether a string consists of exactly one secret reference. The type of such a value is unknown.
 pub(crate) fn is_whole(text: &str) -> bool {
     text.starts_with("${") && matches!(parse(text).as_deref(), Ok([Piece::Secret(_)]))
 }
@@ -128,7 +128,7 @@ fn visit(value: &Value, each: &mut dyn FnMut(&str)) {
 /// A resolved value, and which secrets it used.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Resolved<T> {
-    /// The value with secrets in the place of references. Keep it out of logs.
+    /// The value with each reference replaced by its secret. Do not log it.
     pub value: T,
     /// The names that were looked up.
     pub used: BTreeSet<String>,

@@ -1,17 +1,17 @@
-//! The terms in which the format is described: what a value may be. The types of [`crate::spec`] derive their shape.
-//! [`crate::check`] judges a tree by it, and [`crate::schema`] writes it as JSON Schema. So the parser and the schema
-//! cannot differ.
+//! The types that describe the manifest format. The types in [`crate::spec`] derive a shape, which defines
+//! their valid values. [`crate::check`] validates a parsed tree against the shape, and [`crate::schema`]
+//! writes the shape as JSON Schema. The parser and the schema therefore cannot disagree.
 
 use inquisitor_values::TimeSpan;
 
 use crate::path::Key;
 
-/// What a value may be.
+/// A description of the values that are valid for a field.
 #[derive(Clone)]
 pub(crate) enum Shape {
     /// A text that satisfies the rule.
     Text(TextRule),
-    /// One word of a vocabulary.
+    /// One keyword from a list.
     Words(Words),
     /// A whole number, both bounds inclusive.
     Integer { min: u64, max: u64 },
@@ -25,7 +25,8 @@ pub(crate) enum Shape {
     Duration { min: TimeSpan },
     /// A length of time in whole seconds, at least one.
     Seconds,
-    /// An object whose fields are defined by its consumer. Secret references are resolved in it.
+    /// An object whose fields are defined by the code that uses it, not by the manifest format. It may
+    /// contain secret references.
     Parameters,
     /// An object.
     Object(Object),
@@ -35,13 +36,13 @@ pub(crate) enum Shape {
     OneOrMany { item: Box<Shape>, max: usize },
     /// An object whose field names are chosen by the author.
     Map { value: Box<Shape>, max: usize },
-    /// A text, or an object. The last field describes both in words.
+    /// A string or an object. The last field describes the two alternatives, for error messages.
     TextOr(TextRule, Object, &'static str),
     /// An object of the shape `long`. Any value that is not an object is checked as the shorthand `short`.
     Shorthand { short: Box<Shape>, long: Box<Shape> },
     /// An object whose kind is given by the value of one field.
     Tagged(Tagged),
-    /// An object whose kind follows from which fields it has.
+    /// An object whose kind is determined by the fields that are present.
     Forms(Forms),
 }
 
@@ -56,7 +57,7 @@ pub(crate) enum TextRule {
     Time,
     /// A date, or an RFC 3339 time.
     Date,
-    /// A change over time, as `0.05/a`.
+    /// A rate of change, such as `0.05/a`.
     Drift,
     /// An IANA time zone, or an offset from UTC.
     TimeZone,
@@ -70,7 +71,7 @@ pub(crate) enum TextRule {
     Key,
     /// A certificate with its private key, which must be a secret reference.
     Identity,
-    /// An HTTP address. Secret references are resolved after the host name.
+    /// An HTTP URL. Secret references are resolved only in the part after the host name.
     Url,
     Database,
     Broker,
@@ -86,9 +87,9 @@ pub(crate) enum TextRule {
     /// A serial character format such as `8N1`. YAML reads `8E1` as a number, so the scalar's source text is
     /// used.
     CharacterFormat,
-    /// A unit. The catalogue checks whether it exists.
+    /// A unit. Whether the unit exists is checked by the catalogue.
     Unit,
-    /// An expression. The catalogue checks whether it can be used.
+    /// An expression. Whether the expression is valid is checked by the catalogue.
     Expression,
 }
 
@@ -109,24 +110,24 @@ pub(crate) struct Words {
 /// What to do with a word that is not in the vocabulary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Others {
-    /// It is a mistake.
+    /// The word is an error.
     Refused,
     /// The format leaves the vocabulary open, but this host does not support the word.
     Unsupported,
-    /// It is accepted with a warning.
+    /// The word is accepted with a warning.
     Warned,
 }
 
 #[derive(Clone)]
 pub(crate) struct Object {
-    /// Unique among the objects: its name in the JSON Schema.
+    /// The object's name in the JSON Schema. It must be unique among all objects.
     pub(crate) name: &'static str,
     /// A description for users.
     pub(crate) about: &'static str,
     pub(crate) fields: Vec<Field>,
-    /// Shape of all further fields, if the author may choose their names.
+    /// The shape of any additional fields, if the object allows fields with names that the author chooses.
     pub(crate) rest: Option<Box<Shape>>,
-    /// Fields of which at least one must be there; empty if there is no such rule.
+    /// At least one of these fields must be present. An empty list means that there is no such rule.
     pub(crate) one_of: Vec<Key>,
 }
 
@@ -146,38 +147,40 @@ pub(crate) struct Field {
     pub(crate) key: Key,
     /// The values that the field accepts.
     pub(crate) shape: Shape,
-    /// Whether it must be there.
+    /// Whether the field must be present.
     pub(crate) is_required: bool,
     /// A description for users.
     pub(crate) about: &'static str,
 }
 
-/// Objects told apart by the value of a field.
+/// A tagged union of objects. The value of one field selects the kind of object.
 #[derive(Clone)]
 pub(crate) struct Tagged {
     /// A singular noun for the kinds, used in messages.
     pub(crate) what: &'static str,
     /// The field whose value gives the kind.
     pub(crate) tag: Key,
-    /// Values of the tag, each with its object. Each object has the tag among its fields.
+    /// Each valid tag value with the object that it selects. The tag is also one of the fields of each
+    /// object.
     pub(crate) known: Vec<(&'static str, Object)>,
 }
 
 impl Tagged {
-    /// Adds a kind of object, whose first field becomes the tag. `about` describes the tag.
+    /// Adds a kind of object, and inserts the tag as that object's first field. `about` is the description of
+    /// the tag field.
     pub(crate) fn add(&mut self, word: &'static [&'static str; 1], about: &'static str, mut object: Object) {
         let shape = Shape::Words(Words { what: self.what, known: word, others: Others::Refused });
         object.fields.insert(0, Field { key: self.tag, shape, is_required: true, about });
         self.known.push((word[0], object));
     }
 
-    /// The object that this value of the tag stands for.
+    /// Returns the object that this tag value selects.
     pub(crate) fn object(&self, word: &str) -> Option<&Object> {
         self.known.iter().find(|(known, _)| *known == word).map(|(_, object)| object)
     }
 }
 
-/// Objects told apart by which fields they have.
+/// An untagged union of objects. The fields that are present select the kind of object.
 #[derive(Clone)]
 pub(crate) struct Forms {
     /// A noun for the object, with its article, used in messages.

@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// A stretch of the text, in bytes from its beginning; the end is not part of it.
+/// A range of the text, as byte offsets from its beginning. The end is exclusive.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize, utoipa::ToSchema,
 )]
 #[schema(as = TextSpan)]
 pub struct Span {
-    /// First byte.
+    /// The offset of the first byte.
     pub start: usize,
-    /// First byte after it.
+    /// The offset of the first byte after the range.
     pub end: usize,
 }
 
@@ -31,7 +31,7 @@ const BYTE_ORDER_MARK: &str = "\u{feff}";
 /// walks at most this many characters, so reading a file with one long line takes linear time.
 const CHECKPOINT: usize = 64;
 
-/// A named text with an index from characters and bytes to lines.
+/// A source text with its name, and with indexes that map character and byte offsets to lines.
 #[derive(Debug, Clone)]
 pub(crate) struct Source {
     name: String,
@@ -63,7 +63,7 @@ impl Source {
         &self.text
     }
 
-    /// The text without a byte order mark: what the YAML parser sees.
+    /// Returns the text without its byte order mark. This is the input of the YAML parser.
     pub(crate) fn body(&self) -> &str {
         &self.text[self.mark()..]
     }
@@ -96,7 +96,8 @@ impl Source {
         self.text.get(span.start..span.end).unwrap_or_default()
     }
 
-    /// The line that holds a byte: its number from 1, and its span without the line ending.
+    /// Returns the 1-based number of the line that contains this byte offset, and the line's span without the
+    /// line ending.
     pub(crate) fn line(&self, byte: usize) -> (usize, Span) {
         let number = self.line_starts.partition_point(|start| *start as usize <= byte).max(1);
         let mut start = self.line_starts[number - 1] as usize;
@@ -108,7 +109,8 @@ impl Source {
         (number, Span { start, end: end.max(start) })
     }
 
-    /// The span of a line by its number from 1, without blanks around its text; empty if there is no such line.
+    /// Returns the span of the line with this 1-based number, without leading and trailing whitespace. The
+    /// span is empty if there is no such line.
     pub(crate) fn text_of_line(&self, number: usize) -> Span {
         let Some(start) = number.checked_sub(1).and_then(|index| self.line_starts.get(index)) else {
             return Span { start: self.text.len(), end: self.text.len() };

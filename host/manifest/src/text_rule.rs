@@ -15,9 +15,9 @@ use crate::{secret, units};
 /// compiler rather than a mistake.
 const MAX_LINE: usize = 4096;
 
-/// What is wrong with a text.
+/// The reason why a string is invalid, with a hint for fixing it.
 pub(crate) struct Fault {
-    /// What is wrong with it, to go after "the text `…` ".
+    /// The description of the problem. It completes a message that begins with "the text `…` ".
     pub(crate) what: String,
     /// A suggested fix.
     pub(crate) help: String,
@@ -116,7 +116,7 @@ impl TextRule {
         }
     }
 
-    /// Whether secret references are resolved in such a text.
+    /// Whether secret references are resolved in strings that follow this rule.
     pub(crate) fn resolves_secrets(self) -> bool {
         matches!(self, Self::Location | Self::Key | Self::Identity | Self::Url)
     }
@@ -226,7 +226,7 @@ fn check_authority(text: &str) -> Result<(), Fault> {
     if right { Ok(()) } else { fault("does not begin with a host's name or address", HELP) }
 }
 
-/// Help for a word that is not among the known ones.
+/// Returns a hint for an unknown keyword. The hint suggests the closest known keyword, or lists them all.
 pub(crate) fn suggest<'a>(word: &str, known: impl IntoIterator<Item = &'a str> + Clone) -> String {
     match nearest(word, known.clone()) {
         None if known.clone().into_iter().count() == 1 => {
@@ -237,7 +237,7 @@ pub(crate) fn suggest<'a>(word: &str, known: impl IntoIterator<Item = &'a str> +
     }
 }
 
-/// What is wrong with the secret references of a text.
+/// Checks that the secret references in a string are well formed.
 pub(crate) fn check_secrets(text: &str) -> Result<(), Fault> {
     match secret::parse(text) {
         Ok(_) => Ok(()),

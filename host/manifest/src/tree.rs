@@ -11,7 +11,7 @@ use crate::path::Key;
 use crate::source::{Source, Span};
 use crate::units;
 
-/// Number of a node in its tree.
+/// The index of a node in its tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct NodeId(u32);
 
@@ -24,11 +24,11 @@ struct Node {
 
 #[derive(Debug, Clone)]
 enum NodeKind {
-    /// A scalar whose value is this part of the source.
+    /// A scalar whose value is exactly this byte range of the source.
     Borrowed { start: u32, end: u32, plain: bool },
-    /// A scalar whose value differs from how it is written. `text` is its position in `Tree::texts`.
+    /// A scalar whose value differs from its source text. `text` is the index of the value in `Tree::texts`.
     Owned { text: u32, plain: bool },
-    /// Items: a part of `Tree::children`.
+    /// A list. Its items are a range of `Tree::children`.
     List { first: u32, len: u32 },
     /// Alternating keys and values: a slice of `Tree::children` with `2 * len` items.
     Map { first: u32, len: u32 },
@@ -54,12 +54,12 @@ pub(crate) enum Scalar<'a> {
     Text(&'a str),
 }
 
-/// How a scalar is read.
+/// How the type of a scalar is determined.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Style {
     /// The type is inferred from the text, so `1` is a number.
     Plain,
-    /// Text, whatever it looks like.
+    /// The scalar is a string, even if it looks like a number or a boolean.
     Text,
 }
 
@@ -143,7 +143,8 @@ impl<'a> Document<'a> {
     }
 }
 
-/// A node in its document, with its key if it is a value of an object.
+/// A reference to a node in a document. If the node is the value of an object's field, the reference also
+/// holds the key.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct At<'a> {
     document: Document<'a>,
@@ -226,7 +227,7 @@ impl<'a> At<'a> {
         self.entries().find(|entry| entry.key_text() == name)
     }
 
-    /// The value that a path of keys leads to.
+    /// Returns the value that is reached by following `keys` through nested objects.
     pub(crate) fn at(self, keys: &[Key]) -> Option<At<'a>> {
         keys.iter().try_fold(self, |at, key| at.get(*key))
     }
@@ -250,7 +251,7 @@ impl<'a> At<'a> {
         Some(if plain { resolve(text) } else { Scalar::Text(text) })
     }
 
-    /// A text; `None` for anything else.
+    /// Returns the value if the node is a string, and `None` otherwise.
     pub(crate) fn text(self) -> Option<&'a str> {
         match self.scalar() {
             Some(Scalar::Text(text)) => Some(text),
@@ -285,7 +286,7 @@ impl<'a> At<'a> {
         }
     }
 
-    /// A finite number.
+    /// Returns the value if the node is a finite number.
     pub(crate) fn number(self) -> Option<f64> {
         match self.scalar() {
             Some(Scalar::Integer(value)) => Some(value as f64),
@@ -295,7 +296,7 @@ impl<'a> At<'a> {
         }
     }
 
-    /// Reads a length of time; a plain number counts seconds.
+    /// Reads a duration. A number without a unit is in seconds.
     pub(crate) fn duration(self) -> Option<TimeSpan> {
         match self.text() {
             Some(text) => units::duration(text),
@@ -303,14 +304,15 @@ impl<'a> At<'a> {
         }
     }
 
-    /// Seconds of a length of time that is one or more whole seconds.
+    /// Reads a duration and returns it in seconds. Returns `None` unless it is a whole number of seconds and
+    /// at least 1.
     pub(crate) fn whole_seconds(self) -> Option<u64> {
         let duration = self.duration()?;
         let is_whole = duration.round_down(TimeSpan::SECOND) == duration;
         if is_whole && !duration.is_zero() { Some(duration.as_secs()) } else { None }
     }
 
-    /// Bytes of a size; a plain number counts bytes.
+    /// Reads a size and returns it in bytes. A number without a unit is in bytes.
     pub(crate) fn size(self) -> Option<u64> {
         match self.text() {
             Some(text) => units::size(text),
@@ -359,7 +361,7 @@ impl<'a> At<'a> {
         at
     }
 
-    /// What the node is, in words.
+    /// Describes the node for an error message, for example as "a list" or "the number 3".
     pub(crate) fn describe(self) -> String {
         if self.is_map() {
             return "an object".to_owned();

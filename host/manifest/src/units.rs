@@ -3,7 +3,7 @@
 pub use inquisitor_values::show_duration;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-/// Units of sizes, with their bytes. Includes those of Kubernetes (`Mi`).
+/// The size units, each with its number of bytes. The Kubernetes units, such as `Mi`, are included.
 const SIZES: &[(&str, f64)] = &[
     ("B", 1.0),
     ("kB", 1e3),
@@ -21,7 +21,7 @@ const SIZES: &[(&str, f64)] = &[
     ("Ti", 1_099_511_627_776.0),
 ];
 
-/// Units of time, with their nanoseconds.
+/// The time units, each with its length in nanoseconds.
 const DURATIONS: &[(&str, f64)] = &[
     ("ns", 1.0),
     ("us", 1e3),
@@ -40,7 +40,8 @@ pub(crate) const SIZE_PATTERN: &str = "^[0-9]+(\\.[0-9]+)? ?([kKMGT]?B|[KMGT]iB?
 /// A regular expression for lengths of time, for JSON Schema.
 pub(crate) const DURATION_PATTERN: &str = "^([0-9]+(\\.[0-9]+)? ?(ns|us|µs|ms|s|min|m|h|d))+$";
 
-/// Bytes of a size such as `64MiB`; `None` if the text is not a size or not a whole number of bytes.
+/// Parses a size such as `64MiB` into bytes. Returns `None` if the text is not a size or not a whole number
+/// of bytes.
 pub fn size(text: &str) -> Option<u64> {
     let (amount, rest) = amount_with_unit(text, SIZES)?;
     if rest.is_empty() { whole(amount) } else { None }
@@ -61,7 +62,7 @@ pub fn duration(text: &str) -> Option<TimeSpan> {
     }
 }
 
-/// Bytes in the largest unit that gives a whole number, as [`size`] reads them.
+/// Formats a size in the largest unit that gives a whole number. [`size`] can parse the result.
 pub fn show_size(bytes: u64) -> String {
     in_units(bytes, &[("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("B", 1)])
 }
@@ -77,7 +78,7 @@ pub(crate) fn seconds(seconds: f64) -> Option<TimeSpan> {
     whole((seconds * 1e9).round()).map(TimeSpan::from_nanos)
 }
 
-/// Parses an RFC 3339 time. A date alone stands for its beginning in UTC.
+/// Parses an RFC 3339 time. A date without a time means 00:00 UTC on that day.
 pub(crate) fn instant(text: &str) -> Option<Timestamp> {
     let time = text.parse::<jiff::Timestamp>().ok().or_else(|| {
         let date = text.parse::<jiff::civil::Date>().ok().filter(|_| text.len() == DATE_BYTES)?;
@@ -114,7 +115,8 @@ fn amount_with_unit<'a>(text: &'a str, units: &[(&str, f64)]) -> Option<(f64, &'
 }
 
 fn whole(amount: f64) -> Option<u64> {
-    // 2^63: nanoseconds and bytes must fit into `i64`. Below it the cast cannot overflow.
+    // The bound is 2^63, because nanoseconds and bytes must fit into an `i64`. The cast cannot overflow below
+    // this bound.
     (amount.fract() == 0.0 && (0.0..9_223_372_036_854_775_808.0).contains(&amount)).then_some(amount as u64)
 }
 

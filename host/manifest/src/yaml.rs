@@ -1,4 +1,5 @@
-//! From text to a tree, within limits. JSON is also YAML.
+//! Parses YAML into a tree, and enforces limits on its size and depth. JSON is valid YAML, so it is parsed
+//! here too.
 
 use std::collections::HashMap;
 
@@ -13,29 +14,30 @@ use crate::tree::{NodeId, Scalar, Style, Tree, resolve};
 /// data, which belongs in the substrate.
 pub const MAX_MANIFEST_BYTES: usize = 4 << 20;
 
-/// How deep lists and objects may be nested. The format itself needs nine levels; parameters get the rest. Because of
-/// this limit, code that walks a tree may recurse.
+/// The maximum nesting depth of lists and objects. The manifest format itself needs nine levels, and the rest
+/// is available for parameters. This limit makes it safe to walk a tree recursively.
 pub const MAX_DEPTH: usize = 64;
 
 /// The maximum number of nodes in a manifest. An alias counts as all the nodes that it expands to, so that
 /// nested aliases cannot grow without limit.
 pub const MAX_NODES: usize = 500_000;
 
-/// Extra nodes that each object counts as, because its JSON reserves room for ten members from the start.
+/// The number of extra nodes that each object counts for. An object costs more memory than other nodes,
+/// because its JSON map reserves room for ten members from the start.
 const OBJECT: usize = 8;
 
 /// A text counts as one more node for every this many bytes, because each alias copies the text.
 const BYTES_OF_NODE: usize = 8;
 
-/// An open list or object.
+/// A list or object whose end has not been parsed yet.
 struct Frame {
     start: usize,
     is_map: bool,
     anchor: usize,
-    /// Position in `Builder::pending` of its first child.
+    /// The index of the collection's first child in `Builder::pending`.
     first: usize,
     count_before: usize,
-    /// Levels below it so far.
+    /// The greatest height among the collection's children so far.
     height: usize,
 }
 
@@ -51,7 +53,7 @@ struct Builder<'a> {
     tree: Tree,
     frames: Vec<Frame>,
     pending: Vec<NodeId>,
-    /// Where the last child ends.
+    /// The byte offset at which the last child ends.
     last_end: usize,
     count: usize,
     anchors: HashMap<usize, Anchored>,
@@ -179,7 +181,8 @@ impl Builder<'_> {
         Box::new(Diagnostic::new(self.source, code, span, "", message))
     }
 
-    /// The parser's span of a plain scalar may include blanks after it.
+    /// Returns the end of a scalar without trailing whitespace. The parser may include that whitespace in the
+    /// span of a plain scalar.
     fn trimmed_end(&self, start: usize, end: usize, style: ScalarStyle) -> usize {
         match style {
             ScalarStyle::Plain => start + self.source.slice(Span { start, end }).trim_end().len(),
@@ -275,8 +278,8 @@ impl Builder<'_> {
 
     fn close(&mut self, start: usize, end: usize) {
         let Some(frame) = self.frames.pop() else { return };
-        // A flow collection ends with its bracket. A block collection ends with its last child, because its end event
-        // is placed at whatever follows.
+        // A flow collection ends with its bracket. For a block collection, use the end of its last child,
+        // because the parser positions the end event at the next token.
         let bracket = if frame.is_map { "}" } else { "]" };
         let end = if self.source.slice(Span { start, end }) == bracket {
             end
@@ -358,7 +361,8 @@ impl Builder<'_> {
     /// Returns the alternating keys and values of a map. Entries with an unusable key are reported and left
     /// out.
     fn checked_entries(&mut self, children: &[NodeId]) -> Vec<NodeId> {
-        /// Up to this many keys are compared one by one, which is faster than hashing them.
+        /// Objects with up to this many keys are checked for duplicates by linear search, which is faster
+        /// than hashing for so few keys.
         const FEW: usize = 16;
         let mut kept: Vec<NodeId> = Vec::with_capacity(children.len());
         let mut seen: HashMap<&str, NodeId> = HashMap::new();
@@ -409,7 +413,7 @@ impl Builder<'_> {
     }
 }
 
-/// A tag as it is written; the parser has expanded `!!`.
+/// Formats a tag as it appears in the source. This restores the `!!` prefix, which the parser has expanded.
 fn written(tag: &Tag) -> String {
     if tag.is_yaml_core_schema() {
         format!("!!{}", tag.suffix)

@@ -1,4 +1,5 @@
-//! TCP connections of the host itself, to databases and brokers. They obey the same address rules as those of plugins.
+//! The TCP connections that the host itself opens to databases and brokers. They follow the same address
+//! rules as plugin connections.
 
 use std::io;
 use std::net::SocketAddr;
@@ -14,7 +15,8 @@ use crate::gate::Gate;
 use crate::grants::Grants;
 use crate::trust::public;
 
-/// The time that a device gets to notice that its last client has gone. Until then it may refuse the next one.
+/// How long to wait for a device to notice that its previous client has disconnected. Until then, the device
+/// may refuse a new client.
 pub const HANDOVER: Duration = Duration::from_millis(20);
 
 /// A connection, encrypted or not.
@@ -22,7 +24,7 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
-/// Why a host has no address to connect to.
+/// An error in resolving a host name to an address that may be connected to.
 #[derive(Debug, thiserror::Error)]
 pub enum LookupError {
     /// Resolving the name took too long.
@@ -31,12 +33,12 @@ pub enum LookupError {
     /// The name could not be resolved.
     #[error("DNS error: rcode {0}")]
     Dns(io::Error),
-    /// The host's rules refuse all its addresses.
+    /// The network rules reject every address that the name resolves to.
     #[error("destination IP address is prohibited")]
     Prohibited,
 }
 
-/// Resolves a host, and returns the addresses that the host's rules allow.
+/// Resolves a host name, and returns the addresses that the network rules allow.
 pub(crate) async fn reachable(
     gate: &Gate,
     protocol: &str,
@@ -63,14 +65,14 @@ pub(crate) async fn reachable(
 /// The maximum length of a server's first line, in bytes.
 const MAX_GREETING: usize = 64 << 10;
 
-/// When a connection is encrypted.
+/// The point at which a connection switches to TLS.
 #[derive(Clone, Copy)]
 pub enum Encryption {
-    /// Never.
+    /// The connection is not encrypted.
     None,
-    /// From its first byte.
+    /// TLS starts immediately after connecting.
     AtOnce,
-    /// As soon as the server has sent its first line.
+    /// TLS starts after the server has sent its first line.
     AfterGreeting,
     /// As soon as the server has accepted a request to start TLS.
     Asked(&'static TlsRequest),
@@ -78,9 +80,9 @@ pub enum Encryption {
 
 /// How a protocol switches to TLS in a connection that began unencrypted.
 pub struct TlsRequest {
-    /// What the client sends to ask for TLS.
+    /// The bytes that the client sends to request TLS.
     pub request: &'static [u8],
-    /// The byte with which the server agrees.
+    /// The byte that the server sends to accept the request.
     pub agreed: u8,
     /// Advice for the user if the server does not agree.
     pub hint: &'static str,

@@ -18,7 +18,7 @@ use crate::networks::{Networks, named};
 use crate::secrets::{ResolveError, Resolver, Secrets};
 use crate::trust::Trust;
 
-/// The timeout of each part of a request through [`Guarded`].
+/// The timeout for each stage of a request that is sent through [`Guarded`].
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The host's outbound network access. Clones share the same rules and secrets.
@@ -29,7 +29,7 @@ pub struct Egress {
     threads: Threads,
 }
 
-/// An answer whose body is read piece by piece.
+/// An HTTP response whose body is read in chunks.
 pub struct StreamedResponse {
     /// Status and headers.
     pub head: Response<()>,
@@ -54,22 +54,22 @@ impl Egress {
         self.secrets.allows(name)
     }
 
-    /// A resolver for the secrets that these bounds allow.
+    /// Returns a resolver that looks up only the secrets that `bounds` allows.
     pub fn resolver<'a>(&'a self, bounds: &'a Bounds) -> Resolver<'a> {
         Resolver::new(self.secrets.as_ref(), bounds)
     }
 
-    /// Grants for one authority (`host:port`), with the certificates that the plan trusts.
+    /// Returns grants for one address (`host:port`), including the certificates that the plan trusts.
     ///
     /// # Errors
-    /// If certificates, or the secret of an identity, cannot be read.
+    /// Fails if a certificate, or the secret that holds a client identity, cannot be read.
     pub fn grants(&self, plan: &Plan, bounds: &Bounds, authority: String) -> Result<Grants, ResolveError> {
         let mut secrets = self.resolver(bounds);
         let trust = plan.capabilities.trust.iter().map(|trust| secrets.trust(trust));
         Ok(Grants { trust: trust.collect::<Result<_, _>>()?, ..self.grants_within(bounds, authority) })
     }
 
-    /// Grants for one authority, outside an inquiry.
+    /// Returns grants for one address (`host:port`), for a request that does not belong to an inquiry.
     pub fn grants_within(&self, bounds: &Bounds, authority: String) -> Grants {
         Grants {
             named: bounds.addresses.clone().unwrap_or_else(|| named([&authority])),
@@ -106,7 +106,7 @@ impl Egress {
     }
 }
 
-/// The transport of a host, which applies its address rules and these bounds.
+/// A [`Transport`] that enforces the host's address rules and the given bounds.
 pub struct Guarded<'a>(pub &'a Egress, pub &'a Bounds);
 
 impl Transport for Guarded<'_> {
@@ -131,7 +131,8 @@ impl Transport for Guarded<'_> {
 }
 
 impl StreamedResponse {
-    /// The body until it ends, breaks off, or has at least this many bytes.
+    /// Reads the start of the body. Stops when at least `bytes` bytes have been read, or when the body ends
+    /// or fails.
     pub async fn beginning(&mut self, bytes: usize) -> Vec<u8> {
         let mut body = Vec::new();
         while body.len() < bytes

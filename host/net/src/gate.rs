@@ -36,7 +36,7 @@ pub struct Gate {
 struct State {
     denials: Vec<String>,
     last_denied: Option<Denial>,
-    /// Granted names, with addresses that they resolved to.
+    /// Pairs of a granted host name and an address that it resolved to.
     resolved: Vec<(String, SocketAddr)>,
     connection_failure: Option<String>,
 }
@@ -51,7 +51,8 @@ pub struct Secured {
     pub config: Arc<ClientConfig>,
 }
 
-/// A host (name or address, lower case, without brackets) and a port; `None` means the default port of the scheme.
+/// A host and a port. The host is a name or an IP address, in lower case and without brackets. A port of
+/// `None` means the scheme's default port.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Authority {
     host: String,
@@ -73,18 +74,18 @@ impl Authority {
     }
 }
 
-/// An address of IPv6 without its brackets.
+/// Removes the brackets around an IPv6 address.
 fn bare(host: &str) -> &str {
     host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
 }
 
-/// Lower case, and without the dot that ends an absolute name.
+/// Normalizes a host name by converting it to lower case and removing any trailing dot.
 fn normal(host: &str) -> String {
     host.trim_end_matches('.').to_ascii_lowercase()
 }
 
 impl Gate {
-    /// A gate that has denied nothing yet.
+    /// Creates a gate that enforces `grants`.
     pub fn new(grants: Grants) -> Self {
         let tcp = grants.tcp.iter().map(|text| Authority::parse(text)).collect();
         let http = grants.http.iter().map(|text| Authority::parse(text)).collect();
@@ -96,7 +97,8 @@ impl Gate {
         &self.grants
     }
 
-    /// Whether TCP to this address is granted: by the address itself, or by a name that resolved to it.
+    /// Whether a TCP connection to this address is granted. The grant can name the address itself, or a host
+    /// name that resolved to it.
     pub fn allows_tcp(&self, address: SocketAddr) -> bool {
         let granted = self.tcp.iter().any(|authority| {
             authority.port == Some(address.port())
@@ -138,7 +140,7 @@ impl Gate {
         self.state().connection_failure = Some(escape(why, MAX_DENIAL_BYTES));
     }
 
-    /// Why TLS or a serial port last failed in the current call.
+    /// Returns the most recent TLS or serial port error in the current call.
     pub fn connection_failure(&self) -> Option<String> {
         self.state().connection_failure.clone()
     }
@@ -160,7 +162,7 @@ impl Gate {
         Some(Ipv4Addr::from_bits(FIRST_SERIAL + u32::try_from(index).ok()?).into())
     }
 
-    /// The granted serial port that an address stands for.
+    /// Returns the granted serial port that this placeholder IP address represents.
     pub fn serial_port_at(&self, ip: IpAddr) -> Option<Arc<Port>> {
         let IpAddr::V4(ip) = ip.to_canonical() else { return None };
         let index = ip.to_bits().checked_sub(FIRST_SERIAL)?;
@@ -180,7 +182,8 @@ impl Gate {
         }
     }
 
-    /// Whether this name may be looked up: it is the host of a granted address.
+    /// Whether a DNS lookup of this name is allowed. Only the host names of granted TCP addresses may be
+    /// looked up.
     pub fn allows_lookup(&self, name: &str) -> bool {
         let name = normal(name);
         self.tcp.iter().any(|authority| authority.host == name)
@@ -230,12 +233,12 @@ impl Gate {
         state.last_denied = Some(denial);
     }
 
-    /// Records that the host's rules refused an address which a grant allows.
+    /// Records that a grant allows an address, but the host's network rules rejected it.
     pub fn deny_reserved(&self, protocol: &str, address: &str, why: &str) {
         self.deny(Denial::Other(format!("{protocol} {address}, {why}: it has to be granted by its address")));
     }
 
-    /// Notes that a new call begins.
+    /// Starts a new call, which clears the previous call's connection failure.
     pub fn begin(&self) {
         self.state().connection_failure = None;
     }

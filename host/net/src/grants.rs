@@ -1,4 +1,4 @@
-//! What a session, or one request of the host, may reach.
+//! The addresses, serial ports and folders that a session, or one of the host's own requests, may access.
 
 use std::sync::Arc;
 
@@ -15,11 +15,11 @@ use crate::trust::Trust;
 /// Access granted to one session. The default grants nothing.
 #[derive(Debug, Clone, Default)]
 pub struct Grants {
-    /// Authorities (`host:port`) for outgoing HTTP.
+    /// The addresses (`host:port`) for outgoing HTTP.
     pub http: Vec<String>,
-    /// Headers that the host adds to requests to some of these authorities.
+    /// Headers that the host adds to requests to some of the `http` addresses.
     pub headers: Vec<HostHeaders>,
-    /// Which certificates to trust at some of these authorities.
+    /// The certificates to trust for some of the `http` addresses.
     pub trust: Vec<Trust>,
     /// The pool that keeps HTTP connections open for the next round. Without it, each request opens its own
     /// connection.
@@ -44,7 +44,7 @@ pub struct Grants {
 }
 
 impl Grants {
-    /// Whether a session with these grants reaches nothing outside.
+    /// Whether these grants give a session no access to anything outside the sandbox.
     pub fn is_empty(&self) -> bool {
         self.http.is_empty() && !self.may_connect() && self.files.is_empty()
     }
@@ -55,22 +55,25 @@ impl Grants {
     }
 }
 
-/// Headers that the host adds to every request to one authority, and redacts from the answers. The guest never sees them.
+/// Headers that the host adds to every request to one address. The host redacts their secrets from the
+/// responses, so the guest never sees them.
 #[derive(Clone)]
 pub struct HostHeaders {
-    /// The authority.
+    /// The address (`host:port`) whose requests get the headers.
     pub(crate) to: String,
     pub(crate) headers: Vec<(HeaderName, HeaderValue)>,
     pub(crate) redactor: Redactor,
 }
 
-/// A header that cannot be sent. The message has its name but not its value.
+/// The error for a header that is not valid in HTTP. The message contains the header's name but not its
+/// value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the header `{0}` cannot be sent: its value is not one line of text")]
 pub struct InvalidHeader(String);
 
 impl HostHeaders {
-    /// Headers whose values contain the secrets of `redactor`.
+    /// Creates the headers for the address `to`. `redactor` must cover the secrets that the header values
+    /// contain.
     ///
     /// # Errors
     /// If a name or a value is not valid in HTTP.

@@ -1,7 +1,8 @@
 //! Guarded access to the network, for plugins and for the host's own requests alike.
 //!
-//! A connection needs a grant ([`Grants`]), and its resolved address must pass the host's rules ([`networks`]). Secrets are looked
-//! up at the moment of use ([`secrets`]) and removed from whatever comes back ([`redact`]). [`serial`] opens the host's serial ports.
+//! A connection needs a grant ([`Grants`]), and its resolved address must pass the host's rules
+//! ([`networks`]). Secrets are looked up at the moment of use ([`secrets`]) and removed from responses
+//! ([`redact`]). [`serial`] opens the host's serial ports.
 //!
 //! The sandbox uses [`Gate`] and [`http`]. The host's own requests start at [`Egress`]. This crate does not depend on wasmtime.
 

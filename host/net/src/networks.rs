@@ -37,8 +37,8 @@ impl Networks {
         *self.members.write() = addresses;
     }
 
-    /// Whether the operator allows the host of an authority, if it is written as an address. A name always passes here:
-    /// its address is known, and checked, only when a session connects.
+    /// Whether the operator's allowed networks include `host`, if `host` is an IP address. A host name always
+    /// passes this check, because its address is only resolved and checked when a session connects.
     pub fn allow(&self, host: &str) -> bool {
         literal(host).is_none_or(|ip| self.has(ip))
     }
@@ -47,8 +47,8 @@ impl Networks {
         self.only.is_empty() || self.only.iter().any(|network| network.contains(&ip))
     }
 
-    /// Why a session may not connect to an address; `None` if it may. `named` are the authorities that were granted by
-    /// their address.
+    /// Returns the reason why a session may not connect to `address`, or `None` if it may. `named` lists the
+    /// `host:port` entries that were granted explicitly by address.
     pub(crate) fn refusal(&self, address: SocketAddr, named: &[String]) -> Option<&'static str> {
         let ip = real(address.ip());
         if !self.has(ip) {
@@ -76,7 +76,7 @@ pub fn named<'a>(authorities: impl IntoIterator<Item = &'a String>) -> Vec<Strin
     authorities.into_iter().filter(says).cloned().collect()
 }
 
-/// Whether the host of an authority is `localhost` or a reserved address. A grant of `*` does not cover these.
+/// Whether `host` is `localhost` or a reserved IP address. A grant of `*` does not cover such hosts.
 pub fn is_reserved(host: &str) -> bool {
     literal(host).is_some_and(|ip| reserved(ip).is_some()) || is_localhost(host)
 }
@@ -94,7 +94,8 @@ fn is_localhost(host: &str) -> bool {
     host == "localhost" || host.ends_with(".localhost")
 }
 
-/// The address that is really reached: IPv6 has several ways to write an IPv4 address.
+/// Returns the IPv4 address that an IPv6 address embeds, because that is the address that a connection
+/// actually reaches. IPv6 has several such embeddings. Other addresses are returned unchanged.
 fn real(ip: IpAddr) -> IpAddr {
     let IpAddr::V6(v6) = ip.to_canonical() else { return ip.to_canonical() };
     match v6.segments() {

@@ -1,10 +1,10 @@
-//! Reads the addresses and the secrets in a tenant's policy.
+//! Interprets the address and secret entries of a tenant's policy.
 
 use inquisitor_policy::{Bounds, Policy};
 
 use crate::networks::{is_reserved, named};
 
-/// The bounds that are stored with an inquiry that was allowed.
+/// Builds the bounds from a tenant's policy. They are stored with each inquiry that the policy allows.
 pub fn bounds(tenant: &str, policy: &Policy) -> Bounds {
     Bounds {
         tenant: tenant.to_owned(),
@@ -30,8 +30,8 @@ pub fn secret_entry(entry: &str) -> (&str, Option<&str>) {
     entry.split_once('@').map_or((entry, None), |(name, pattern)| (name, Some(pattern)))
 }
 
-/// Whether a pattern `host:port` matches an authority. Either part may be `*`, but a host of `*` does not match the host's
-/// own addresses.
+/// Whether a `host:port` pattern matches `authority`. Either part of the pattern may be `*`. A `*` in the
+/// host part does not match `localhost` or reserved addresses.
 pub fn authority_matches(pattern: &str, authority: &str) -> bool {
     let (Some((host, port)), Some((asked_host, asked_port))) =
         (pattern.rsplit_once(':'), authority.rsplit_once(':'))
@@ -42,7 +42,8 @@ pub fn authority_matches(pattern: &str, authority: &str) -> bool {
         && (port == "*" || port == asked_port)
 }
 
-/// Whether a policy allows connections to `host:port`, by HTTP or else by TCP.
+/// Whether a policy allows connections to `host:port`. Checks the HTTP patterns if `is_of_http` is set, and
+/// the TCP patterns otherwise.
 pub fn allows_address(policy: &Policy, authority: &str, is_of_http: bool) -> bool {
     let patterns = if is_of_http { &policy.capabilities.http } else { &policy.capabilities.tcp };
     patterns.iter().any(|pattern| authority_matches(pattern, authority))

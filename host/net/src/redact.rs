@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
 use inquisitor_values::Failure;
 
-/// What replaces a secret.
+/// The text that replaces a secret.
 pub const REDACTED: &str = "[secret]";
 
 /// Finds secrets in all the forms in which programs usually embed text: verbatim, with characters escaped as
@@ -25,9 +25,9 @@ pub struct Redactor {
 /// A form in which a secret may appear in a text.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Form {
-    /// As these bytes.
+    /// The secret appears as exactly these bytes.
     Encoded(Vec<u8>),
-    /// Character by character, each as it is or escaped.
+    /// The secret appears as these characters, each of which may be literal or escaped.
     Written(Vec<char>),
 }
 
@@ -44,13 +44,13 @@ const MAX_BACKSLASHES: usize = 4;
 const LONGEST: usize = 2 * (MAX_BACKSLASHES + 5);
 
 impl Redactor {
-    /// Look for these secrets. Empty ones are ignored.
+    /// Creates a redactor for these secrets. Empty secrets are ignored.
     pub fn new(secrets: impl IntoIterator<Item = String>) -> Self {
         let secrets = secrets.into_iter().filter(|secret| !secret.is_empty());
         Self { forms: secrets.flat_map(|secret| forms(&secret)).collect() }
     }
 
-    /// Look for the secrets of both.
+    /// Combines two redactors into one that finds the secrets of both.
     #[must_use]
     pub fn and(mut self, other: Self) -> Self {
         self.forms.extend(other.forms);
@@ -112,7 +112,7 @@ impl Redactor {
     fn redact_until(&self, bytes: &[u8], end: usize, redacted: &mut Vec<u8>) -> usize {
         let mut next: Vec<Option<Range<usize>>> = self.forms.iter().map(|form| form.find(bytes, 0)).collect();
         let mut done = 0;
-        // The first match; if several begin there, the longest.
+        // Take the earliest match. If several matches start at the same offset, take the longest.
         while let Some(found) = next.iter().flatten().min_by_key(|found| (found.start, Reverse(found.end)))
             && found.start < end
         {
@@ -132,7 +132,7 @@ impl Redactor {
 }
 
 impl Form {
-    /// Most bytes of the secret in this form.
+    /// Returns the maximum number of bytes that the secret can occupy in this form.
     fn longest(&self) -> usize {
         match self {
             Self::Encoded(bytes) => bytes.len(),
@@ -140,7 +140,7 @@ impl Form {
         }
     }
 
-    /// The first match from `from` on.
+    /// Returns the first match at or after the offset `from`.
     fn find(&self, bytes: &[u8], from: usize) -> Option<Range<usize>> {
         match self {
             Self::Encoded(form) if bytes.len() - from < form.len() => None,
@@ -200,11 +200,12 @@ fn one(bytes: &[u8], character: char) -> Option<usize> {
         // belongs to the next character.
         return Some(if backslashes == 3 { 2 } else { backslashes });
     }
-    // A character that begins escapes, such as `%`, may also stand for itself.
+    // A character that starts an escape sequence, such as `%`, may also appear literally.
     escaped(bytes, character, plain, backslashes).or_else(|| bytes.starts_with(plain).then_some(plain.len()))
 }
 
-/// The length of an escaped character at the start of `bytes`, where there are this many backslashes.
+/// Returns the length of the escape sequence for `character` at the start of `bytes`, if there is one.
+/// `backslashes` is the number of backslashes that `bytes` starts with.
 fn escaped(bytes: &[u8], character: char, plain: &[u8], backslashes: usize) -> Option<usize> {
     match bytes.first()? {
         b'\\' => {
@@ -265,7 +266,8 @@ fn number(digits: &[u8], radix: u32) -> Option<u32> {
 
 fn forms(secret: &str) -> Vec<Form> {
     let hex = hex::encode(secret);
-    // Also as plain bytes, because several backslashes in a row can be read in more than one way.
+    // Also search for the exact bytes, because a run of backslashes is ambiguous when it is matched character
+    // by character.
     let json = serde_json::Value::from(secret).to_string();
     let plain = [secret.to_owned(), json[1..json.len() - 1].to_owned()];
     let end = secret.get(ESCAPE_DIGITS..).filter(|end| end.len() >= SHORTEST_HALF).map(str::to_owned);
@@ -278,12 +280,12 @@ fn forms(secret: &str) -> Vec<Form> {
 /// Returns the Base64 forms of a secret, in both alphabets. The secret may begin at any of the three offsets
 /// within a group of three bytes. Characters that also depend on neighbouring bytes are left out.
 fn base64(secret: &[u8]) -> Vec<String> {
-    /// Shorter texts would match too much else.
+    /// The minimum length of a Base64 pattern. A shorter pattern would match too much unrelated text.
     const SHORTEST: usize = 6;
     let mut all = Vec::new();
     for before in 0..3_usize {
         let bytes = [&[0_u8; 2][..before], secret].concat();
-        // Each character stands for six bits. These characters belong wholly to the secret.
+        // Each Base64 character encodes six bits. Select the characters whose bits all come from the secret.
         let own = (before * 8).div_ceil(6)..bytes.len() * 8 / 6;
         if own.len() >= SHORTEST {
             all.extend([URL_SAFE, STANDARD].map(|alphabet| alphabet.encode(&bytes)[own.clone()].to_owned()));
@@ -334,7 +336,7 @@ mod tests {
             text
         };
         assert_eq!(redact("no key tok-Zk9vq7xpQr8Lmse…"), "no key [secret]…");
-        // The result does not show whether a guess of the rest is right.
+        // The redacted output must not reveal whether a guess at the rest of the secret is correct.
         assert_eq!(redact("tok-Zk9vq7xpQr8LmsecretX!"), redact("tok-Zk9vq7xpQr8Lmsecretv!"));
         assert_eq!(redact("tok-Zk9 hunt"), "tok-Zk9 hunt");
     }

@@ -10,9 +10,10 @@ use crate::trust::{Trust, TrustError};
 
 /// The shortest secret, in bytes. Redacting a shorter one would blank out ordinary text.
 pub const MIN_SECRET_BYTES: usize = 4;
-/// The largest file of a secret, in bytes.
+/// The maximum size of a secret file, in bytes.
 pub const MAX_SECRET_BYTES: u64 = 64 << 10;
-/// The most references that are resolved for one call or request. Each one may read a file.
+/// The maximum number of references that are resolved for one call or request. Resolving a reference may read
+/// a file.
 const MAX_REFERENCES: usize = 256;
 
 /// The store in which secrets are looked up.
@@ -73,7 +74,7 @@ pub enum ResolveError {
 pub struct Resolver<'a> {
     secrets: &'a dyn Secrets,
     bounds: &'a Bounds,
-    /// The name and the value of each reference so far.
+    /// The name and value of each reference that has been resolved so far.
     used: Vec<(String, String)>,
 }
 
@@ -97,16 +98,16 @@ impl<'a> Resolver<'a> {
         self.used[first..].iter().map(|(_, value)| value.clone())
     }
 
-    /// Takes over the secrets that another resolver looked up.
+    /// Adds the secrets that another resolver has looked up to this resolver.
     ///
     /// # Errors
-    /// If both together resolved too many references.
+    /// Fails if the two resolvers together have resolved too many references.
     pub fn merge(&mut self, other: Resolver<'_>) -> Result<(), ResolveError> {
         self.used.extend(other.used);
         if self.used.len() > MAX_REFERENCES { Err(ResolveError::TooMany) } else { Ok(()) }
     }
 
-    /// The parameters with their secrets.
+    /// Returns the parameters with their secret references resolved.
     ///
     /// # Errors
     /// If a secret is not set or not allowed.
@@ -119,7 +120,7 @@ impl<'a> Resolver<'a> {
             .value)
     }
 
-    /// The text with its secrets.
+    /// Returns the text with its secret references resolved.
     ///
     /// # Errors
     /// If a secret is not set or not allowed.
@@ -132,19 +133,21 @@ impl<'a> Resolver<'a> {
             .value)
     }
 
-    /// The headers with their secrets.
+    /// Returns the headers with their secret references resolved.
     ///
     /// # Errors
     /// If a secret is not set or not allowed, or a header cannot be sent.
     pub fn headers(&mut self, added: &AddedHeaders) -> Result<HostHeaders, ResolveError> {
-        // Only the secrets of these headers can come back in the answers, so only those are redacted there.
+        // The server's responses can only echo the secrets in these headers, so only these secrets are
+        // redacted from them.
         let before = self.used.len();
         let resolved: Result<Vec<_>, ResolveError> =
             added.headers.iter().map(|(name, value)| Ok((name.clone(), self.text(value)?))).collect();
         Ok(HostHeaders::new(added.to.clone(), resolved?, Redactor::new(self.values_from(before)))?)
     }
 
-    /// The TLS settings for one authority, with the secret of the host's identity.
+    /// Builds the TLS settings for one address, and resolves the secret that holds the host's client
+    /// certificate and key.
     ///
     /// # Errors
     /// If a secret is not set or not allowed, or a certificate or key is not valid.

@@ -18,14 +18,15 @@ use rustix::termios::{
 };
 use tokio::io::unix::AsyncFd;
 
-/// The most bytes that are read or written at once: the size of the kernel's buffer for a terminal.
+/// The maximum number of bytes that are read or written at once. This is the size of the kernel's buffer for
+/// a terminal.
 const CHUNK: usize = 4096;
 
 /// The ports of a host, by name. Clones share the ports.
 #[derive(Debug, Clone, Default)]
 pub struct Ports(BTreeMap<String, Arc<Port>>);
 
-/// Two ports that cannot both be used.
+/// A conflict between two serial port definitions.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PortConflict {
     /// One name is given twice, with different devices or settings.
@@ -37,10 +38,11 @@ pub enum PortConflict {
 }
 
 impl Ports {
-    /// Ports that are not opened yet. A port may be repeated with the same settings.
+    /// Creates the ports without opening them. A port may be listed more than once if its settings are
+    /// identical.
     ///
     /// # Errors
-    /// If a name or a device is ambiguous.
+    /// Fails if one name has different settings, or if two names refer to the same device.
     pub fn new(all: impl IntoIterator<Item = SerialPort>) -> Result<Self, PortConflict> {
         let mut ports: BTreeMap<String, Arc<Port>> = BTreeMap::new();
         for settings in all {
@@ -130,8 +132,8 @@ impl Port {
         Ok(Arc::clone(open.insert(Arc::new(line))))
     }
 
-    /// Drops what the device has sent so far, so that a late answer is not taken for the answer to the next question. Closes a line
-    /// that has failed.
+    /// Discards the input that the device has sent so far, so that a late response is not mistaken for the
+    /// response to the next request. Also closes the line if it has failed.
     pub fn discard_input(&self) {
         let mut open = self.line.lock();
         if open.as_ref().is_some_and(|line| !line.discard()) {
@@ -140,7 +142,7 @@ impl Port {
     }
 }
 
-/// An open port. Only the asynchronous methods wait.
+/// An open serial port. Its synchronous methods never block.
 #[derive(Debug)]
 pub struct Line {
     settings: SerialPort,
@@ -150,11 +152,12 @@ pub struct Line {
 
 #[derive(Debug, Default)]
 struct Buffers {
-    /// Read ahead, so that [`Line::readable`] returns only if there is something to read.
+    /// Bytes that were read ahead from the device, so that [`Line::readable`] returns only when there is data
+    /// to read.
     received: BytesMut,
     /// The bytes that the kernel has had no room for yet.
     unsent: BytesMut,
-    /// Why the line has failed for good.
+    /// The reason why the line has failed. A failure is permanent.
     failure: Option<String>,
 }
 
@@ -189,7 +192,7 @@ impl Line {
         Ok(buffers.received.split_to(length).freeze())
     }
 
-    /// How many bytes [`Line::write`] takes now.
+    /// Returns the number of bytes that [`Line::write`] can accept now.
     ///
     /// # Errors
     /// If the line has failed.
@@ -240,7 +243,8 @@ impl Line {
         }
     }
 
-    /// Reads ahead. Returns whether there is input or a failure to report.
+    /// Reads from the device into the read-ahead buffer. Returns whether there is input or a failure to
+    /// report.
     fn receive(&self) -> bool {
         let mut buffers = self.buffers.lock();
         while buffers.received.is_empty() && buffers.failure.is_none() {
@@ -256,7 +260,8 @@ impl Line {
         true
     }
 
-    /// Hands unsent bytes to the kernel. Returns whether all are gone, or the line has failed.
+    /// Writes the unsent bytes to the device. Returns `true` if all of them were written or if the line has
+    /// failed.
     fn send(&self) -> bool {
         let mut buffers = self.buffers.lock();
         while !buffers.unsent.is_empty() && buffers.failure.is_none() {
@@ -339,7 +344,8 @@ fn set_modes(modes: &mut Termios, format: CharacterFormat, flow_control: FlowCon
     control.set(ControlModes::CSTOPB, format.stop_bits == 2);
     control.set(ControlModes::CRTSCTS, flow_control == FlowControl::RtsCts);
 
-    // A damaged character is read as NUL. If it were dropped, a number that lacks a digit would look right.
+    // Read a corrupted character as NUL instead of dropping it. Otherwise a number that lost a digit would
+    // still look valid.
     let mut input = InputModes::INPCK;
     input.set(InputModes::ISTRIP, format.data_bits < 8);
     input.set(InputModes::IXON | InputModes::IXOFF, flow_control == FlowControl::XonXoff);
@@ -355,7 +361,8 @@ mod tests {
 
     use super::*;
 
-    /// The device's end of a pseudo-terminal, and the path of the host's end.
+    /// Opens a pseudo-terminal. Returns the end that acts as the device, and the path of the end that the
+    /// host opens.
     fn cable() -> (File, String) {
         let device = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
         grantpt(&device).unwrap();

@@ -30,7 +30,7 @@ pub struct Trust {
     pub(crate) config: Arc<ClientConfig>,
 }
 
-/// Why TLS cannot be set up. The message repeats neither certificates nor keys.
+/// An error in setting up TLS. The message never contains certificates or keys.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TrustError {
     /// The certificates to trust are not valid.
@@ -81,7 +81,7 @@ impl Trust {
     }
 }
 
-/// The error with advice for the user, if there is any.
+/// Formats a TLS error, and adds advice for the user if there is advice for that error.
 pub fn explain_tls_error(error: &Error) -> String {
     let hint = match error {
         Error::InvalidCertificate(CertificateError::UnknownIssuer) => {
@@ -102,7 +102,7 @@ pub fn explain_tls_error(error: &Error) -> String {
     format!("{error}: {hint}")
 }
 
-/// The certificates in a text; at least one.
+/// Parses the certificates in a PEM text. Fails if there are none.
 fn read(pem: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
     match certificates.map_err(|error| error.to_string())? {

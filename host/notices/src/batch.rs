@@ -1,4 +1,4 @@
-//! Sends notices to one recipient, and notes those that it accepts.
+//! Sends notices to one recipient, and records which notices the recipient accepted.
 
 use futures::future::BoxFuture;
 use inquisitor_api_types::receivers::TestResult;
@@ -13,7 +13,7 @@ use crate::message::{Item, Message};
 use crate::recipient::{Recipient, Sender};
 use crate::services::{self, Channel, SendResult, alertmanager, pagerduty, webhook};
 
-/// What one recipient is sent at once.
+/// The notices that are sent together to one recipient.
 pub(super) struct Batch {
     pub(super) to: Recipient,
     pub(super) content: Content,
@@ -34,7 +34,7 @@ impl Batch {
     /// Drops the alarms that need not be sent. Returns whether any work is left.
     pub(super) fn tidy(&mut self) -> bool {
         let Content::Alarms(items) = &mut self.content else { return true };
-        // A manifest may list one recipient twice.
+        // Remove duplicate alarms, which occur if a manifest lists the same recipient twice.
         items.sort_by_key(|item| {
             (
                 item.notices.contains(&Notice::Reminder),
@@ -51,7 +51,7 @@ impl Batch {
         !items.is_empty()
     }
 
-    /// The alarms with a notice that is due.
+    /// Returns the alarms that have a notice due now.
     pub(super) fn due_items(&self) -> impl Iterator<Item = &Item> {
         let items = if let Content::Alarms(items) = &self.content { items.as_slice() } else { &[] };
         items.iter().filter(|item| !item.can_wait)
@@ -91,7 +91,7 @@ impl Batch {
         self.note(sender, items, None).await
     }
 
-    /// Sends a request for each notice. For PagerDuty, the alarms of one outage are one incident.
+    /// Sends one request per notice. For PagerDuty, the alarms of one outage are combined into one incident.
     async fn send_singly(&self, sender: &Sender, channel: &Channel, items: &[Item]) -> SendResult {
         let is_pager = channel.receiver.kind == ReceiverKind::Pagerduty;
         let mut outcome = Ok(());
@@ -155,7 +155,7 @@ impl Batch {
     }
 }
 
-/// Takes a verdict out of the queue.
+/// Removes a verdict notice from the queue.
 pub(super) async fn discard_verdict(sender: &Sender, tenant: &str, name: &str) -> Result<(), JournalError> {
     if sender.unsaved.lock().extract_if(.., |one| one.name == name).count() == 0 {
         sender.conductor.propose(Command::discard(SavedKind::Verdict, tenant, name)).await?;
@@ -163,7 +163,8 @@ pub(super) async fn discard_verdict(sender: &Sender, tenant: &str, name: &str) -
     Ok(())
 }
 
-/// Sends a test in the name of a person, past the queue.
+/// Sends a test notice immediately, bypassing the queue. `by` is the name of the person who requested the
+/// test.
 pub fn send_test<'a>(sender: &'a Sender, to: Recipient, by: &'a str) -> BoxFuture<'a, TestResult> {
     Box::pin(async move {
         let sent = match to.open(sender) {

@@ -8,15 +8,15 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::recipient::Recipient;
 
-/// The notices of a closed alarm are given up after this time.
+/// How long after an alarm has closed the host stops trying to deliver its notices.
 const GIVE_UP: TimeSpan = TimeSpan::from_days(7);
 
-/// What the alarms of one lineage have in common.
+/// The state that determines which notices are due. It is shared by all alarms of one lineage.
 #[derive(Clone, Copy)]
 pub(super) struct Situation<'a> {
     /// The time between two reminders.
     pub(super) remind: TimeSpan,
-    /// Whether the lineage's newest inquiry runs.
+    /// Whether the lineage's newest inquiry is running.
     pub(super) is_running: bool,
     pub(super) pauses: &'a [Pause],
     pub(super) now: Timestamp,
@@ -46,7 +46,7 @@ impl Situation<'_> {
         if self.reminds(one, to) && is_time(delivery.last, self.remind) {
             return vec![Notice::Reminder];
         }
-        // PagerDuty goes on paging until it hears of the acknowledgement.
+        // PagerDuty keeps paging until it is notified that the alarm was acknowledged.
         let is_paging = to.receiver.kind == ReceiverKind::Pagerduty && closed.is_none();
         if is_paging && alarm.acknowledgement.as_ref().is_some_and(|signed| signed.at > delivery.last) {
             return vec![Notice::Acknowledged];

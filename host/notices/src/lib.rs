@@ -1,10 +1,11 @@
-//! The one queue of notices, for alarms, verdicts and heartbeats. Only the leader sends from it.
+//! The single queue for notices of alarms, verdicts and heartbeats. Only the cluster's leader sends notices.
 //!
-//! An alarm enters the outbox with the command that opens it, and the state notes each notice after its receiver has accepted it. So a
-//! new leader goes on where the old one stopped, and may repeat the last notice.
+//! The command that opens an alarm also adds the alarm to the outbox. Each notice is recorded in the
+//! replicated state after its receiver has accepted it. A new leader therefore continues where the previous
+//! leader stopped, although it may repeat the last notice.
 //!
-//! `outbox` reads what waits, by the rules of `due`. `scheduler` decides when each `batch` begins. A batch words its `message`, and
-//! gives it to one of the `services`.
+//! `outbox` reads the pending notices, using the rules in `due`. `scheduler` decides when each `batch`
+//! starts. A batch composes its `message` and passes it to one of the `services`.
 
 mod batch;
 mod due;

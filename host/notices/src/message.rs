@@ -22,7 +22,7 @@ const MAX_DESCRIBED: usize = 20;
 #[derive(Clone)]
 pub(super) struct Item {
     pub(super) one: Unsettled,
-    /// The newest inquiry of its lineage.
+    /// The newest inquiry in the alarm's lineage.
     pub(super) inquiry: Arc<Inquiry>,
     pub(super) notices: Vec<Notice>,
     /// Whether this item is only sent along with other items, and never alone.
@@ -32,7 +32,7 @@ pub(super) struct Item {
 }
 
 pub(super) struct Message {
-    /// One line.
+    /// The subject, as a single line.
     pub(super) subject: String,
     pub(super) text: String,
     pub(super) link: String,

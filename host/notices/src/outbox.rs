@@ -1,4 +1,5 @@
-//! Reads all notices that wait, and sorts them into one batch for each queue. It also removes those that need not be sent.
+//! Reads all pending notices, and groups them into one batch per queue. Also removes notices that do not need
+//! to be sent.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -20,12 +21,12 @@ use crate::message::Item;
 use crate::recipient::{Recipient, Sender};
 use crate::saved::{NamedReceiver, Outage};
 
-/// By [`Recipient::queue_name`].
+/// Batches, keyed by [`Recipient::queue_name`].
 pub(super) type Batches = BTreeMap<String, Batch>;
 
 pub(super) struct Outbox {
     pub(super) sender: Arc<Sender>,
-    /// The time before this member began to lead.
+    /// The interval before this member became the leader, represented as an outage.
     before_start: Outage,
     /// A cache of inquiries: those that the current pass over the outbox has used, and those of the previous
     /// pass.
@@ -183,7 +184,7 @@ impl Outbox {
     }
 }
 
-/// Whether a recipient gets the alarms of all watches together.
+/// Whether the alarms of all watches are combined into one batch for this recipient.
 fn is_grouped(to: &Recipient) -> bool {
     to.receiver.is_person() || to.receiver.kind == ReceiverKind::Pagerduty
 }

@@ -16,7 +16,7 @@ use serde_json::json;
 use crate::saved::NamedReceiver;
 use crate::services::{Channel, Undelivered};
 
-/// The parts of a host that sending needs. `inquisitor run` has them too.
+/// The parts of a host that are needed to send notices. `inquisitor run` also provides them.
 pub struct Sender {
     pub(super) conductor: Arc<Conductor>,
     pub(super) unsaved: Arc<UnsavedNotices>,
@@ -24,12 +24,13 @@ pub struct Sender {
     pages: PagesAddress,
 }
 
-/// The address of the host's pages, which notices link to.
+/// The address of the host's web pages, which notices link to.
 #[derive(Default)]
 pub struct PagesAddress {
-    /// What links begin with.
+    /// The base URL for links.
     pub url: String,
-    /// Whether the operator has stated it. Otherwise the address at which a browser saved a receiver is the better guess.
+    /// Whether the operator configured `url`. If not, links prefer the address that a browser used when it
+    /// saved the receiver.
     pub is_stated: bool,
 }
 
@@ -89,7 +90,7 @@ impl Recipient {
         Self::each(&inquiry.bounds.tenant, None, receiver, &Source::Manifest(inquiry.clone()))
     }
 
-    /// Those of a receiver that a tenant keeps under this name.
+    /// Returns the recipients of a receiver that the tenant has saved under `name`.
     pub fn named(tenant: &str, name: &str, named: NamedReceiver) -> Vec<Self> {
         Self::each(tenant, Some(name), &named.receiver, &Source::Tenant(named.origin))
     }
@@ -117,7 +118,8 @@ impl Recipient {
         digest(json!([self.tenant, self.key, self.receiver, scope]).to_string().as_bytes())
     }
 
-    /// Resolves the secrets, and applies the tenant's bounds.
+    /// Opens a channel to this recipient. This resolves the receiver's secrets and applies the tenant's
+    /// bounds.
     pub(super) fn open(&self, sender: &Sender) -> Result<Channel, Undelivered> {
         let mut receiver = self.receiver.clone();
         let egress = sender.egress.clone();
@@ -162,7 +164,7 @@ impl Recipient {
     }
 }
 
-/// A receiver for people, without its secrets or the path of its address.
+/// Describes a receiver for display. The description omits the receiver's secrets and the path of its URL.
 pub fn in_words(receiver: &Receiver) -> String {
     match receiver.to.as_slice() {
         [] => format!("{} at {}", receiver.kind.in_words(), receiver.authority().unwrap_or_default()),

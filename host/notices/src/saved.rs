@@ -1,4 +1,5 @@
-//! What the queue [saves](inquisitor_journal::saved) for tenants. The JSON of these types belongs to the data format.
+//! The records that the notice queue [saves](inquisitor_journal::saved) for tenants. The JSON form of these
+//! types is part of the stored data format.
 
 use inquisitor_api_types::receivers::FailingReceiver;
 use inquisitor_api_types::time::Rfc3339;
@@ -8,19 +9,21 @@ use inquisitor_manifest::spec::Receiver;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// A receiver that manifests refer to by its name. Its texts are literal, and may be secret.
+/// A saved receiver that manifests refer to by name. Its strings are literal values rather than secret
+/// references, so they may contain secrets.
 #[derive(Serialize, Deserialize)]
 pub struct NamedReceiver {
-    /// Its settings.
+    /// The receiver's settings.
     pub receiver: Receiver,
-    /// The address at which a browser reached the host when it saved this. Links use it if the host has no external URL.
+    /// The host's address in the browser that saved this receiver. Links use this address if the host has no
+    /// external URL.
     pub origin: Option<String>,
 }
 
-/// A receiver whose latest attempt has failed.
+/// The record of a receiver whose latest delivery attempt failed.
 #[derive(PartialEq, Serialize, Deserialize)]
 pub struct Failure {
-    /// The receiver in words.
+    /// A description of the receiver, for display.
     pub receiver: String,
     /// Why the latest attempt has failed.
     pub why: String,

@@ -1,4 +1,5 @@
-//! Looks at the outbox every second, and decides when each batch begins. Retries and grouping are the same for all services.
+//! Polls the outbox every second, and decides when each batch starts. Retries and grouping work the same for
+//! all services.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -22,9 +23,10 @@ use crate::saved::Failure;
 use crate::services::{SendResult, Undelivered};
 
 const TICK: Duration = Duration::from_secs(1);
-/// The longest wait after a failure or for further alarms, and the interval of routine batches.
+/// The maximum delay before a retry, and the maximum time spent waiting for more alarms to group. It is also
+/// the interval between routine batches.
 const LONGEST_WAIT: Duration = Duration::from_secs(60);
-/// A longer `Retry-After` is cut to this.
+/// The maximum delay that a `Retry-After` header can request. Longer delays are capped.
 const LONGEST_RETRY_AFTER: Duration = Duration::from_secs(3600);
 /// How long a message to a person waits for further alarms to group with. The wait doubles with each recent
 /// message after the first.
@@ -32,13 +34,14 @@ const GATHER: Duration = Duration::from_secs(5);
 const RECENT: Duration = Duration::from_secs(600);
 /// The wait for further alarms after an outage, when the watches report their gaps one after another.
 const GATHER_OUTAGE: Duration = Duration::from_secs(20);
-/// The most batches at once, and how many each tenant may always have.
+/// The maximum number of batches that are sent concurrently. Each tenant may always send `MIN_BATCHES`.
 const MAX_BATCHES: usize = 200;
 const MIN_BATCHES: usize = 10;
 /// The maximum number of alarms that a failure lists.
 const MAX_LISTED: usize = 1000;
 
-/// Sends notices until the future is dropped. Meanwhile `failing` is the number of receivers whose latest attempt has failed.
+/// Sends notices until the future is dropped. Keeps the gauge `failing` set to the number of receivers whose
+/// latest attempt failed.
 pub fn follow(sender: Sender, failing: IntGauge) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let mut scheduler = Scheduler::new(sender);
@@ -54,7 +57,8 @@ pub fn follow(sender: Sender, failing: IntGauge) -> BoxFuture<'static, ()> {
     })
 }
 
-/// Sends the verdicts that wait, for a process that is about to end. Returns when all are accepted, or after `patience`.
+/// Sends the pending verdict notices before the process exits. Returns when all of them have been accepted,
+/// or when the timeout `patience` expires.
 pub fn send_verdicts(
     conductor: Arc<Conductor>,
     engine: &Engine,
@@ -87,7 +91,8 @@ struct Scheduler {
     queues: HashMap<String, Queue>,
 }
 
-/// The state of sending to one recipient. It has one batch at a time, so that the notices of an alarm arrive in their order.
+/// The delivery state for one recipient. Only one batch is sent at a time, so that the notices of an alarm
+/// arrive in order.
 #[derive(Default)]
 struct Queue {
     batch: Option<AbortOnDropHandle<SendResult>>,
@@ -95,9 +100,9 @@ struct Queue {
     failure: Option<(Undelivered, u32)>,
     /// When the last batch ended.
     ended: Option<Instant>,
-    /// Since when the next batch has waited.
+    /// When the next batch started waiting.
     waiting: Option<Instant>,
-    /// When the recent batches succeeded.
+    /// The times at which recent batches succeeded.
     recent: Vec<Instant>,
 }
 
@@ -132,7 +137,8 @@ impl Scheduler {
     }
 
     async fn round(&mut self) -> Result<(), JournalError> {
-        // Before the outbox is read, so that it has all that the ended batches have noted.
+        // Collect the finished batches before reading the outbox, so that the outbox reflects every delivery
+        // that they recorded.
         self.collect().await;
         let batches = self.outbox.all().await?;
         let changes = self.changed_failures(&batches);
@@ -191,7 +197,8 @@ impl Scheduler {
         }
     }
 
-    /// The commands that make the state show the failing queues, so that the pages of every member do.
+    /// Returns the commands that update the replicated list of failing queues, so that the web pages of every
+    /// member can show the failures.
     fn changed_failures(&self, batches: &Batches) -> Result<Vec<Command>, JournalError> {
         let saved = self.outbox.sender.conductor.all_saved::<Failure>(None)?;
         let mut saved: HashMap<_, _> = saved.into_iter().map(|one| (one.name.clone(), one)).collect();

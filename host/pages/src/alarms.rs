@@ -40,7 +40,7 @@ struct One {
     watch: Summary,
 }
 
-/// The alarms that are open or unacknowledged, then the latest others.
+/// Returns the alarms that are open or unacknowledged, followed by the most recent other alarms.
 pub(super) async fn of(
     app: &App,
     principal: &Principal,

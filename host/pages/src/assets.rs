@@ -14,7 +14,7 @@ macro_rules! joined {
     ($($file:literal),+) => { concat!($(include_str!(concat!("../assets/", $file)), "\n"),+) };
 }
 
-/// Names, media types and contents.
+/// The name, media type and content of each asset.
 const ASSETS: [(&str, &str, &str); 5] = [
     ("pages.css", "text/css; charset=utf-8", joined!("vendor/uPlot.min.css", "base.css", "pages.css")),
     ("live.js", SCRIPT, joined!("vendor/idiomorph.min.js", "live.js")),

@@ -1,4 +1,5 @@
-//! Tells how the reader of an inquiry's page has asked the question, so that advice names what this reader has seen.
+//! Determines whether an inquiry was created with a form or with a manifest. Advice on the inquiry's page can
+//! then refer to the fields that the reader has seen.
 
 use inquisitor_api_types::inquiries::{InquiryOrigin, InquirySummary};
 use inquisitor_report::Audience;
@@ -6,9 +7,10 @@ use inquisitor_report::Audience;
 use crate::check;
 use crate::setup::Document;
 
-/// The reader of the page of an inquiry that has this manifest.
+/// Returns the audience for the page of an inquiry with this manifest.
 ///
-/// The forms for sensors keep nothing beside the manifest. So a watch counts as theirs if they can edit it, whoever wrote it first.
+/// The sensor forms store nothing but the manifest. A watch is therefore treated as created by these forms
+/// whenever they can edit its manifest, no matter who wrote the manifest.
 pub(crate) fn of(inquiry: &InquirySummary, manifest: &str) -> Audience {
     if inquiry.tags.iter().any(|tag| tag == check::TAG) {
         return Audience::Form;

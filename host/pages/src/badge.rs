@@ -11,7 +11,7 @@ use inquisitor_report::wording;
 /// A label for a state. The label never contains user input, so it is rendered as HTML without escaping.
 #[derive(Clone, Copy)]
 pub(super) struct Badge {
-    /// The class that gives it a colour and a symbol: `good`, `warn`, `bad`, `unknown` or `plain`.
+    /// The CSS class that sets the badge's colour and symbol: `good`, `warn`, `bad`, `unknown` or `plain`.
     pub(super) tone: &'static str,
     pub(super) label: &'static str,
 }

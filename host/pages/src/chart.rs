@@ -1,4 +1,5 @@
-//! The chart of an inquiry: its data for the script, and a picture for browsers without JavaScript.
+//! Serves the chart of an inquiry, as data for the chart script and as an image for browsers without
+//! JavaScript.
 
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
@@ -22,7 +23,8 @@ const SVG_POLICY: &str = "sandbox; default-src 'none'; style-src 'unsafe-inline'
 pub(super) struct ChartQuery {
     quantity: String,
     period: Option<String>,
-    /// The part to which the reader has zoomed, in milliseconds since the Unix epoch.
+    /// The start of the range that the user has zoomed to, in milliseconds since the Unix epoch. `until` is
+    /// the end of the range.
     from: Option<i64>,
     until: Option<i64>,
 }

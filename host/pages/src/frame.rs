@@ -21,10 +21,11 @@ use jiff::tz::TimeZone;
 
 use crate::assets::VERSION;
 
-/// The cookie in which a script notes the browser's time zone.
+/// The cookie in which a script stores the browser's time zone.
 const ZONE_COOKIE: &str = "inquisitor-zone";
 
-/// Each page of the navigation: its path, its name, and the action that a key needs for it.
+/// The entries of the navigation. Each has a path, a name, and the action that a key must be allowed to
+/// perform to see the entry.
 const SECTIONS: [(&str, &str, Action); 10] = [
     ("/", "Now", Action::InquiryRead),
     ("/sensors", "Sensors", Action::InquiryRead),
@@ -38,14 +39,15 @@ const SECTIONS: [(&str, &str, Action); 10] = [
     ("/host", "Host", Action::HostRead),
 ];
 
-/// Marks a request that is answered without a majority of the cluster.
+/// A request extension that indicates that this member could not reach a majority of the cluster before
+/// answering.
 #[derive(Clone, Copy)]
 pub(super) struct CutOff;
 
-/// The parts of a page around its content.
+/// The layout that surrounds the content of every page.
 pub(super) struct Frame {
     principal: Option<Principal>,
-    /// The name of the key; `None` if the host asks for no key.
+    /// The name of the caller's key, or `None` if the host does not require a key.
     pub(super) key_name: Option<String>,
     pub(super) is_cut_off: bool,
     /// The page's path, including its query.
@@ -54,7 +56,7 @@ pub(super) struct Frame {
     pub(super) origin: String,
     zone: Option<TimeZone>,
     pub(super) times: Times,
-    /// When the page was asked for.
+    /// The time of the request.
     pub(super) now: Timestamp,
 }
 
@@ -147,12 +149,12 @@ impl Frame {
         &VERSION
     }
 
-    /// A time in the reader's zone, to the second.
+    /// Formats a time in the reader's time zone, to the second.
     pub(super) fn at(&self, time: Timestamp) -> String {
         self.times.at(format::whole_second(time))
     }
 
-    /// The same for a time that a query has returned.
+    /// Like `at`, for a time that a query returned.
     pub(super) fn time(&self, time: &Rfc3339) -> String {
         self.at(time.0)
     }
@@ -180,14 +182,14 @@ impl Age {
     }
 }
 
-/// A size with at most three digits, such as `1.5 MiB`.
+/// Formats a size with three significant digits, such as `1.5 MiB`.
 pub(super) fn size(bytes: u64) -> String {
     let power = (bytes.max(1).ilog2() / 10).min(4);
     let unit = ["bytes", "KiB", "MiB", "GiB", "TiB"][power as usize];
     format!("{} {unit}", format::significant(bytes as f64 / (1_u64 << (10 * power)) as f64, 3))
 }
 
-/// A length of time. One below a minute has three digits.
+/// Formats a duration. A duration of less than a minute is shown with three significant digits.
 pub(super) fn duration(span: TimeSpan) -> String {
     let (size, unit) = match span.as_nanos() {
         ..1_000_000 => (1e3, "µs"),

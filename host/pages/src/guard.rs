@@ -1,4 +1,5 @@
-//! The middleware around pages: the gate, the protection against other sites, and errors as pages.
+//! The middleware for pages. It authenticates requests, blocks cross-site requests, and renders errors as
+//! pages.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +21,8 @@ use inquisitor_server::problem::{HttpError, Result};
 
 use crate::frame::{CutOff, Frame, link, render};
 
-/// Pages load nothing from elsewhere, have no inline scripts or styles, and may not be framed.
+/// The Content Security Policy. Pages may not load anything from other origins, may not have inline scripts
+/// or styles, and may not be framed.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
                       form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
@@ -34,7 +36,7 @@ const HEADERS: [(HeaderName, &str); 3] = [
 
 const MAX_MISTAKES: usize = 20;
 
-/// How long a page waits for a majority of the cluster.
+/// How long a page request waits for this member to catch up with a majority of the cluster.
 const CATCH_UP: Duration = Duration::from_secs(1);
 
 #[derive(Template)]
@@ -85,7 +87,8 @@ impl ErrorPage {
     }
 }
 
-/// Refuses changes that another site has caused, shows problems as pages, and adds the headers of all pages.
+/// Rejects cross-site requests that would change state, renders errors as pages, and adds the headers that
+/// all pages have.
 pub(super) async fn protect(State(app): State<Arc<App>>, request: Request, next: Next) -> Result<Response> {
     let path = request.uri().path().to_owned();
     let id = RequestId::of(request.extensions()).to_owned();
@@ -110,7 +113,7 @@ pub(super) async fn protect(State(app): State<Arc<App>>, request: Request, next:
     Ok(response)
 }
 
-/// Passes a request through the gate. A browser without a good cookie is sent to sign in.
+/// Authenticates a request. A browser without a valid cookie is redirected to the sign-in page.
 pub(super) async fn enter(State(app): State<Arc<App>>, request: Request, next: Next) -> Result<Response> {
     let uri = request.uri().clone();
     match auth::pass(&app, Cookies::Accepted, request, next).await {
@@ -122,7 +125,8 @@ pub(super) async fn enter(State(app): State<Arc<App>>, request: Request, next: N
     }
 }
 
-/// Waits until this member is up to date. Without a majority, the page shows what this member knows, and says so.
+/// Waits until this member has caught up with the cluster. If no majority responds, the page shows this
+/// member's local state with a warning.
 pub(super) async fn catch_up(
     State(app): State<Arc<App>>,
     mut request: Request,
@@ -132,7 +136,7 @@ pub(super) async fn catch_up(
         if !matches!(tokio::time::timeout(CATCH_UP, app.conductor.linearize()).await, Ok(Ok(()))) {
             request.extensions_mut().insert(CutOff);
         }
-        // While it waited, this member may have learned that the key was revoked.
+        // Check the key again, because this member may have learned during the wait that the key was revoked.
         request
             .extensions()
             .get::<Principal>()

@@ -43,7 +43,7 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result
 }
 
 impl Host {
-    /// Everything that keeps the host from working, or that an operator should change.
+    /// Returns the problems that keep the host from working, and the warnings that an operator should act on.
     fn problems(&self) -> Vec<String> {
         let HostStatus { ready, warnings, plugins, .. } = &self.status;
         let mut problems = ready.reasons.clone();

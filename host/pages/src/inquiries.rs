@@ -1,4 +1,4 @@
-//! The page "Inquiries": all of them, newest first.
+//! The page "Inquiries", which lists all inquiries, newest first.
 
 use askama::Template;
 use axum::response::Response;

@@ -35,7 +35,7 @@ use inquisitor_app::App;
 use inquisitor_server::listen;
 use tower::ServiceBuilder;
 
-/// For a page whose forms are sent to its own address.
+/// The methods for a page whose forms are submitted to the page's own URL.
 const FORM: MethodFilter = MethodFilter::GET.or(MethodFilter::POST);
 
 /// The routes of all pages and their assets.

@@ -23,7 +23,7 @@ const SHARE: u32 = 30;
 /// An estimate of the time that a request takes outside of its handler.
 const OVERHEAD: Duration = Duration::from_millis(1);
 
-/// The refreshes of each tenant and kind of page.
+/// The refresh schedule for each combination of tenant and kind of page.
 #[derive(Default)]
 pub(super) struct Schedule(Mutex<HashMap<(Option<String>, String), Refreshes>>);
 
@@ -78,7 +78,7 @@ mod tests {
         let next = |tenant: &str| {
             schedule.next((Some(tenant.to_owned()), String::new()), began, began + Duration::from_millis(99))
         };
-        // The 99 ms that all of them have waited count once.
+        // All of the requests waited during the same 99 ms, so that time is counted only once.
         let pauses: Vec<u64> = (0..3000).map(|_| next("many").as_secs()).collect();
         assert_eq!([pauses[0], pauses[200], pauses[2999]], [3, 9, 60]);
         assert_eq!(next("one").as_secs(), 3);

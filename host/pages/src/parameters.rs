@@ -6,7 +6,8 @@ use serde_json::{Map, Value};
 /// The maximum number of listed parameters, and the maximum number of alternatives for one parameter.
 const MAX_PARAMETERS: usize = 100;
 const MAX_CHOICES: usize = 12;
-/// How deep references and alternatives are followed. A schema may refer to itself.
+/// The maximum depth to which references and alternatives are followed. A limit is needed because a schema
+/// may refer to itself.
 const MAX_DEPTH: usize = 4;
 /// The maximum length in bytes of each text.
 const MAX_TEXT: usize = 600;
@@ -14,7 +15,7 @@ const MAX_TEXT: usize = 600;
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Parameter {
     pub(super) name: String,
-    /// Its types or its values. Empty if it accepts anything.
+    /// The types or values that the parameter accepts. The list is empty if the parameter accepts anything.
     pub(super) alternatives: Vec<Alternative>,
     pub(super) is_required: bool,
     /// Whether the schema marks it as a password.
@@ -26,7 +27,7 @@ pub(super) struct Parameter {
 /// One kind of value that a parameter accepts.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Alternative {
-    /// Any value of a type of JSON Schema, such as `number`.
+    /// Any value of this JSON Schema type, such as `number`.
     Type(String),
     /// Exactly this value.
     Value(Value),
@@ -39,7 +40,7 @@ impl Alternative {
 }
 
 impl Parameter {
-    /// Its alternatives in words, such as `number or "auto"`.
+    /// Describes the accepted values, for example as `number or "auto"`.
     pub(super) fn accepts(&self) -> String {
         if self.alternatives.is_empty() {
             return "any".to_owned();
@@ -51,12 +52,12 @@ impl Parameter {
         cut(&words.collect::<Vec<_>>().join(" or "), MAX_TEXT)
     }
 
-    /// Whether it accepts any text, and nothing else.
+    /// Whether the parameter accepts any string and nothing else.
     pub(super) fn is_text(&self) -> bool {
         matches!(self.alternatives.as_slice(), [only] if only.is_type("string"))
     }
 
-    /// All values that it accepts, if they are few enough to list.
+    /// Returns all values that the parameter accepts, if there are few enough to list.
     pub(super) fn choices(&self) -> Option<Vec<Value>> {
         let mut values = Vec::new();
         for alternative in &self.alternatives {

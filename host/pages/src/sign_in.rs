@@ -1,4 +1,5 @@
-//! Turns a key or an invitation into a cookie, and removes the cookie.
+//! Signing in and out. Signing in exchanges a key or an invitation for a cookie, and signing out removes the
+//! cookie.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +16,7 @@ use inquisitor_server::problem::Result;
 use crate::form::Form;
 use crate::frame::{Frame, render};
 
-/// How long a cookie lasts, unless the browser is closed before.
+/// How long a sign-in cookie is valid, unless the browser is closed earlier.
 const SHIFT: Duration = Duration::from_secs(12 * 3600);
 /// How long a cookie lasts with "Stay signed in".
 const YEAR: Duration = Duration::from_secs(365 * 86_400);

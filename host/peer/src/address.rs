@@ -16,7 +16,7 @@ pub struct Address {
 }
 
 impl Address {
-    /// The host, IPv6 without brackets.
+    /// Returns the host name or IP address. An IPv6 address has no brackets.
     pub fn host(&self) -> &str {
         &self.host
     }
@@ -47,7 +47,7 @@ impl FromStr for Address {
                 Some(v6) => v6.parse::<std::net::Ipv6Addr>().ok()?.to_string(),
                 None => host.to_owned(),
             };
-            // Also excludes an IPv6 address that lacks its brackets.
+            // This check also rejects an IPv6 address that is written without brackets.
             let known = host.parse::<std::net::IpAddr>().is_ok();
             let name = rustls_pki_types::DnsName::try_from(host.as_str()).is_ok();
             (known && (host.contains(':') == text.starts_with('[')) || name)
@@ -69,16 +69,17 @@ impl From<SocketAddr> for Address {
     }
 }
 
-/// What a [`Resolver`] returns.
+/// The future that a [`Resolver`] returns.
 pub type Resolving<'a> = Pin<Box<dyn Future<Output = io::Result<Vec<SocketAddr>>> + Send + 'a>>;
 
 /// Resolves a host name into addresses. It is called for each connection attempt and its results are never
 /// cached, because a restarted member may have moved.
 pub trait Resolver: Send + Sync + 'static {
-    /// The addresses of `address`, best first. At most the first [`crate::MAX_RESOLVED`] are tried.
+    /// Resolves `address` to socket addresses, in order of preference. Only the first [`crate::MAX_RESOLVED`]
+    /// are tried.
     ///
     /// # Errors
-    /// Whatever kept the name from being resolved.
+    /// Fails if the name cannot be resolved.
     fn resolve<'a>(&'a self, address: &'a Address) -> Resolving<'a>;
 }
 

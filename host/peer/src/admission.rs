@@ -25,7 +25,7 @@ struct Shared {
 #[derive(Debug, Default)]
 struct Waiting {
     arrivals: u64,
-    /// In the order of arrival.
+    /// The connections that have not authenticated yet, in order of arrival.
     strangers: BTreeMap<u64, (IpAddr, AbortHandle)>,
 }
 
@@ -44,7 +44,8 @@ impl Admission {
         Self(Arc::new(Shared { max: max.max(1), max_per_source: max_per_source.max(1), waiting }))
     }
 
-    /// Lets a stranger in. If there are too many, the oldest one is aborted.
+    /// Admits a connection that has not authenticated yet. If there are too many such connections, the oldest
+    /// one is aborted.
     pub(crate) fn enter(&self, address: IpAddr, handle: AbortHandle) -> Place {
         let source = source(address);
         let mut waiting = self.0.waiting.lock();

@@ -1,4 +1,5 @@
-//! Bodies: outgoing ones, whole or streamed, and incoming ones, each with a limit.
+//! Request and response bodies. An outgoing body is either buffered or streamed. An incoming body has a size
+//! limit.
 
 use std::future::poll_fn;
 use std::io;
@@ -15,7 +16,7 @@ use tokio::time::timeout;
 
 use crate::error::{ErrorKind, PeerError};
 
-/// The body of a request or a response on its way out.
+/// The body of an outgoing request or response.
 pub struct Payload(Outgoing);
 
 pub(crate) type Outgoing = Either<Full<Bytes>, UnsyncBoxBody<Bytes, io::Error>>;
@@ -48,15 +49,16 @@ impl From<Vec<u8>> for Payload {
 }
 
 impl Payload {
-    /// A streamed body. Its next piece is taken when the other side has room for it. Pieces of 64 KiB to 1 MiB do well. If the
-    /// stream fails, the other side sees an error, and never a normal end.
+    /// Creates a streamed body. The next chunk is polled when the other side has room for it. Chunks of 64
+    /// KiB to 1 MiB work well. If the stream fails, the other side sees an error rather than a normal end of
+    /// the body.
     pub fn stream(pieces: impl Stream<Item = io::Result<Bytes>> + Send + 'static) -> Self {
         Self(Either::Right(BodyExt::boxed_unsync(StreamBody::new(
             pieces.map(|piece| piece.map(Frame::data)),
         ))))
     }
 
-    /// The same body for a retry; `None` for a stream, which can be sent only once.
+    /// Returns a copy of the body for a retry. Returns `None` for a stream, which can be sent only once.
     pub(crate) fn again(&self) -> Option<Self> {
         match &self.0 {
             Either::Left(full) => Some(Self(Either::Left(full.clone()))),
@@ -78,7 +80,7 @@ pub struct Body {
     incoming: Incoming,
     limit: u64,
     received: u64,
-    /// Longest wait for a piece.
+    /// The timeout for receiving each chunk.
     patience: Duration,
     sender: Arc<str>,
 }
@@ -94,12 +96,13 @@ impl Body {
         Self { incoming, limit, received: 0, patience, sender }
     }
 
-    /// How many bytes are still to come; `None` if the sender did not say.
+    /// Returns the number of bytes that remain to be received, or `None` if the sender did not declare a
+    /// length.
     pub fn length(&self) -> Option<u64> {
         self.incoming.size_hint().exact()
     }
 
-    /// Whether the sender has announced more than the limit.
+    /// Whether the length that the sender declared exceeds the limit.
     pub(crate) fn is_too_large(&self) -> bool {
         self.incoming.size_hint().lower() > self.limit
     }
@@ -126,7 +129,7 @@ impl Body {
                 }
                 Err(_) => return Err(PeerError::at(&self.sender, ErrorKind::Stalled(self.patience))),
             };
-            // Trailers mean nothing here.
+            // Ignore trailers, which this protocol does not use.
             let Ok(bytes) = frame.into_data() else { continue };
             self.received += bytes.len() as u64;
             if self.received > self.limit {
@@ -138,7 +141,7 @@ impl Body {
         }
     }
 
-    /// The whole body in memory.
+    /// Reads the whole body into memory.
     ///
     /// # Errors
     /// As [`Body::chunk`].

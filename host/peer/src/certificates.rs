@@ -18,22 +18,23 @@ use crate::error::{PeerError, refused};
 use crate::name::MemberName;
 use crate::tls::{Tls, provider, refuse_tls12};
 
-/// Largest certificate file, in bytes. A chain takes some KiB.
+/// The maximum size of a certificate file, in bytes. A typical chain is only a few KiB.
 const MAX_FILE_BYTES: u64 = 1024 * 1024;
 
-/// The files of mutual TLS, all in PEM. The certificate must allow both server and client authentication, and its SANs
-/// must hold the member's name as a DNS name, or the host under which others reach it.
+/// The paths of the PEM files for mutual TLS. The certificate must allow both server and client
+/// authentication. Its subject alternative names must include either the member's name as a DNS name, or the
+/// host at which other members reach this member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CertificatePaths {
     /// The certificate authorities that sign members' certificates.
     pub ca: PathBuf,
     /// This member's certificate, followed by intermediate ones.
     pub certificate: PathBuf,
-    /// Its private key.
+    /// The private key of this member's certificate.
     pub key: PathBuf,
 }
 
-/// The files' bytes as they were read together.
+/// The contents of the three certificate files, which are read together.
 pub(crate) struct Files {
     ca: Vec<u8>,
     certificate: Vec<u8>,
@@ -57,7 +58,7 @@ fn read(path: &Path) -> Result<Vec<u8>, PeerError> {
     }
 }
 
-/// A digest by which changed files are noticed.
+/// Returns a digest of the files, which is used to detect changes.
 pub(crate) fn digest(files: &Files) -> [u8; 32] {
     let mut hash = Sha256::new();
     for part in [&files.ca, &files.certificate, &files.key] {

@@ -30,14 +30,15 @@ pub const MAX_UNHELD: usize = 64;
 /// was not processed.
 const MAX_TRIES: u32 = 3;
 
-/// What a request is about. Each class has a connection of its own, so that consensus never waits behind a snapshot.
+/// The traffic class of a request. Each class has its own connection, so that consensus messages never wait
+/// behind a snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Class {
     /// The traffic that leadership depends on: votes, heartbeats and log entries.
     Consensus,
     /// Forwarded requests and steps.
     Request,
-    /// Snapshots, blobs.
+    /// Large transfers, such as snapshots and blobs.
     Bulk,
 }
 
@@ -53,12 +54,12 @@ struct Shared {
 }
 
 impl Peers {
-    /// Peers whose names the operating system resolves.
+    /// Creates a client that resolves peer names with the operating system's resolver.
     pub fn new(endpoint: &Endpoint, options: ClientOptions) -> Self {
         Self::with_resolver(endpoint, options, Arc::new(SystemResolver))
     }
 
-    /// Peers whose names `resolver` resolves.
+    /// Creates a client that resolves peer names with `resolver`.
     pub fn with_resolver(endpoint: &Endpoint, options: ClientOptions, resolver: Arc<dyn Resolver>) -> Self {
         let (endpoint, options) = (endpoint.clone(), Arc::new(options));
         Self(Arc::new(Shared { endpoint, resolver, options, channels: Mutex::default() }))
@@ -123,7 +124,8 @@ pub struct Call {
 }
 
 impl Call {
-    /// A request to `path`: with an empty body, a deadline of 5 seconds, a reply of at most 4 MiB, and not urgent.
+    /// Creates a request to `path`. By default, the request has an empty body and a deadline of 5 seconds,
+    /// accepts a reply of at most 4 MiB, and is not urgent.
     pub fn new(path: impl Into<String>) -> Self {
         Self {
             path: path.into(),
@@ -134,7 +136,7 @@ impl Call {
         }
     }
 
-    /// What is sent.
+    /// Sets the request body.
     #[must_use]
     pub fn body(mut self, body: impl Into<Payload>) -> Self {
         self.payload = body.into();
@@ -150,7 +152,7 @@ impl Call {
         self
     }
 
-    /// How large the reply may be, in bytes.
+    /// Sets the maximum size of the reply, in bytes.
     #[must_use]
     pub fn max_reply_bytes(mut self, bytes: u64) -> Self {
         self.max_reply_bytes = bytes;
@@ -166,7 +168,7 @@ impl Call {
     }
 }
 
-/// The beginning of an answer.
+/// A peer's response, whose body has not been read yet.
 #[derive(Debug)]
 pub struct Reply {
     /// The peer that replied.
@@ -210,7 +212,8 @@ impl Channel {
         self.begin(class, call, deadline).await
     }
 
-    /// For a worker: a new stream to the member's API. The caller speaks HTTP on it.
+    /// Opens a tunnel from a worker to the member's API. The caller sends HTTP requests over the returned
+    /// stream.
     ///
     /// # Errors
     /// If the member cannot be reached, or does not accept this worker.
@@ -296,7 +299,7 @@ impl Channel {
             return Ok(Reply { peer: Arc::clone(&connection.peer), body });
         }
         let body = Body::new(response.into_body(), MAX_MESSAGE_BYTES as u64, patience, target);
-        // If the message cannot be read, the refusal still counts.
+        // Report the refusal even if its message cannot be read.
         let message = body.bytes().await.unwrap_or_default();
         let message = String::from_utf8_lossy(&message).into_owned();
         let refusal: Refusal = refusal(status);

@@ -1,4 +1,4 @@
-//! What both ends of an HTTP/2 connection have in common.
+//! HTTP/2 settings and helpers that the client and the server share.
 
 use http::StatusCode;
 
@@ -58,7 +58,7 @@ pub(crate) fn reason(error: &(dyn std::error::Error + 'static)) -> String {
     parts.join(": ")
 }
 
-/// Whether the other side said that it never looked at the request.
+/// Whether the error shows that the peer did not process the request.
 pub(crate) fn is_unprocessed(error: &(dyn std::error::Error + 'static)) -> bool {
     let mut next = Some(error);
     while let Some(error) = next {

@@ -32,7 +32,7 @@ enum Kind {
 
 struct Loaded {
     tls: Arc<Tls>,
-    /// Digest of the files that were last looked at, whether they could be used or not.
+    /// The digest of the files when they were last read, even if they turned out to be invalid.
     seen: [u8; 32],
     checked: Instant,
 }
@@ -47,10 +47,12 @@ impl std::fmt::Debug for Credentials {
 }
 
 impl Credentials {
-    /// Members that know the same secret trust each other. The secret itself is not kept and never sent.
+    /// Creates credentials from a shared secret. Members that know the same secret trust each other. The
+    /// secret itself is not stored and is never sent.
     ///
     /// # Errors
-    /// [`ErrorKind::Credentials`](crate::ErrorKind::Credentials) when it is shorter than [`MIN_SECRET_BYTES`].
+    /// [`ErrorKind::Credentials`](crate::ErrorKind::Credentials) if the secret is shorter than
+    /// [`MIN_SECRET_BYTES`].
     pub fn from_secret(secret: &[u8]) -> Result<Self, PeerError> {
         Self::from_secrets(secret, None)
     }
@@ -77,7 +79,8 @@ impl Credentials {
         Ok(Self(Arc::new(Kind::Secret(Arc::new(tls)))))
     }
 
-    /// Members whose certificates one authority signed trust each other. The files are read again when they change.
+    /// Creates credentials from certificate files. Members trust each other if the same certificate authority
+    /// signed their certificates. The files are read again when they change.
     ///
     /// # Errors
     /// [`ErrorKind::Credentials`](crate::ErrorKind::Credentials) when a file cannot be read or used.
@@ -88,7 +91,8 @@ impl Credentials {
         Ok(Self(Arc::new(Kind::Files(paths, Mutex::new(loaded)))))
     }
 
-    /// Reads the certificate files now; true if new ones are in use. If they cannot be used, the old ones stay in use.
+    /// Reloads the certificate files now, and returns `true` if new certificates were loaded. If the new
+    /// files are invalid, the old certificates stay in use.
     ///
     /// # Errors
     /// [`ErrorKind::Credentials`](crate::ErrorKind::Credentials) when a file cannot be read or used.

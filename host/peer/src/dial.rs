@@ -1,4 +1,5 @@
-//! One attempt to reach a peer: resolve, connect, TLS, proof, HTTP/2.
+//! One attempt to connect to a peer. The steps are name resolution, the TCP connection, the TLS handshake,
+//! the proof of membership, and the HTTP/2 handshake.
 
 use std::future::Future;
 use std::net::SocketAddr;
@@ -30,16 +31,18 @@ use crate::tls::{Key, TUNNEL_ALPN, Tls};
 /// The maximum number of a name's addresses that are tried.
 pub const MAX_RESOLVED: usize = 8;
 
-/// How to connect. The defaults fit members in one region.
+/// The settings for connecting to peers. The defaults suit members that run in the same region.
 #[derive(Debug, Clone)]
 pub struct ClientOptions {
     /// The timeout of one connection attempt, from resolving the name to the end of the HTTP/2 handshake.
     pub connect_timeout: Duration,
-    /// Wait after the first failed attempt. It doubles with each further failure, and is shortened at random by at most half.
+    /// The delay after the first failed connection attempt. The delay doubles with each further failure.
+    /// Random jitter shortens it by up to half.
     pub backoff: Duration,
     /// Longest wait between attempts.
     pub backoff_max: Duration,
-    /// How often a silent peer is pinged. A dead one is noticed within this time and `ping_timeout` together.
+    /// The interval at which a silent peer is pinged. A dead peer is detected within this interval plus
+    /// `ping_timeout`.
     pub ping_interval: Duration,
     /// How long the answer to a ping may take.
     pub ping_timeout: Duration,
@@ -63,7 +66,7 @@ pub(crate) struct Dialer {
     pub(crate) options: Arc<ClientOptions>,
     pub(crate) address: Address,
     pub(crate) member: Option<MemberName>,
-    /// For errors, as `peer b at b.example:4321`.
+    /// The description of the peer in error messages, such as `peer b at b.example:4321`.
     pub(crate) target: Arc<str>,
 }
 
@@ -88,7 +91,7 @@ impl Connection {
 
 static NUMBERS: AtomicU64 = AtomicU64::new(0);
 
-/// How long a lookup may take if the peer can be reached without it.
+/// The timeout for a name lookup if a fallback address for the peer is already known.
 const LOOKUP_PATIENCE: Duration = Duration::from_secs(1);
 
 /// A stream on which both sides have authenticated, and the identity of the peer.
@@ -103,7 +106,7 @@ impl Dialer {
         self.speak_http2(proved, end).await
     }
 
-    /// Makes a worker's tunnel to the API.
+    /// Opens a tunnel from a worker to a member's API.
     pub(crate) async fn tunnel(&self) -> Result<TlsStream<TcpStream>, PeerError> {
         let end = after(self.options.connect_timeout);
         let usual = self.endpoint.credentials.current().await;
@@ -112,7 +115,7 @@ impl Dialer {
         Ok(self.connect(&tls, end).await?.0)
     }
 
-    /// Tries the addresses one after the other, each with its share of the time.
+    /// Tries the peer's addresses in order. Each address gets an equal share of the remaining time.
     async fn connect(&self, tls: &Tls, end: Instant) -> Result<Proved, PeerError> {
         let mut addresses = self.resolve(end).await?;
         addresses.truncate(MAX_RESOLVED);
@@ -120,7 +123,8 @@ impl Dialer {
         for (tried, address) in addresses.iter().enumerate() {
             let share =
                 after(end.saturating_duration_since(Instant::now()) / (addresses.len() - tried) as u32);
-            // A peer that knows only the previous secret refuses the current one.
+            // Try each key, because during a rotation the peer may know only the previous secret and reject
+            // the current one.
             for key in tls.keys() {
                 match self.reach(*address, (tls, key), share).await {
                     Ok(proved) => return Ok(proved),
@@ -134,8 +138,9 @@ impl Dialer {
         Err(error)
     }
 
-    /// The peer's addresses. Kubernetes publishes no name for a pod that is not ready, so a member whose name does not resolve
-    /// is reached at the address that it connected from.
+    /// Resolves the peer's addresses. If a member's name does not resolve, falls back to the address that the
+    /// member last connected from. The fallback is needed because Kubernetes publishes no DNS name for a pod
+    /// that is not ready.
     async fn resolve(&self, end: Instant) -> Result<Vec<SocketAddr>, PeerError> {
         let caller = self.member.as_ref().and_then(|name| self.endpoint.member.address_of_caller(name));
         let end = if caller.is_some() { end.min(after(LOOKUP_PATIENCE)) } else { end };
@@ -157,7 +162,8 @@ impl Dialer {
         // Ignore a failure. Without this option, the connection is only slower.
         let _ = stream.set_nodelay(true);
         let connector = TlsConnector::from(Arc::clone(&keyed.0.client));
-        // This name is neither sent nor checked: `handshake` checks whose certificate it is.
+        // This server name is neither sent nor verified. `handshake` verifies the owner of the certificate
+        // instead.
         let name = ServerName::from(address.ip());
         let connected = self.within(end, "the handshake of TLS", connector.connect(name, stream)).await?;
         let mut stream = connected.map_err(|error| self.error(tls_failure(&error)))?;

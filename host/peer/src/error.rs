@@ -11,9 +11,10 @@ use crate::protocol::Protocol;
 /// The stage of [`ErrorKind::ConnectTimeout`] in which the TCP connection is made.
 pub(crate) const CONNECTING: &str = "connecting";
 
-/// What went wrong between this member and another.
+/// An error in communicating with another member.
 ///
-/// Cheap to clone: several requests may wait for the connection that failed.
+/// The error is cheap to clone, because several requests may be waiting for the same connection when it
+/// fails.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub struct PeerError {
     /// The affected peer, such as `peer b at b.example:4321`. Empty if the error concerns no peer.
@@ -39,7 +40,7 @@ pub enum ErrorKind {
     /// A name, address, path or message is not well formed.
     #[error("{0}")]
     Invalid(String),
-    /// The host's name has no address.
+    /// The peer's host name does not resolve to any address.
     #[error("its name does not resolve: {0}")]
     Unresolved(String),
     /// No connection to the address could be made.
@@ -77,10 +78,10 @@ pub enum ErrorKind {
         "its certificate is not valid for the name `{name}`; issue one with that DNS name among its SANs"
     )]
     CertificateName {
-        /// The member's name as it was claimed.
+        /// The name that the peer claimed.
         name: MemberName,
     },
-    /// The other side found this member's certificate not valid for this member's name.
+    /// The peer reports that this member's certificate is not valid for this member's name.
     #[error(
         "it found that this member's certificate is not valid for its name `{name}`; issue one with that DNS name among its SANs"
     )]
@@ -88,7 +89,7 @@ pub enum ErrorKind {
         /// This member's name.
         name: MemberName,
     },
-    /// No version of the protocol is spoken by both.
+    /// The two members have no protocol version in common.
     #[error("it speaks protocol {theirs}, this member speaks {ours}; upgrade the older one")]
     Version {
         /// The versions that this member supports.
@@ -103,7 +104,7 @@ pub enum ErrorKind {
     OtherCluster {
         /// This member's cluster.
         ours: Uuid,
-        /// The peer's.
+        /// The peer's cluster.
         theirs: Uuid,
     },
     /// A different member runs at the address.
@@ -128,15 +129,15 @@ pub enum ErrorKind {
     /// The connection or the stream broke.
     #[error("the connection was lost: {reason}")]
     Lost {
-        /// How.
+        /// The description of the failure.
         reason: String,
         /// Whether the peer may have seen the request.
         processed: bool,
     },
-    /// A body stopped coming.
+    /// No data of a body arrived for this long.
     #[error("a body stopped coming for {0:?}")]
     Stalled(Duration),
-    /// A body is larger than it may be.
+    /// A body exceeds its size limit.
     #[error("a body is larger than the {limit} bytes that it may have")]
     TooLarge {
         /// The bound, in bytes.
@@ -147,7 +148,7 @@ pub enum ErrorKind {
     Remote {
         /// The kind of refusal.
         refusal: Refusal,
-        /// The peer's words, at most [`crate::MAX_MESSAGE_BYTES`] long.
+        /// The peer's error message, of at most [`crate::MAX_MESSAGE_BYTES`] bytes.
         message: String,
     },
 }
@@ -155,7 +156,7 @@ pub enum ErrorKind {
 /// The reason why a peer refuses a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Refusal {
-    /// It knows no such path.
+    /// The peer has no handler for the path.
     UnknownPath,
     /// The request is malformed or not valid.
     Invalid,
@@ -228,13 +229,13 @@ impl PeerError {
         }
     }
 
-    /// Whether the peer has an address at which no TCP connection could be made.
+    /// Whether the peer's name resolved, but no TCP connection to it could be established.
     pub fn is_unreachable(&self) -> bool {
         matches!(self.kind(), ErrorKind::Unreachable(_) | ErrorKind::ConnectTimeout { stage: CONNECTING, .. })
     }
 
-    /// Whether the two members cannot talk until somebody changes a secret, a certificate, a name or a version. Trying
-    /// again soon does not help.
+    /// Whether the error persists until an operator changes a secret, a certificate, a name or a version.
+    /// Retrying soon does not help with such an error.
     pub fn needs_an_operator(&self) -> bool {
         matches!(
             self.kind(),

@@ -1,7 +1,7 @@
-//! The proof that follows TLS and comes before the first byte of HTTP/2.
+//! The proof of cluster membership, which runs after the TLS handshake and before HTTP/2 starts.
 //!
-//! Three messages of fixed size, each with a tag: an HMAC-SHA256 over the message's role, the TLS session's exporter
-//! (RFC 9266) and all that was sent so far:
+//! The proof consists of three fixed-size messages. Each has a tag, which is an HMAC-SHA256 over the
+//! message's role, the TLS session's exporter (RFC 9266) and all bytes sent so far:
 //! ```text
 //! client → server   introduction of the client, tag                  nobody answers unless the tag is right
 //! server → client   verdict, introduction of the server, tag
@@ -71,7 +71,7 @@ impl Session {
         Ok(Self { key, exporter, said: Vec::new() })
     }
 
-    /// The tag of a message that ends with `part`.
+    /// Appends `part` to the transcript, and returns the HMAC for the message that ends with `part`.
     fn tag(&mut self, role: &[u8; 6], part: &[u8]) -> Hmac<Sha256> {
         self.said.extend_from_slice(part);
         let mut mac = Hmac::<Sha256>::new((&self.key).into());
@@ -213,7 +213,8 @@ fn agree(
 }
 
 fn other_cluster(ours: &Introduction, theirs: &Introduction) -> PeerError {
-    // An unknown cluster becomes nil. That happens only if a peer contradicts itself.
+    // A missing cluster id is reported as the nil UUID. An id is only missing here if the peer's messages
+    // contradict each other.
     let (ours, theirs) = (ours.cluster.unwrap_or_default(), theirs.cluster.unwrap_or_default());
     PeerError::new(ErrorKind::OtherCluster { ours, theirs })
 }

@@ -29,14 +29,14 @@ impl FromStr for MemberName {
 /// The maximum number of members whose addresses are remembered. When there are more, all are forgotten.
 const MAX_CALLERS: usize = 1024;
 
-/// This member, as it introduces itself to others.
+/// This member's identity, which it presents to its peers.
 #[derive(Debug)]
 pub struct LocalMember {
     name: MemberName,
     node_id: u64,
     incarnation: Uuid,
     protocol: Protocol,
-    /// The oldest version that a peer must speak for this member to connect to it.
+    /// This member only connects to peers that speak this protocol version or a newer one.
     oldest_dialed: AtomicU16,
     cluster: OnceLock<Uuid>,
     /// The address from which each member connected last.
@@ -58,8 +58,9 @@ impl LocalMember {
         }
     }
 
-    /// From now on, this member makes no new connections to peers that speak only versions before this one. Such peers can
-    /// still connect to this member, so that its handler can tell them why it refuses them.
+    /// Stops this member from opening new connections to peers that only speak versions older than `version`.
+    /// Such peers can still connect to this member, so that its handler can explain why it refuses their
+    /// requests.
     pub fn dial_from_version(&self, version: u16) {
         self.oldest_dialed.fetch_max(version, Ordering::Relaxed);
     }
@@ -77,7 +78,7 @@ impl LocalMember {
         }
     }
 
-    /// The cluster that it has joined, if any.
+    /// Returns the cluster that this member has joined, if any.
     pub fn cluster(&self) -> Option<Uuid> {
         self.cluster.get().copied()
     }
@@ -126,11 +127,11 @@ pub struct PeerIdentity {
     /// The peer's name. A certificate proves the name. With a shared secret, any peer that knows the secret
     /// can claim any name.
     pub name: MemberName,
-    /// Its id in Raft.
+    /// The peer's Raft node id.
     pub node_id: u64,
     /// The id of the peer's disk.
     pub incarnation: Uuid,
-    /// Its cluster; `None` while it has not joined one.
+    /// The peer's cluster, or `None` if the peer has not joined one yet.
     pub cluster: Option<Uuid>,
     /// The newest version of the protocol that both members speak.
     pub protocol: u16,
@@ -140,7 +141,7 @@ pub struct PeerIdentity {
     pub address: SocketAddr,
 }
 
-/// What one member says about itself in the handshake.
+/// The identity that a member sends in the handshake.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Introduction {
     pub(crate) name: MemberName,
@@ -177,7 +178,7 @@ impl Introduction {
         bytes
     }
 
-    /// Reads what [`Introduction::to_bytes`] wrote; `None` if it is anything else.
+    /// Parses the output of [`Introduction::to_bytes`]. Returns `None` for any other input.
     pub(crate) fn from_bytes(bytes: &[u8; INTRODUCTION_BYTES]) -> Option<Self> {
         let (_format, rest) = bytes.split_first()?;
         let (&has_cluster, rest) = rest.split_first()?;
@@ -195,7 +196,7 @@ impl Introduction {
             cluster: (has_cluster == 1).then(|| Uuid::from_bytes(*cluster)),
             protocol: Protocol { oldest: u16::from_be_bytes(*oldest), newest: u16::from_be_bytes(*newest) },
         };
-        // Each introduction has exactly one valid encoding.
+        // Each introduction has exactly one valid encoding, so encoding it again must give the same bytes.
         let sound = read.protocol.oldest <= read.protocol.newest && read.to_bytes() == *bytes;
         sound.then_some(read)
     }

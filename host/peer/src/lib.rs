@@ -1,8 +1,8 @@
 //! Authenticated connections between the members of a cluster, over one port.
 //!
 //! A member sends another one a request and gets an answer, and both sides are authenticated. The transport
-//! is HTTP/2 over TLS 1.3, with bodies that may be streamed both ways. This crate knows no Raft, no storage
-//! and no inquiries: only its users know what paths and bodies mean.
+//! is HTTP/2 over TLS 1.3, with bodies that may be streamed both ways. This crate knows nothing about Raft,
+//! storage or inquiries. Its callers define the meaning of paths and bodies.
 //!
 //! # In short
 //! ```no_run
@@ -55,7 +55,8 @@
 //!   ([`PeerError::certainly_not_processed`]); such a request is retried automatically where that can help.
 //! - Names are resolved for each connection. A member whose name does not resolve is reached at the address that it connected
 //!   from. For each peer and [`Class`] there is one attempt to connect at a time.
-//! - Dropping a request or a body stops the other side; a reader that does not read stops the writer.
+//! - Dropping a request or a body cancels it on the other side. A reader that stops reading blocks the
+//!   writer.
 //! - All input is limited: bodies by path and by call, headers to 8 KiB, pieces to 64 KiB, and the data in
 //!   flight on a connection to 4 MiB.
 //! - Two members speak the newest protocol version that both know ([`PeerIdentity::protocol`]).

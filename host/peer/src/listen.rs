@@ -1,4 +1,4 @@
-//! Listens with a long queue for connections that wait to be accepted.
+//! Opens a TCP listener with a large accept backlog.
 
 use std::io;
 use std::net::SocketAddr;

@@ -12,7 +12,7 @@ use crate::error::{ErrorKind, PeerError, Refusal};
 pub struct Request {
     /// The path of the request, such as `/raft/append`.
     pub path: String,
-    /// The body; at most [`crate::Handler::max_body_bytes`] of the path.
+    /// The request body. Its size is limited to [`crate::Handler::max_body_bytes`] for the path.
     pub body: Body,
 }
 
@@ -46,7 +46,7 @@ impl Response {
     }
 }
 
-/// Refuses a request whose body could not be read, with the refusal that fits the error.
+/// Converts an error in reading a request body into the matching refusal.
 impl From<PeerError> for Response {
     fn from(error: PeerError) -> Self {
         let refusal = match error.kind() {

@@ -1,6 +1,6 @@
 //! The name of a member.
 
-/// Longest name of a member, in bytes: that of a DNS label.
+/// The maximum length of a member's name, in bytes. This is the maximum length of a DNS label.
 pub const MAX_NAME_BYTES: usize = 63;
 
 /// A member's name: 1 to 63 ASCII letters, digits, `-`, `_` or `.`, in lower case.

@@ -1,7 +1,7 @@
 //! The versions of the protocol that a member speaks.
 
-/// The versions of a protocol that a member speaks, oldest and newest, both included. Two members speak the newest that
-/// both know, so that a cluster can be upgraded member by member.
+/// The inclusive range of protocol versions that a member speaks. Two members use the newest version that
+/// both support, so that a cluster can be upgraded one member at a time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Protocol {
     pub(crate) oldest: u16,
@@ -9,7 +9,7 @@ pub struct Protocol {
 }
 
 impl Protocol {
-    /// From the oldest to the newest version; given in either order.
+    /// Creates a version range. The two bounds may be given in either order.
     pub fn new(oldest: u16, newest: u16) -> Self {
         Self { oldest: oldest.min(newest), newest: newest.max(oldest) }
     }

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 
 use crate::error::{ErrorKind, PeerError};
 
-/// Least time between two warnings.
+/// The minimum time between two warnings.
 const PAUSE: Duration = Duration::from_secs(10);
 
 /// Counts the connections that were rejected since the last warning.
@@ -28,7 +28,7 @@ impl RejectionLog {
         self.count(address, &why);
     }
 
-    /// A connection was closed to make room for others.
+    /// Records that an unauthenticated connection was closed to make room for others.
     pub(crate) fn pushed_out(&self, address: SocketAddr) {
         self.count(address, "too many connections at a time that had not proved themselves");
     }

@@ -41,13 +41,13 @@ pub trait Handler: Send + Sync + 'static {
     /// that must not stop half-way belongs in a separate task.
     fn handle(&self, peer: &PeerIdentity, request: Request) -> impl Future<Output = Response> + Send;
 
-    /// The handler of workers; `None` while this member accepts none.
+    /// Returns the handler for workers, or `None` if this member currently accepts no workers.
     fn workers(&self) -> Option<Arc<dyn WorkerHandler>> {
         None
     }
 }
 
-/// Bounds of a server. The defaults fit a cluster of a few dozen members.
+/// The limits of a server. The defaults suit a cluster of a few dozen members.
 #[derive(Debug, Clone)]
 pub struct ServerOptions {
     /// The maximum number of concurrent connections whose peer has not authenticated. When there are more,
@@ -60,9 +60,9 @@ pub struct ServerOptions {
     /// The maximum number of concurrent authenticated connections. Workers have a separate limit of the same
     /// size, which does not count their tunnels.
     pub max_connections: usize,
-    /// Requests at a time on one connection; more of them wait at the sender.
+    /// The maximum number of concurrent requests on one connection. Further requests wait at the sender.
     pub max_requests_per_connection: u32,
-    /// The longest pause in an incoming body.
+    /// The timeout for receiving each chunk of a request body.
     pub body_timeout: Duration,
     /// How often a silent peer is pinged.
     pub ping_interval: Duration,
@@ -157,7 +157,7 @@ pub async fn serve<H: Handler>(
         }
     }
     drop(listener);
-    // Fails only if no connection is left.
+    // Sending fails only if no connection is left to notify.
     let _ = stop.send(true);
     let drained = timeout(drain_timeout, async { while connections.join_next().await.is_some() {} }).await;
     if drained.is_err() {
@@ -173,7 +173,7 @@ pub async fn serve<H: Handler>(
 struct Proved {
     stream: TlsStream<TcpStream>,
     peer: PeerIdentity,
-    /// The handler, if the peer is a worker.
+    /// The handler for workers if the peer is a worker, and `None` otherwise.
     workers: Option<Arc<dyn WorkerHandler>>,
     permit: OwnedSemaphorePermit,
 }
@@ -259,7 +259,8 @@ impl<H: Handler> Server<H> {
             .keep_alive_interval(options.ping_interval)
             .keep_alive_timeout(options.ping_timeout)
             .auto_date_header(false)
-            // Peers may withdraw many requests at once, as when a leader steps down. That is no attack.
+            // Allow many reset streams. Peers may legitimately cancel many requests at once, for example when
+            // a leader steps down.
             .max_pending_accept_reset_streams(4 * requests as usize)
             .serve_connection(TokioIo::new(stream), service);
         let mut connection = pin!(connection);

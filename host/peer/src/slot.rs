@@ -15,7 +15,7 @@ use crate::time::{after, jittered};
 type Attempt = Shared<BoxFuture<'static, Result<Connection, PeerError>>>;
 
 enum State {
-    /// Never connected, or not any more.
+    /// There is no connection, and no attempt to connect is in progress.
     Idle,
     /// An attempt is in progress. All requests that need the connection wait for it.
     Connecting(Attempt),
@@ -86,7 +86,8 @@ impl Slot {
         }
     }
 
-    /// Starts an attempt in a task of its own, which goes on when the request that needed it is dropped.
+    /// Starts a connection attempt in a separate task, so that the attempt continues even if the request that
+    /// triggered it is dropped.
     fn attempt(self: &Arc<Self>, state: &mut State) -> Attempt {
         let before = match state {
             State::Failed { attempts, error, .. } => Some((*attempts, error.clone())),
@@ -119,7 +120,8 @@ impl Slot {
         attempt
     }
 
-    /// Delays the next attempt, longer with each failure in a row.
+    /// Returns the state after a failed attempt. The delay before the next attempt grows with each
+    /// consecutive failure.
     fn failed(&self, before: Option<(u32, PeerError)>, error: &PeerError) -> State {
         // Warn when a peer is lost and when the reason changes, not for each attempt.
         let is_news =

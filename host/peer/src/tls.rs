@@ -22,7 +22,7 @@ pub(crate) const WORKER_ALPN: &[u8] = b"inquisitor-worker";
 /// The ALPN protocol for a worker's tunnel to the API.
 pub(crate) const TUNNEL_ALPN: &[u8] = b"inquisitor-tunnel";
 
-/// The key of the proof that follows TLS.
+/// The HMAC key for the proof of membership that follows the TLS handshake.
 pub(crate) type Key = [u8; 32];
 
 /// The client and server TLS configurations, and the keys for the proof that follows the TLS handshake.
@@ -30,7 +30,8 @@ pub(crate) type Key = [u8; 32];
 pub(crate) struct Tls {
     pub(crate) client: Arc<ClientConfig>,
     pub(crate) server: Arc<ServerConfig>,
-    /// The key of the current secret, and that of the previous one during a rotation. Empty with certificates.
+    /// The key derived from the current secret, followed by the key from the previous secret during a
+    /// rotation. The list is empty if certificates are used.
     pub(crate) keys: Vec<Key>,
 }
 

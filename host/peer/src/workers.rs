@@ -1,7 +1,8 @@
-//! What a member offers to workers.
+//! The interface through which a member serves workers.
 //!
-//! A worker connects to the same port as members do, but asks for another protocol in the TLS handshake. That choice selects both
-//! the secret that it must prove and the handler that answers. So no request of a worker ever reaches the handler of members.
+//! A worker connects to the same port as members do, but requests a different ALPN protocol in the TLS
+//! handshake. The protocol selects both the secret that the client must know and the handler for its
+//! requests. A worker's request therefore never reaches the handler for members.
 
 use std::net::IpAddr;
 
@@ -13,7 +14,7 @@ use crate::credentials::Credentials;
 use crate::identity::PeerIdentity;
 use crate::message::{Request, Response};
 
-/// Answers workers.
+/// Handles the requests and tunnels of workers.
 pub trait WorkerHandler: Send + Sync + 'static {
     /// The credentials that workers must authenticate with, from [`Credentials::of_workers`].
     fn credentials(&self) -> &Credentials;
@@ -24,7 +25,8 @@ pub trait WorkerHandler: Send + Sync + 'static {
     /// As [`crate::Handler::handle`].
     fn handle<'a>(&'a self, worker: &'a PeerIdentity, request: Request) -> BoxFuture<'a, Response>;
 
-    /// Whether tunnels are served now. If not, the worker is refused before it sends anything.
+    /// Whether tunnels are currently accepted. If not, a worker that opens a tunnel is refused before it
+    /// sends anything.
     fn takes_tunnels(&self) -> bool;
 
     /// Takes over a tunnel.

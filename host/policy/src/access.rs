@@ -6,19 +6,19 @@ use utoipa::ToSchema;
 
 use crate::key::Role;
 
-/// Who asked for an inquiry.
+/// The origin of an inquiry, which identifies who submitted it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(tag = "origin", rename_all = "snake_case")]
 #[schema(as = InquiryOrigin)]
 pub enum Origin {
-    /// Somebody at the command line of this host.
+    /// A user submitted the inquiry at this host's command line.
     Local,
-    /// The holder of a key.
+    /// A client submitted the inquiry with a key.
     Key {
         /// The key's id.
         key: String,
     },
-    /// A file of the directory of declared manifests.
+    /// The inquiry comes from a file in the directory of declared manifests.
     Declared {
         /// Path relative to the directory.
         file: String,
@@ -28,11 +28,11 @@ pub enum Origin {
 /// An access decision, as the ledger stores it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Access {
-    /// What was asked for, as `inquiry.submit`.
+    /// The requested action, such as `inquiry.submit`.
     pub action: String,
     /// Id or name of the object; empty if it does not exist yet.
     pub resource: String,
-    /// The tenant concerned.
+    /// The tenant that the request concerns.
     pub tenant: Option<String>,
     /// Id of the key; `None` if the caller had no known key.
     pub key: Option<String>,
@@ -40,9 +40,9 @@ pub struct Access {
     pub role: Option<Role>,
     /// Id of the request.
     pub request: String,
-    /// Whether it was allowed.
+    /// Whether the request was allowed.
     pub allowed: bool,
-    /// Why it was refused.
+    /// The reason for a refusal.
     pub reason: Option<String>,
     /// The number of decisions that this entry represents. It is 1, except that refusals of callers without a
     /// key are counted together.

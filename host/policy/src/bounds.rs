@@ -1,4 +1,4 @@
-//! The permissions that an inquiry carries with it.
+//! The permissions that are stored with an inquiry.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::tenant::{DEFAULT_TENANT, Recordings};
 
-/// How the names of saved secrets begin.
+/// The prefix of the names of saved secrets.
 pub const SECRET_PREFIX: &str = "SAVED_";
 
 /// The tenant of an inquiry, and the tenant's limits at the time of submission.
@@ -16,7 +16,7 @@ pub const SECRET_PREFIX: &str = "SAVED_";
 pub struct Bounds {
     /// The tenant's name.
     pub tenant: String,
-    /// Secrets that the manifest may refer to. `None`: all that the host allows.
+    /// The secrets that the manifest may refer to. `None` permits every secret that the host allows.
     pub secrets: Option<BTreeSet<String>>,
     /// The saved secrets among `secrets`. The conductor adds them when it reads the inquiry. They are never
     /// stored with the inquiry.
@@ -26,7 +26,8 @@ pub struct Bounds {
     /// manifest names by IP address. Only these authorities may lead to the host itself or its cluster.
     #[serde(default)]
     pub addresses: Option<Vec<String>>,
-    /// Folders and files of the substrate folder that may be read. `None`: all of it.
+    /// The folders and files within the substrate folder that the inquiry may read. `None` permits the whole
+    /// folder.
     #[serde(default)]
     pub substrate_files: Option<BTreeSet<String>>,
     /// The resource limits of a call.
@@ -37,7 +38,7 @@ pub struct Bounds {
 }
 
 impl Bounds {
-    /// Bounds of the default tenant, limited by the host alone.
+    /// Returns bounds for the default tenant that add no restrictions to the host's own limits.
     pub fn of_host() -> Self {
         Self {
             tenant: DEFAULT_TENANT.to_owned(),

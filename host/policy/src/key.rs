@@ -7,30 +7,31 @@ use utoipa::ToSchema;
 /// The maximum number of keys, revoked ones included.
 pub const MAX_KEYS: usize = 100_000;
 
-/// What a key may do.
+/// The role of a key, which determines the requests that the key may make.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// Everything in its tenant; without a tenant, everything.
+    /// May do everything in the key's tenant. An admin key without a tenant may do everything on the host.
     Admin,
-    /// Runs the service: inquiries of its tenant, plugins of everybody, declared manifests; no tenants and no keys.
+    /// Operates the service. May manage the inquiries of the key's tenant, the plugins of all tenants, and
+    /// declared manifests. May not manage tenants or keys.
     Operator,
     /// Submits, validates, watches and cancels inquiries of its tenant.
     Submitter,
     /// Uploads and removes plugins of its tenant, and validates manifests with them.
     Author,
-    /// Reads everything of its tenant, keys and policy included, and changes nothing.
+    /// May read everything in the key's tenant, including keys and the policy. May not change anything.
     Auditor,
-    /// Reads the inquiries of its tenant, acknowledges their alarms and pauses them.
+    /// May read the inquiries of the key's tenant, acknowledge their alarms, and pause alarms.
     Responder,
 }
 
 impl Role {
-    /// All of them.
+    /// All roles.
     pub const ALL: [Self; 6] =
         [Self::Admin, Self::Operator, Self::Submitter, Self::Author, Self::Auditor, Self::Responder];
 
-    /// The word in manifests, in the API and in the ledger.
+    /// Returns the role's name as it appears in manifests, in the API and in the ledger.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Admin => "admin",
@@ -46,23 +47,23 @@ impl Role {
 /// A key as it is stored. Its secret is shown only once, to the key's creator.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyRecord {
-    /// Identifier, public.
+    /// The key's public identifier.
     pub id: String,
-    /// What it is for.
+    /// A name that describes the key's purpose.
     pub name: String,
     /// SHA-256 of the secret, lower-case hex.
     pub secret_hash: String,
-    /// What it may do.
+    /// The role, which determines what the key may do.
     pub role: Role,
     /// The key's tenant, or `None` for a key that is not limited to one tenant.
     pub tenant: Option<String>,
     /// When it was created.
     pub created: Timestamp,
-    /// When it stops working by itself.
+    /// When the key expires.
     pub expires: Option<Timestamp>,
     /// When it was revoked.
     pub revoked: Option<Timestamp>,
-    /// The id of a manifest of its tenant. If there is one, the key may push rows to that manifest, and do nothing else.
+    /// The id of a manifest in the key's tenant. If set, the key may only push rows to that manifest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub push_to: Option<String>,
 }

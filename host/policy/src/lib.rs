@@ -15,5 +15,5 @@ pub use self::key::{KeyRecord, MAX_KEYS, Role};
 pub use self::plugin::{MAX_PLUGINS, PluginRecord, PluginSignature, Pulled};
 pub use self::tenant::{DEFAULT_TENANT, MAX_TENANTS, Policy, Quota, Rates, Recordings, Retention, Tenant};
 
-/// The largest JSON of a tenant, a key or a plugin, in bytes.
+/// The maximum size of a tenant, key or plugin record, in bytes of JSON.
 pub const MAX_RECORD_BYTES: usize = 256 << 10;

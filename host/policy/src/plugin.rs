@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// The maximum number of uploaded plugins.
 pub const MAX_PLUGINS: usize = 10_000;
 
-/// An uploaded plugin. Its component is a blob.
+/// An uploaded plugin. Its component is stored separately as a blob.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PluginRecord {
     /// SHA-256 of the component, lower-case hex.
@@ -15,13 +15,13 @@ pub struct PluginRecord {
     pub name: String,
     /// The plugin's own version.
     pub version: String,
-    /// Bytes of the component.
+    /// The size of the component in bytes.
     pub size: u64,
     /// The tenant that owns the plugin, or `None` if all tenants share it.
     pub tenant: Option<String>,
     /// Id of the key that uploaded it.
     pub uploaded_by: String,
-    /// When it happened.
+    /// When the plugin was uploaded.
     pub uploaded: Timestamp,
     /// The registry that the plugin was pulled from, if any. This needs data format 9. The log and the state
     /// store it after the older fields.
@@ -29,7 +29,7 @@ pub struct PluginRecord {
     pub pulled: Option<Pulled>,
 }
 
-/// Where in a registry a plugin came from.
+/// The location in an OCI registry from which a plugin was pulled.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pulled {
     /// The reference, without a digest.
@@ -43,11 +43,11 @@ pub struct Pulled {
     pub signers: Vec<String>,
 }
 
-/// A signature whose key is not known yet.
+/// A plugin signature that has not been matched to a public key yet.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PluginSignature {
     /// The signed bytes.
     pub message: Vec<u8>,
-    /// ECDSA, in DER.
+    /// The ECDSA signature, encoded as DER.
     pub signature: Vec<u8>,
 }

@@ -14,14 +14,14 @@ pub const DEFAULT_TENANT: &str = "default";
 /// The maximum number of tenants.
 pub const MAX_TENANTS: usize = 10_000;
 
-/// Somebody who shares the host with others and sees nothing of them.
+/// A tenant of the host. Tenants share the host, but cannot see each other's data.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Tenant {
-    /// Name: lower-case letters, digits and hyphens, at most 63.
+    /// The tenant's name, which has at most 63 lower-case letters, digits and hyphens.
     pub name: String,
-    /// What it is for.
+    /// A description of the tenant's purpose.
     pub description: String,
-    /// What it may do.
+    /// The tenant's permissions and limits.
     pub policy: Policy,
     /// When it was created.
     pub created: Timestamp,
@@ -32,43 +32,47 @@ pub struct Tenant {
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Policy {
-    /// Allowed kinds of inquiry. `None`: any, also inquiries without a kind.
+    /// The allowed kinds of inquiry. `None` allows every kind, and also inquiries without a kind.
     pub kinds: Option<BTreeSet<String>>,
-    /// Allowed plugins, as `name`, `name@version` or `sha256:…`. `None`: any that the tenant can see.
+    /// The allowed plugins, as `name`, `name@version` or `sha256:…`. `None` allows every plugin that the
+    /// tenant can see.
     pub plugins: Option<BTreeSet<String>>,
-    /// Public keys in PEM, by the name of their owner. If there is any, uploaded plugins must be signed with one, and scripts are refused.
+    /// Public keys in PEM, by the name of their owner. If the map is not empty, uploaded plugins must be
+    /// signed with one of these keys, and scripts are refused.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub signers: BTreeMap<String, String>,
     /// The capabilities that manifests may grant to instruments. `*` matches any host or any port. A folder
     /// includes everything in it.
     pub capabilities: Capabilities,
-    /// Folders and files of the host's substrate folder that file substrates may read, relative to it; `.` is all of it.
+    /// The folders and files that file sources may read, as paths relative to the host's substrate folder.
+    /// `.` permits the whole folder.
     pub substrate_files: BTreeSet<String>,
     /// Secrets that manifests may refer to in fields that only the host reads, as `NAME` or `NAME@host:port`. The host must allow them, too.
     pub secrets: BTreeSet<String>,
-    /// Secrets that manifests may pass to a plugin. The keys are plugins, written as in `plugins`.
+    /// The secrets that manifests may pass to each plugin. The map's keys name plugins, in the same syntax as
+    /// `plugins`.
     pub plugin_secrets: BTreeMap<String, BTreeSet<String>>,
-    /// The most that a call may use.
+    /// The maximum resources that one call of an instrument may use.
     pub limits: Limits,
-    /// Rate limits, and limits of what may run at once.
+    /// Rate limits and concurrency limits.
     pub rates: Rates,
     /// How long ended inquiries are kept.
     pub retention: Retention,
-    /// How much may be stored.
+    /// The storage quota.
     pub quota: Quota,
     /// How much of the instruments' input is recorded.
     #[serde(skip_serializing_if = "Recordings::is_whole")]
     pub recordings: Recordings,
 }
 
-/// What is kept of the rows, files and answers that instruments saw.
+/// How much the host records of the rows, files and responses that instruments read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Recordings {
-    /// All of it, so that steps can be replayed.
+    /// All data are recorded, so that steps can be replayed.
     #[default]
     Whole,
-    /// Only digests.
+    /// Only digests of the data are recorded.
     Digests,
 }
 
@@ -83,26 +87,28 @@ impl Recordings {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Quota {
-    /// Inquiries that are kept, ended or not.
+    /// The maximum number of stored inquiries, whether or not they have ended.
     pub inquiries: Option<u64>,
-    /// Bytes of these inquiries with all their data, and of uploaded plugins.
+    /// The maximum total size in bytes of the stored inquiries with all their data, plus the uploaded
+    /// plugins.
     pub bytes: Option<u64>,
 }
 
-/// How long ended inquiries are kept. `None`: for ever. Their ledger entries always stay.
+/// How long ended inquiries are kept. A field that is `None` sets no limit. The ledger entries of an inquiry
+/// are never removed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Retention {
-    /// How long they are kept after their end.
+    /// How long an inquiry is kept after it has ended.
     pub inquiries: Option<TimeSpan>,
-    /// How long their readings and logs are kept after their end.
+    /// How long an inquiry's readings and logs are kept after it has ended.
     pub readings: Option<TimeSpan>,
     /// How many of the newest ended inquiries are kept.
     pub keep: Option<u64>,
 }
 
 impl Retention {
-    /// Both rules together: the stricter value of each field.
+    /// Combines two retention rules by taking the stricter value of each field.
     #[must_use]
     pub fn and(self, other: Self) -> Self {
         Self {
@@ -118,21 +124,22 @@ fn stricter<T: Ord>(one: Option<T>, other: Option<T>) -> Option<T> {
     one.into_iter().chain(other).min()
 }
 
-/// Rate limits, and limits of what may run at once. null means as much as the host allows, 0 nothing at all. Each member of a
-/// cluster counts for itself; only inquiries that have not ended are counted together.
+/// Rate limits and concurrency limits. null means that only the host's own limit applies, and 0 allows
+/// nothing. Each member of a cluster applies the limits separately, except that unfinished inquiries are
+/// counted across the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Rates {
-    /// Requests of any kind in a second.
+    /// The maximum number of requests of any kind per second.
     pub requests_per_second: Option<u32>,
-    /// Requests under way at once; streams of events have a limit of their own.
+    /// The maximum number of concurrent requests. Event streams have a separate limit.
     pub concurrent_requests: Option<u32>,
-    /// Inquiries submitted in a minute.
+    /// The maximum number of inquiries submitted per minute.
     pub submissions_per_minute: Option<u32>,
-    /// Inquiries that have not ended.
+    /// The maximum number of inquiries that have not ended.
     pub unfinished_inquiries: Option<u32>,
-    /// Plugins uploaded in an hour.
+    /// The maximum number of plugin uploads per hour.
     pub uploads_per_hour: Option<u32>,
-    /// Steps of one inquiry.
+    /// The maximum number of steps in one inquiry.
     pub steps: Option<u32>,
 }

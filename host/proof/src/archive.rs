@@ -9,30 +9,32 @@ use tar::{Builder, EntryType, Header};
 
 use crate::layout::{CONTENTS, README};
 
-/// The largest bundle. A verifier holds all of it in memory.
+/// The maximum size of a bundle. A verifier holds the whole bundle in memory.
 pub const MAX_BUNDLE_BYTES: u64 = 1 << 30;
-/// The most members of a bundle.
+/// The maximum number of members, which are the files in a bundle's tar archive.
 pub const MAX_MEMBERS: usize = 200_000;
 const MAX_PATH_BYTES: usize = 255;
-/// A member takes a header, perhaps two more blocks for a long name, and up to a block of padding.
+/// The maximum tar overhead per member. It covers one header block, up to two more blocks for a long name,
+/// and up to one block of padding.
 const MEMBER_OVERHEAD: u64 = 4 * 512;
 
 /// Why a bundle cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
-    /// It exceeds a limit.
+    /// The bundle exceeds the limit on its size or on its number of members.
     #[error("a bundle has at most {} MiB and {MAX_MEMBERS} members", .0 >> 20)]
     TooLarge(u64),
-    /// It is a PDF without a bundle.
+    /// The file is a PDF that has no bundle attached.
     #[error("this PDF has no bundle attached, or another program has saved it; give its bundle too")]
     PlainPdf,
-    /// A member is a link, a device or the like, or its path is too long.
+    /// A member is not a regular file, or its path is too long. Examples of other file types are links and
+    /// devices.
     #[error("the member {0:?} is not a plain file with a path of at most {MAX_PATH_BYTES} bytes")]
     NotPlain(String),
     /// A member appears twice. Programs would disagree on which of the two counts.
     #[error("it has the member {0:?} twice")]
     Twice(String),
-    /// Its first header is not that of a tar file.
+    /// The file does not start with a valid tar header.
     #[error("it is not a tar file; if it is compressed, decompress it first")]
     NotTar,
     /// The file is a tar file, but not a bundle.
@@ -43,19 +45,19 @@ pub enum ArchiveError {
     Io(#[from] io::Error),
 }
 
-/// The members of a bundle. Nothing about them is checked yet.
+/// The members (files) of a bundle, which have not been verified yet.
 #[derive(Debug, Clone, Default)]
 pub struct Bundle {
     pub(crate) members: BTreeMap<String, Bytes>,
-    /// The PDF that it was attached to.
+    /// The PDF that the bundle was attached to, if any.
     pub(crate) carrier: Option<Carrier>,
 }
 
 #[derive(Debug, Clone)]
 pub(crate) struct Carrier {
-    /// The SHA-256 of the PDF before the attachment.
+    /// The SHA-256 of the PDF as it was before the bundle was attached.
     pub(crate) digest: String,
-    /// Whether something else was appended too.
+    /// Whether other data were appended to the PDF in addition to the bundle.
     pub(crate) has_more: bool,
 }
 
@@ -142,12 +144,12 @@ fn members(archive: &mut tar::Archive<impl Read>) -> Result<BTreeMap<String, Byt
     Ok(members)
 }
 
-/// Writes members, and refuses to write a bundle that could not be read.
+/// Writes the members of a bundle. Fails if the bundle would exceed the limits that apply to reading it.
 pub(crate) struct Writer<W: Write> {
     tar: Builder<W>,
     members: usize,
     bytes: u64,
-    /// The time of all members, in seconds since the Unix epoch.
+    /// The modification time that every member gets, in seconds since the Unix epoch.
     time: u64,
 }
 

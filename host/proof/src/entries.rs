@@ -25,7 +25,7 @@ pub(crate) enum Said {
 }
 
 impl Said {
-    /// `None` for an entry of another kind.
+    /// Parses a ledger entry. Returns `None` if the entry is of a kind that bundles do not contain.
     pub(crate) fn of(entry: &Entry) -> Option<Self> {
         serde_json::from_value(json!({ "kind": entry.kind, "body": entry.body })).ok()
     }
@@ -52,7 +52,7 @@ pub(crate) struct Recorded {
 pub(crate) struct Committed {
     /// The number of the batch. Each inquiry counts from 0.
     pub(crate) batch: u64,
-    /// The first time, the last time and the digest, for each period.
+    /// One commitment for each period, consisting of the first time, the last time and the digest.
     pub(crate) commitments: Vec<(String, String, String)>,
 }
 

@@ -1,4 +1,4 @@
-//! The path of each member of a bundle.
+//! Defines the path of each member (file) within a bundle.
 
 use inquisitor_journal::recording::Recording;
 use inquisitor_journal::{Attached, BASIS, StepRecord, StepResult};
@@ -13,7 +13,7 @@ pub(crate) const README: &str = "README.txt";
 /// The verifier keys, one on each line.
 pub(crate) const SIGNERS: &str = "signers.txt";
 pub(crate) const CHECKPOINT: &str = "checkpoint.txt";
-/// The answer of a time-stamping authority about [`CHECKPOINT`].
+/// The response of a time-stamping authority, which contains the time stamp for [`CHECKPOINT`].
 pub(crate) const STAMP: &str = "checkpoint.tsr";
 pub(crate) const MANIFEST: &str = "manifest.yaml";
 pub(crate) const PLAN: &str = "plan.json";
@@ -22,7 +22,7 @@ pub(crate) const FINDING: &str = "finding.json";
 /// The maximum length of a user-chosen name, in characters.
 const MAX_NAME: usize = 100;
 
-/// The index of the ledger entry that is at this path.
+/// Parses the ledger index from the path of an entry. Returns `None` for any other path.
 pub(crate) fn entry_index(path: &str) -> Option<u64> {
     path.strip_prefix("ledger/")?.strip_suffix(".json")?.parse().ok().filter(|index| entry(*index) == path)
 }
@@ -40,7 +40,7 @@ pub(crate) fn rounds(index: u64) -> String {
     format!("ledger/{index}.rounds.jsonl")
 }
 
-/// A report, or the basis of the finding.
+/// Returns the path of an artifact, which is either a report or the basis of the finding.
 pub(crate) fn artifact(name: &str) -> String {
     if name == BASIS { name.to_owned() } else { format!("reports/{}", plain(name)) }
 }
@@ -56,14 +56,14 @@ pub(crate) fn input(sha256: &str, path: &str) -> String {
 /// An attempt at a step. Attempts sort by step, and then in the order in which they were made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Deserialize)]
 pub(crate) struct Attempt {
-    /// Position in the plan.
+    /// The index of the step in the plan.
     pub(crate) step: usize,
     pub(crate) round: u32,
     pub(crate) attempt: u32,
 }
 
 impl Attempt {
-    /// The path of its record.
+    /// Returns the path of the attempt's record.
     pub(crate) fn path(self) -> String {
         format!("steps/{}/round-{}-attempt-{}.json", self.step, self.round, self.attempt)
     }
@@ -77,12 +77,12 @@ impl Attempt {
     }
 }
 
-/// The plan of an inquiry that was replaced during the period.
+/// Returns the path for the plan of an inquiry that was replaced during the period.
 pub(crate) fn earlier_plan(inquiry: &InquiryId) -> String {
     format!("plans/{inquiry}.json")
 }
 
-/// The readings of an attempt or of a period.
+/// Returns the path for the readings of an attempt or of a period.
 pub(crate) fn readings(digest: &str) -> String {
     format!("readings/{digest}")
 }

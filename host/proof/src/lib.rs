@@ -1,5 +1,5 @@
-//! Bundles. A bundle is a tar file with a finding and all that it rests on. [`export`] writes one from a conductor. [`verify`]
-//! checks one without a host and without the network.
+//! Bundles. A bundle is a tar file with a finding and all the evidence for it. [`export`] writes one from a
+//! conductor. [`verify`] checks one without a host and without the network.
 //!
 //! `docs/reference/bundles.md` describes the format.
 //!

@@ -1,4 +1,5 @@
-//! Time stamps of RFC 3161. An authority signs a digest together with its own time, in a CMS message (RFC 5652).
+//! RFC 3161 time stamps. A time-stamping authority signs a digest together with the current time, and returns
+//! the result as a CMS message (RFC 5652).
 
 use std::time::Duration;
 
@@ -18,13 +19,14 @@ use yasna::models::ObjectIdentifier;
 
 /// The media type of a request.
 const QUERY: &str = "application/timestamp-query";
-/// The largest answer. A usual one has a few certificates.
+/// The maximum size of a response. A typical response contains a few certificates.
 pub const MAX_ANSWER: usize = 64 << 10;
-/// How long an authority may take.
+/// The timeout for a request to the time-stamping authority.
 const TIMEOUT: Duration = Duration::from_secs(15);
 
 const SHA_256: [u64; 9] = [2, 16, 840, 1, 101, 3, 4, 2, 1];
-/// The contents of the object identifiers id-kp-timeStamping, id-messageDigest and id-ct-TSTInfo.
+/// The DER content bytes of the object identifier id-kp-timeStamping. The next two constants are those of
+/// id-messageDigest and id-ct-TSTInfo.
 const TIME_STAMPING: &[u8] = b"\x2b\x06\x01\x05\x05\x07\x03\x08";
 const MESSAGE_DIGEST: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x04";
 const TST_INFO: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x01\x04";
@@ -33,7 +35,7 @@ const SET: u8 = 0x31;
 
 /// A time-stamping authority.
 pub struct Authority<'a> {
-    /// Its address, which may contain a login.
+    /// The authority's URL, which may contain credentials.
     pub url: Url,
     /// The transport that sends the requests.
     pub transport: &'a dyn Transport,
@@ -70,7 +72,7 @@ impl Authority<'_> {
 pub struct Certificates(Vec<CertificateDer<'static>>);
 
 impl Certificates {
-    /// Reads PEM or DER. `None` if the file has no certificate.
+    /// Reads certificates from a PEM or DER file. Returns `None` if the file contains no certificate.
     pub fn read(file: &[u8]) -> Option<Self> {
         let all = CertificateDer::pem_slice_iter(file).map_while(Result::ok).chain([file.to_vec().into()]);
         Some(Self(all.filter(|one| webpki::anchor_from_trusted_cert(one).is_ok()).collect()))
@@ -92,7 +94,7 @@ pub(crate) async fn obtain(authority: &Authority<'_>, bytes: &[u8]) -> Result<Ve
 /// A time stamp whose signature is not checked yet.
 pub(crate) struct Stamp {
     pub(crate) time: Timestamp,
-    /// The signed attributes. They have the digest of the statement.
+    /// The signed attributes, which include the digest of the time stamp's `TSTInfo`.
     signed: Vec<u8>,
     signature: Vec<u8>,
     certificates: Vec<CertificateDer<'static>>,
@@ -101,7 +103,8 @@ pub(crate) struct Stamp {
 impl Stamp {
     /// Parses an authority's response. Returns `None` unless it is a time stamp of `bytes`.
     pub(crate) fn about(bytes: &[u8], answer: &[u8]) -> Option<Self> {
-        // TimeStampResp → ContentInfo → [0] → SignedData, whose last field has the signers.
+        // Follow the path TimeStampResp → ContentInfo → [0] → SignedData. The last field of SignedData lists
+        // the signers.
         let message = items(&at(Some(answer).filter(|answer| answer.len() <= MAX_ANSWER)?, &[1, 1, 0])?);
         let (statement, signer) = (content(message.get(2)?, &[1, 0])?, at(message.last()?, &[0])?);
         let attributes = at(&signer, &[3])?;
@@ -123,7 +126,8 @@ impl Stamp {
         })
     }
 
-    /// Checks the signature, and the chain of certificates as it was at the stamp's time. The error is a clause.
+    /// Verifies the signature, and verifies the certificate chain as of the stamp's time. The error is a
+    /// clause that the caller inserts into a sentence.
     pub(crate) fn check(&self, Certificates(trusted): &Certificates) -> Result<(), String> {
         let has_signed = |one: &EndEntityCert<'_>| {
             ALL_VERIFICATION_ALGS
@@ -165,7 +169,7 @@ fn whole(item: yasna::BERReader<'_, '_>) -> yasna::ASN1Result<Vec<u8>> {
     item.read_der()
 }
 
-/// The parts of any constructed value.
+/// Returns the elements of a constructed DER value, whatever its tag.
 fn items(value: &[u8]) -> Vec<Vec<u8>> {
     yasna::parse_der(&retagged(value, SEQUENCE), |reader| reader.collect_sequence_of(whole))
         .unwrap_or_default()

@@ -22,13 +22,13 @@ pub struct Artifact {
 
 /// A component, with the metadata that a registry shows for it.
 pub struct Publication<'a> {
-    /// Its bytes.
+    /// The bytes of the WebAssembly component.
     pub component: Bytes,
     /// The plugin's name.
     pub name: &'a str,
-    /// Its version.
+    /// The plugin's version.
     pub version: &'a str,
-    /// Its summary.
+    /// The plugin's summary.
     pub summary: &'a str,
     /// The interfaces that it imports.
     pub imports: &'a [String],
@@ -37,10 +37,10 @@ pub struct Publication<'a> {
 }
 
 impl Client<'_> {
-    /// Reads the manifest of the reference.
+    /// Fetches the OCI manifest that the reference points to.
     ///
     /// # Errors
-    /// If there is none, or it is not that of a component.
+    /// Fails if the manifest does not exist, or does not describe a WebAssembly component.
     pub async fn resolve(&mut self) -> Result<Artifact> {
         let Reference { tag, digest: pinned, .. } = self.reference.clone();
         let manifest = match pinned {
@@ -84,7 +84,8 @@ impl Client<'_> {
         };
         let mut layer = self.upload(LAYER, plugin.component).await?;
         layer["annotations"] = json!({ "org.opencontainers.image.title": format!("{}.wasm", plugin.name) });
-        // With a fixed time, publishing the same component again keeps its digest, and so its signatures.
+        // Use a fixed creation time, so that publishing the same component again gives the same digest.
+        // Existing signatures then stay valid.
         let config = json!({
             "created": "1970-01-01T00:00:00Z",
             "architecture": "wasm",
@@ -101,7 +102,7 @@ impl Client<'_> {
         Ok(Reference { digest: Some(digest(&manifest)), ..self.reference.clone() })
     }
 
-    /// Returns the blob's descriptor.
+    /// Uploads a blob, and returns its OCI descriptor.
     async fn upload(&mut self, media_type: &str, blob: Bytes) -> Result<Value> {
         let begun =
             self.send(Method::POST, "blobs/uploads/", Some((BYTES, Bytes::new())), MAX_DOCUMENT).await?;

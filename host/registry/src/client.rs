@@ -32,7 +32,7 @@ pub struct Client<'t> {
     authorization: Option<String>,
 }
 
-/// A media type and bytes.
+/// An optional request body with its media type.
 type Body<'b> = Option<(&'b str, Bytes)>;
 
 pub(crate) fn digest(bytes: &[u8]) -> String {
@@ -145,7 +145,8 @@ impl<'t> Client<'t> {
         Error::Registry(format!("{registry} answered {status}{}{help}", said.unwrap_or_default()))
     }
 
-    /// Answers a challenge with the login itself, or with a token from the server that the challenge names.
+    /// Returns the `Authorization` header for an authentication challenge. For a Bearer challenge, it
+    /// requests a token from the server that the challenge names. Otherwise it uses the login directly.
     async fn authorize(&self, challenge: &str, method: &Method) -> Result<Option<String>> {
         let basic = self.login.as_ref().map(Login::basic);
         let Some((_, rest)) =
@@ -194,7 +195,7 @@ impl<'t> Client<'t> {
         Ok(Some(format!("Bearer {token}")))
     }
 
-    /// A document that need not exist. A missing one is `null`.
+    /// Fetches a JSON document that may not exist. Returns `null` if the document is missing.
     pub(crate) async fn document(&mut self, address: &str) -> Result<Value> {
         match self.send(Method::GET, address, None, MAX_DOCUMENT).await {
             Err(Error::Missing(_)) => Ok(Value::Null),
@@ -202,7 +203,7 @@ impl<'t> Client<'t> {
         }
     }
 
-    /// One of the repository's `manifests` or `blobs`, checked against its digest.
+    /// Downloads a manifest or a blob, and verifies its digest. `kind` is `manifests` or `blobs`.
     pub(crate) async fn fetch(&mut self, kind: &str, expected: &Value, limit: usize) -> Result<Vec<u8>> {
         let expected = expected
             .as_str()

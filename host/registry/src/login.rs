@@ -1,4 +1,5 @@
-//! The logins that `docker login`, `oras login` and Kubernetes store, and the certificates beside them.
+//! Reads the registry credentials that `docker login`, `oras login` and Kubernetes store, and the
+//! certificates in the same folder.
 
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -11,7 +12,7 @@ use tokio::process::Command;
 use crate::error::{Error, Result};
 use crate::reference::Reference;
 
-/// Docker's user name for a password that is an OAuth refresh token.
+/// The special user name with which Docker marks a password as an OAuth refresh token.
 const OF_TOKEN: &str = "<token>";
 
 /// A user name and a password.
@@ -19,10 +20,11 @@ const OF_TOKEN: &str = "<token>";
 pub struct Login(pub String, pub String);
 
 impl Login {
-    /// The login for a registry in `config.json` of `DOCKER_CONFIG` or `~/.docker`, or from the helper that the file names.
+    /// Looks up the stored login for a registry. The login comes from `config.json` in `DOCKER_CONFIG` or
+    /// `~/.docker`, or from the credential helper that this file names.
     ///
     /// # Errors
-    /// If the file is not JSON, or its helper cannot be run.
+    /// Fails if the file is not JSON, or if the credential helper cannot be run.
     pub async fn stored(reference: &Reference) -> Result<Option<Self>> {
         let Some(file) = in_docker_folder("config.json") else { return Ok(None) };
         let Ok(text) = tokio::fs::read(&file).await else { return Ok(None) };
@@ -66,7 +68,7 @@ impl Login {
         Some(Self(user.as_str()?.into(), password.as_str().filter(|text| !text.is_empty())?.into()))
     }
 
-    /// Reads what [`Login::basic`] writes.
+    /// Parses a Basic authentication header, as [`Login::basic`] produces it.
     pub fn of_basic(header: &str) -> Option<Self> {
         let text =
             String::from_utf8(BASE64_STANDARD.decode(header.trim_start_matches("Basic ")).ok()?).ok()?;

@@ -1,4 +1,5 @@
-//! References such as `oci://registry.example.com/lab/meter:1.2.0`. Pure.
+//! Parses and formats references such as `oci://registry.example.com/lab/meter:1.2.0`. This module does no
+//! I/O.
 
 use std::fmt;
 use std::str::FromStr;
@@ -24,7 +25,7 @@ pub struct Reference {
 }
 
 impl Reference {
-    /// Whether a text is meant as a reference, and not as a file.
+    /// Whether `text` starts with `oci://`, and so names a registry reference rather than a file.
     pub fn is_meant(text: &str) -> bool {
         text.starts_with(SCHEME)
     }
@@ -87,7 +88,7 @@ impl FromStr for Reference {
                 base,
             })
         };
-        // The text is not repeated, because it may have a password.
+        // The error does not quote the input, because the input may contain a password.
         read().ok_or_else(|| Error::Invalid("a reference is oci://REGISTRY/NAME:TAG or oci://REGISTRY/NAME@sha256:DIGEST, with a name in lower case and no login".into()))
     }
 }

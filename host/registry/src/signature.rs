@@ -24,11 +24,12 @@ const STATEMENT: &str = "application/vnd.in-toto+json";
 /// The predicate type of a signature that approves an artifact. Other predicates are attestations, such as
 /// the report of a failed scan, and approve nothing.
 const APPROVAL: &str = "https://sigstore.dev/cosign/sign/v1";
-/// The DER before the point of a P-256 key (RFC 5480), and the length of that point.
+/// The fixed DER prefix that precedes the curve point in a P-256 public key (RFC 5480). `POINT` is the length
+/// of the point in bytes.
 const P256: &[u8] = b"\x30\x59\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07\x03\x42\x00";
 const POINT: usize = 65;
 
-/// The content of `cosign.pub`.
+/// A cosign public key, as stored in `cosign.pub`.
 pub struct PublicKey(Vec<u8>);
 
 impl FromStr for PublicKey {
@@ -83,7 +84,8 @@ impl Client<'_> {
                 signature.filter(|_| is_of_it).map(|signature| PluginSignature { message, signature }),
             );
         }
-        // Registries without the referrers API refuse it in various ways, and have the list under a tag.
+        // Ignore errors here, because registries without the referrers API reject this request in various
+        // ways. Such registries store the list of referrers under a tag instead.
         let mut referrers =
             newest(&self.document(&format!("referrers/{digest}")).await.unwrap_or_default()["manifests"]);
         if referrers.is_empty() {

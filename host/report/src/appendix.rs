@@ -19,9 +19,9 @@ pub(crate) const DESCRIPTION: &str =
 /// The parts of a report that an update must repeat.
 struct Update<'a> {
     start: usize,
-    /// The number of the first new object.
+    /// The first unused PDF object number, which the first appended object gets.
     next: u64,
-    /// The position of the report's cross-reference table.
+    /// The byte offset of the report's cross-reference table.
     previous: u64,
     /// The text of object 1, split at the position where the first attachment is inserted.
     catalog: (&'a str, &'a str),
@@ -76,10 +76,10 @@ impl<'a> Update<'a> {
     }
 }
 
-/// Writes a report with its bundle.
+/// Writes a PDF report with a bundle attached.
 ///
 /// # Errors
-/// If `report` is no PDF of this crate, or reading or writing fails.
+/// Fails if `report` is not a PDF that this crate generated, or if reading or writing fails.
 pub fn attach(report: &[u8], bundle: impl Read, mut output: impl Write) -> io::Result<()> {
     let update =
         Update::of(report).ok_or_else(|| io::Error::other("the report is not a PDF of Inquisitor"))?;
@@ -92,7 +92,7 @@ pub fn attach(report: &[u8], bundle: impl Read, mut output: impl Write) -> io::R
 
 /// An untrusted PDF with an attached bundle.
 pub struct Attached<'a> {
-    /// The PDF before the attachment.
+    /// The PDF as it was before the bundle was attached.
     pub report: &'a [u8],
     /// A reader of the tar file, whose size is not limited.
     pub bundle: ZlibDecoder<&'a [u8]>,
@@ -100,7 +100,7 @@ pub struct Attached<'a> {
 }
 
 impl<'a> Attached<'a> {
-    /// `None` if [`attach`] did not write the file.
+    /// Finds the bundle that is attached to a PDF. Returns `None` if the file was not written by [`attach`].
     pub fn find(file: &'a [u8]) -> Option<Self> {
         let (report, rest) = file.split_at(find(file, MARK.as_bytes())?);
         let update = Update::of(report)?;

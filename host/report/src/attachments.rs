@@ -1,4 +1,4 @@
-//! The files that a PDF carries: the finding as JSON, and the readings as CSV.
+//! The files that are attached to a PDF report: the finding as JSON, and the readings as CSV.
 
 use std::borrow::Cow;
 use std::collections::HashSet;
@@ -31,7 +31,7 @@ const MAX_BYTES: u64 = 200 << 20;
 /// conversion.
 const CONVERTED_DIGITS: u8 = 12;
 
-/// The attachments, and the sentences with which the report describes them.
+/// The attachments, with the descriptions that the report prints for them.
 pub(crate) struct Attachments {
     pub(crate) files: Vec<Attachment>,
     pub(crate) described: Vec<(String, String)>,
@@ -84,7 +84,8 @@ impl Attachments {
     }
 }
 
-/// Compresses a file while it is written. `None` if it has more than [`MAX_BYTES`].
+/// Creates an attachment by compressing the output of `write`. Returns `None` if the attachment exceeds
+/// [`MAX_BYTES`].
 fn attachment(
     name: &'static str,
     media_type: &'static str,
@@ -118,7 +119,8 @@ impl Write for Bounded {
     }
 }
 
-/// One row for each reading. A quantity with a requirement is in the unit of its limits.
+/// Writes the readings as CSV, with one row per reading. If a quantity has a requirement, its values are
+/// written in the unit of the requirement's limits.
 fn write_readings(
     mut to: &mut dyn Write,
     finding: &Finding,
@@ -181,7 +183,8 @@ fn finite(number: f64, write: impl Fn(f64) -> String) -> String {
     if number.is_finite() { write(number) } else { String::new() }
 }
 
-/// A text as a cell. An apostrophe keeps a spreadsheet from running it as a formula.
+/// Formats text as a CSV cell. Text that looks like a formula gets a leading apostrophe, so that a
+/// spreadsheet does not evaluate it.
 fn cell(text: &str) -> Cow<'_, str> {
     let mut text = printable(text);
     if text.trim_start().starts_with(['=', '+', '-', '@']) {

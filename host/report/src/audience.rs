@@ -1,4 +1,5 @@
-//! Advice in the terms in which the reader asked: lines of a manifest, options of `check`, or fields of a form.
+//! Phrases advice to match how the reader asked the question: as lines of a manifest, options of `check`, or
+//! fields of a form.
 
 use inquisitor_findings::finding::{Finding, RequirementFinding};
 use inquisitor_findings::format;
@@ -23,7 +24,7 @@ pub enum Audience {
     SensorForm,
 }
 
-/// Each option of `check`, with the label of its field.
+/// Each option of `check`, with the label of the corresponding form field.
 #[rustfmt::skip]
 const LABELS: &[(&str, &str)] = &[
     ("min", "Lowest value"), ("max", "Highest value"), ("unit", "Unit"), ("accuracy", "Accuracy"), ("limits", "Named limits"),
@@ -41,13 +42,13 @@ const LABELS: &[(&str, &str)] = &[
     ("author", "Author"), ("shipment", "Shipment"), ("room", "Room"), ("product", "Product"), ("note", "Note"),
 ];
 
-/// The label of the field that stands for an option of `check`.
+/// Returns the label of the form field that corresponds to an option of `check`.
 pub fn label_of(option: &str) -> Option<&'static str> {
     LABELS.iter().find(|(name, _)| *name == option).map(|(_, label)| *label)
 }
 
 impl Audience {
-    /// The value of a report's parameter `advice` that chooses this reader.
+    /// Returns the value of the report parameter `advice` that selects this audience.
     pub fn name(self) -> &'static str {
         match self {
             // The forms for sensors do not set this parameter.
@@ -57,7 +58,7 @@ impl Audience {
         }
     }
 
-    /// A setting within a sentence: `` `max_gap: 2h` ``, `--max-gap 2h` or `“Longest gap” 2h`.
+    /// Formats a setting for use in a sentence: `` `max_gap: 2h` ``, `--max-gap 2h` or `“Longest gap” 2h`.
     pub fn setting(self, setting: &Setting) -> String {
         if self == Self::SensorForm {
             return sensor_form::setting(setting);
@@ -65,7 +66,7 @@ impl Audience {
         self.option_for(setting).unwrap_or_else(|| format!("`{setting}`"))
     }
 
-    /// A parameter within a sentence: `` `max_gap` ``, `--max-gap` or `“Longest gap”`.
+    /// Formats a parameter for use in a sentence: `` `max_gap` ``, `--max-gap` or `“Longest gap”`.
     pub fn parameter(self, parameter: Parameter) -> String {
         if self == Self::SensorForm {
             return sensor_form::parameter(parameter);
@@ -78,7 +79,8 @@ impl Audience {
         }
     }
 
-    /// An option of `check`, given without its dashes: `--min`, or `“Lowest value”` for the reader of the form.
+    /// Formats an option of `check` as `--min`, or as `“Lowest value”` for a user of the form. `option` is
+    /// the name without its dashes.
     pub fn option(self, option: &str) -> String {
         match label_of(option) {
             Some(label) if self == Self::Form => format!("“{label}”"),
@@ -86,7 +88,8 @@ impl Audience {
         }
     }
 
-    /// The options or fields that stand for a setting. `None` if the reader wrote a manifest, or if only a manifest has the setting.
+    /// Returns the options or form fields that correspond to a setting. Returns `None` if the reader wrote a
+    /// manifest, or if the setting exists only in manifests.
     pub(crate) fn option_for(self, setting: &Setting) -> Option<String> {
         if self == Self::Manifest {
             return None;
@@ -98,8 +101,8 @@ impl Audience {
         Some(each.join(" "))
     }
 
-    /// What a user of `check` or of a form does for a setting that would settle the requirement `asked`. `None` means that the
-    /// reader gets the manifest's line.
+    /// Tells a user of `check` or of a form how to apply `setting`, which would make the requirement `asked`
+    /// decidable. Returns `None` if the reader should be shown the manifest line instead.
     pub fn remedy(
         self,
         setting: &Setting,
@@ -116,7 +119,7 @@ impl Audience {
         let is_beside = finding.requirements.len() > 1 && asked.quantity == "humidity";
         let accuracy = self.option(if is_beside { "humidity-accuracy" } else { "accuracy" });
         match setting {
-            // `check` refuses an offset for files that have no zone.
+            // `check` rejects a time with a UTC offset if the files have no time zone.
             Setting::From { .. } | Setting::Until { .. } if times.is_as_written() => {
                 Some(format!("{} {}", self.option(setting.field()), setting.value().trim_end_matches('Z')))
             }
@@ -133,7 +136,7 @@ impl Audience {
     }
 }
 
-/// The option of `check` that sets any further parameter of a file.
+/// The option of `check` that sets file parameters that have no option of their own.
 const READ: &str = "read";
 
 /// The option of `check` that sets a parameter.
@@ -164,7 +167,8 @@ fn option_of(parameter: Parameter) -> Option<&'static str> {
     }
 }
 
-/// The option of `check` that stands for a setting, without its dashes, and the values with each of which it is given once.
+/// Returns the option of `check` that corresponds to a setting, without its dashes, and its values. The
+/// option is repeated once for each value.
 pub fn as_option(setting: &Setting) -> Option<(&'static str, Vec<String>)> {
     let values = match setting {
         Setting::FrozenAxiom { length, .. } => return as_option(&Setting::Frozen { length: *length }),

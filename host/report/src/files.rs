@@ -13,27 +13,28 @@ use crate::times::Times;
 /// The maximum number of columns, labels or line numbers that a sentence lists. The others are only counted.
 const MAX_LISTED: usize = 5;
 
-/// What was read from one file.
+/// A description of the data that were read from one file.
 pub(crate) struct Account<'a> {
     pub(crate) path: &'a str,
-    /// Its SHA-256. There are several if the file changed between steps.
+    /// The SHA-256 digest of the file. There are several digests if the file changed between steps.
     pub(crate) digests: Vec<&'a str>,
-    /// Columns, units, rows, period, zone and skipped lines.
+    /// A summary of the file's columns, units, rows, period, time zone and skipped lines.
     pub(crate) summary: String,
     /// See [`about_file`].
     pub(crate) facts: Vec<(&'static str, String)>,
-    /// What needs attention: assumptions, missing readings, and rows that no instrument selected.
+    /// Notes that need the reader's attention: assumptions, missing readings, and rows that no instrument
+    /// selected.
     pub(crate) notes: Vec<Explanation>,
-    /// Rows that no instrument selected, and units that were overruled.
+    /// Changes to the data: rows that no instrument selected, and units that were overridden.
     pub(crate) changes: Vec<String>,
 }
 
-/// One account for each file, in the order of the steps.
+/// Returns one [`Account`] for each file, in the order of the steps.
 pub(crate) fn accounts<'a>(steps: &'a [StepOutcome], times: &Times) -> Vec<Account<'a>> {
     let mut files: Vec<Vec<&FileRead>> = Vec::new();
     for read in steps.iter().flat_map(|step| &step.files) {
         match files.iter_mut().find(|reads| reads[0].path == read.path) {
-            // An instrument that is observed twice reads the same rows again.
+            // Skip duplicates. If two steps observe the same instrument, both read the same rows.
             Some(reads) if reads.contains(&read) => {}
             Some(reads) => reads.push(read),
             None => files.push(vec![read]),
@@ -75,7 +76,8 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
     let mut changes: Vec<String> = overruled.map(column_in_words).collect();
     let mut seen = selected.clone();
     let others: Vec<&Label> = labels().filter(|one| seen.insert(key(one))).collect();
-    // An instrument without a selection reads every row.
+    // An instrument without a row selection reads every row, so rows are left over only if all instruments
+    // have a selection.
     if !others.is_empty() && reads.iter().all(|read| !read.labels.is_empty()) {
         let rows = |one: &&Label| {
             format!(
@@ -115,7 +117,7 @@ fn logger(Logger { model, serial, calibrated, due }: &Logger) -> Option<String> 
     known.reduce(|a, b| format!("{a}, {b}"))
 }
 
-/// Every column with its role, as `time "Time"; extreme "Min", "Max"`.
+/// Lists all columns grouped by role, such as `time "Time"; extreme "Min", "Max"`.
 fn roles(reads: &[&FileRead]) -> Option<String> {
     let mut by_role: BTreeMap<Role, Vec<String>> = BTreeMap::new();
     for (position, column) in reads[0].roles.iter().enumerate() {
@@ -131,7 +133,7 @@ fn key(label: &Label) -> (&str, &str) {
     (&label.column, &label.label)
 }
 
-/// The columns of all reads, with the counts of equal columns added up.
+/// Merges the columns of all `reads`. If a column occurs in several reads, its counts are added up.
 fn merged_columns(reads: &[&FileRead]) -> Vec<ColumnRead> {
     let mut merged: Vec<ColumnRead> = Vec::new();
     for column in reads.iter().flat_map(|read| &read.columns) {

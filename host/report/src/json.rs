@@ -1,4 +1,5 @@
-//! Reports as JSON: the same content in fields, for programs.
+//! Writes reports as JSON for programs. The content is the same as in the other formats, but structured in
+//! fields.
 
 use inquisitor_findings::finding::{
     ACTIVATION_ENERGY, BeliefFinding, Categorical, DerivedFinding, Estimate, Exclusion, ExclusionCount,
@@ -59,7 +60,7 @@ struct RequirementAnswer<'a> {
     rule: Vec<String>,
 }
 
-/// What is required and asserted, and the rules.
+/// The question that the manifest asks: its requirements, its belief and its axioms.
 #[derive(Serialize)]
 struct Question<'a> {
     requirements: &'a [Requirement],
@@ -81,7 +82,8 @@ struct Details<'a> {
     observations: &'a [Categorical],
 }
 
-/// What ran, and how to check it.
+/// Identifies the inquiry, software and instruments that produced the report, with the data needed to verify
+/// it.
 #[derive(Serialize)]
 struct Provenance<'a> {
     inquiry: &'a InquiryId,
@@ -89,7 +91,7 @@ struct Provenance<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     author: Option<&'a str>,
     software: &'static str,
-    /// The zone in which the other formats show times.
+    /// The time zone in which the other report formats show times.
     time_zone: String,
     manifest_id: &'a str,
     manifest_digest: &'a str,

@@ -17,7 +17,7 @@ pub(crate) fn has_times(asked: &RequirementFinding) -> bool {
     asked.records.is_empty() || asked.records.iter().any(|record| record.max_gap.is_some())
 }
 
-/// The period of a requirement; `None` if it has none.
+/// Formats the period of a requirement. Returns `None` if the requirement has no period.
 pub(crate) fn period(asked: &RequirementFinding, times: &Times) -> Option<String> {
     (asked.until != Timestamp::EPOCH && has_times(asked)).then(|| times.span(asked.from, asked.until))
 }
@@ -45,7 +45,7 @@ pub(crate) struct KeyFigures<'a> {
 }
 
 impl<'a> KeyFigures<'a> {
-    /// The figures of all subjects, the worst answers first.
+    /// Returns the figures of all subjects, sorted with the worst decision first.
     pub(crate) fn of(asked: &'a RequirementFinding, scale: &'a Scale) -> Vec<Self> {
         let mut all: Vec<Self> = asked.subjects.iter().map(|subject| Self { subject, scale }).collect();
         all.sort_by_key(|one| Reverse(one.subject.decision));
@@ -93,7 +93,7 @@ impl<'a> KeyFigures<'a> {
         }
     }
 
-    /// The time without usable readings; `None` if there is none.
+    /// Formats the total time without usable readings. Returns `None` if that time is zero.
     pub(crate) fn unseen(&self) -> Option<String> {
         Some(self.subject.unassessed).filter(|unseen| *unseen > TimeSpan::ZERO).map(format::elapsed)
     }

@@ -1,12 +1,15 @@
-//! Findings for people: reports in Markdown, HTML, PDF and JSON, charts in SVG, and the summary that a terminal shows.
+//! Presents findings to people: reports in Markdown, HTML, PDF and JSON, charts in SVG, and the summary that
+//! a terminal shows.
 //!
-//! Everything here is a pure function of its arguments: the same finding gives the same bytes, with no clock and no files. The one
-//! exception is a name with a character that the built-in font lacks, for which an installed font is read. This crate decides nothing, and a report holds only what is in the finding and its readings. The engine
-//! keeps what [`render`] and [`chart()`] return.
+//! Everything here is a pure function of its arguments: the same finding gives the same bytes, with no clock
+//! and no files. The one exception is a name with a character that the built-in font lacks, for which an
+//! installed font is read. This crate makes no decisions. A report contains only information from the finding
+//! and its readings. The engine stores the output of [`render`] and [`chart()`].
 //!
-//! Names, messages and values come from manifests and plugins that nobody trusts. Text reaches a reader only through the
-//! writers of `document` and `drawing`, which escape it, through `attachments`, which keeps formulas out of a spreadsheet, or
-//! through [`printable`], which leaves no control characters for a terminal.
+//! Names, messages and values come from untrusted manifests and plugins. Text reaches a reader only through
+//! the writers of `document` and `drawing`, which escape it, through `attachments`, which keeps formulas out
+//! of a spreadsheet, or through [`printable`], which replaces control characters so that the text is safe for
+//! a terminal.
 //!
 //! | module | does |
 //! |---|---|
@@ -89,15 +92,15 @@ pub struct ReportInput<'a> {
     pub inquiry: &'a InquiryId,
     /// The plan that was run.
     pub plan: &'a Plan,
-    /// The edits of the manifest within a period or a range.
+    /// The edits that were made to the manifest during the period or time range that the report covers.
     pub edits: &'a Edits,
-    /// The answer.
+    /// The finding to report.
     pub finding: &'a Finding,
     /// When the inquiry was submitted.
     pub submitted: Timestamp,
-    /// Number of entries and root (lower-case hex) of the ledger, if there is one.
+    /// The ledger's checkpoint, if there is one: the number of entries and the root hash in lower-case hex.
     pub checkpoint: Option<(u64, &'a str)>,
-    /// The verifier key of the key that signs the ledger.
+    /// The public key for verifying the ledger's signatures.
     pub signer: Option<&'a str>,
     /// How each step ended, in the plan's order.
     pub steps: &'a [StepOutcome],
@@ -108,7 +111,7 @@ pub struct ReportInput<'a> {
 /// The alarms and pauses of the time that a report covers.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct AlarmLog {
-    /// The name of the period, if the report is about one.
+    /// The name of the period, if the report covers a period.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub period: Option<String>,
     /// The alarms, oldest first.
@@ -126,9 +129,9 @@ pub struct Summary<'a> {
     pub name: &'a str,
     /// The manifest's belief, if it is known. The summary shows its unit and threshold.
     pub belief: Option<&'a Belief>,
-    /// The answer.
+    /// The finding to summarize.
     pub finding: &'a Finding,
-    /// Number of entries and root (lower-case hex) of the ledger, if there is one.
+    /// The ledger's checkpoint, if there is one: the number of entries and the root hash in lower-case hex.
     pub checkpoint: Option<(u64, &'a str)>,
     /// How each step ended, in the plan's order.
     pub steps: &'a [StepOutcome],
@@ -179,7 +182,8 @@ pub fn render(
 /// The number of bytes from the end of a file that [`is_report`] needs.
 pub const REPORT_TAIL: usize = 1 << 20;
 
-/// Whether a file that ends with these bytes is a report of any release. Each format names the software near its end.
+/// Returns whether a file that ends with the bytes `tail` is a report written by any release of Inquisitor.
+/// Every report format names the software near its end.
 pub fn is_report(tail: &[u8]) -> bool {
     let tail = String::from_utf8_lossy(tail);
     let signs = [
@@ -192,12 +196,13 @@ pub fn is_report(tail: &[u8]) -> bool {
     signs.iter().any(|sign| tail.contains(sign))
 }
 
-/// Problems with the parameters of an artifact; empty if there are none. For checks before an inquiry runs.
+/// Returns the problems with an artifact's parameters, if any. This allows validating them before an inquiry
+/// runs.
 pub fn check_artifact(artifact: &Artifact) -> Vec<ParameterProblem> {
     parameters::artifact(&artifact.parameters).err().unwrap_or_default()
 }
 
-/// Name of the file of an artifact, as `executive_summary.md`.
+/// Returns the file name of an artifact, such as `executive_summary.md`.
 pub fn file_name(kind: ArtifactKind, format: ArtifactFormat) -> String {
     let ending = match format {
         ArtifactFormat::Markdown => "md",
@@ -218,7 +223,7 @@ pub(crate) fn kind_name(kind: ArtifactKind) -> &'static str {
     }
 }
 
-/// Name of the file of a chart, as `time_series.svg`.
+/// Returns the file name of a chart, such as `time_series.svg`.
 pub fn chart_file_name(kind: ChartKind) -> String {
     let name = match kind {
         ChartKind::TimeSeries => "time_series",

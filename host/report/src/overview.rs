@@ -1,4 +1,5 @@
-//! A finding in the parts that a page lays out. The texts are plain, so the page has to escape them.
+//! A finding split into parts that a web page can lay out. The strings are plain text, so the page must
+//! escape them.
 
 use inquisitor_findings::finding::{Decision, Finding, RequirementFinding};
 use inquisitor_findings::format;
@@ -13,14 +14,16 @@ use crate::{Audience, Summary, files, verdict};
 /// The width of [`Overview::text`], in columns.
 const TEXT_WIDTH: usize = 110;
 
-/// A finding for a page. It has the same words and figures as the terminal and the reports.
+/// A finding prepared for a web page. It has the same wording and figures as the terminal summary and the
+/// reports.
 #[derive(Debug, Clone)]
 pub struct Overview {
     /// The answer to each question in a few words, the worst first. There is at least one.
     pub headlines: Vec<String>,
     /// Further answers and remarks.
     pub remarks: Vec<String>,
-    /// The lines that would settle an undecided requirement, each with the condition under which it is right.
+    /// Suggested lines that would make an undecided requirement decidable, each with the condition under
+    /// which it applies.
     pub advice: Vec<(String, String)>,
     /// The requirements, the worst answers first.
     pub requirements: Vec<RequirementOverview>,
@@ -35,9 +38,9 @@ pub struct Overview {
 pub struct RequirementOverview {
     /// The quantity and its limits.
     pub title: String,
-    /// Its period, its rule and the method of its means.
+    /// The requirement's period, its decision rule, and how its means were computed.
     pub method: Vec<String>,
-    /// The worst answers first.
+    /// The figures of each subject, with the worst decision first.
     pub subjects: Vec<SubjectOverview>,
 }
 
@@ -48,12 +51,12 @@ impl RequirementOverview {
     }
 }
 
-/// The figures of an instrument or a consensus. Each has its unit.
+/// The figures of an instrument or a consensus. Each formatted figure includes its unit.
 #[derive(Debug, Clone)]
 pub struct SubjectOverview {
     /// The id of the instrument, `consensus`, or the name of a derived quantity.
     pub subject: String,
-    /// The answer.
+    /// The decision for this subject.
     pub decision: Decision,
     /// The least and the greatest value.
     pub range: Option<String>,
@@ -65,23 +68,24 @@ pub struct SubjectOverview {
     pub out_of_range: Option<String>,
     /// The time without usable readings.
     pub unseen: Option<String>,
-    /// The reasons for the answer.
+    /// The reasons for the decision.
     pub reasons: Vec<String>,
 }
 
 /// How a file was read.
 #[derive(Debug, Clone)]
 pub struct FileOverview {
-    /// Its path in the manifest.
+    /// The file's path as given in the manifest.
     pub path: String,
-    /// Columns, units, rows, period, zone, skipped lines, the logger and the roles of the columns.
+    /// A summary of the file's columns, units, rows, period, time zone, skipped lines, logger and column
+    /// roles.
     pub summary: String,
     /// Assumptions, and readings that are missing.
     pub notes: Vec<String>,
 }
 
 impl Overview {
-    /// The overview of a finding, with all times written by `times`.
+    /// Builds the overview of a finding. `times` formats all timestamps.
     pub fn of(input: &Summary<'_>, audience: Audience, times: &Times) -> Self {
         let finding = input.finding;
         let reader = Reader::new(audience, times);
@@ -128,7 +132,8 @@ pub fn reading_in_words(finding: &Finding, quantity: &str, value: f64) -> String
     estimate.map_or_else(|| format::between(value, value, value), |estimate| reading_of(estimate, value))
 }
 
-/// The results of an inquiry that asks no question. The derived quantities come first, because the others are their inputs.
+/// Formats the results of an inquiry that only measures. Derived quantities come first, because the other
+/// quantities are their inputs.
 fn measured(finding: &Finding) -> Vec<String> {
     let derived = finding.derived.iter().filter_map(|one| {
         let result = one.result.as_ref()?;

@@ -1,4 +1,4 @@
-//! Parameters of artifacts and charts, read and checked.
+//! Parses and validates the parameters of artifacts and charts.
 
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
@@ -11,7 +11,7 @@ use crate::Audience;
 pub(crate) struct ArtifactOptions {
     /// Title in place of the manifest's name.
     pub(crate) title: Option<String>,
-    /// Zone of the times, in place of that of the input files.
+    /// The time zone in which to show times. It overrides the time zone of the input files.
     pub(crate) time_zone: Option<TimeZone>,
     /// The audience for which the advice is worded.
     pub(crate) audience: Audience,
@@ -19,7 +19,7 @@ pub(crate) struct ArtifactOptions {
     pub(crate) facts: Vec<(&'static str, String)>,
 }
 
-/// The parameters that the first page prints, each with its name there.
+/// The parameters that are printed on the first page of a report, each with its label.
 const FACTS: [(&str, &str); 6] = [
     ("shipment", "Shipment"),
     ("room", "Room"),

@@ -1,4 +1,4 @@
-//! The words of the forms for sensors, whose readers have never seen the manifest of their watch.
+//! Wording for users of the sensor forms, who have never seen the manifest of their watch.
 
 use inquisitor_findings::finding::RequirementFinding;
 use inquisitor_values::{Parameter, Setting};
@@ -18,7 +18,8 @@ fn label(parameter: Parameter) -> Option<&'static str> {
     }
 }
 
-/// A parameter within a sentence: its label, or else its name as plain words.
+/// Formats a parameter for use in a sentence. Returns the label of its form field, or its name in plain words
+/// if it has no field.
 pub(crate) fn parameter(parameter: Parameter) -> String {
     match label(parameter) {
         Some(label) => format!("“{label}”"),
@@ -26,12 +27,12 @@ pub(crate) fn parameter(parameter: Parameter) -> String {
     }
 }
 
-/// A setting within a sentence, after "write".
+/// Formats a setting for use in a sentence, after the word "write".
 pub(crate) fn setting(setting: &Setting) -> String {
     filled_field(setting).unwrap_or_else(|| "a line for it in the watch's manifest".to_owned())
 }
 
-/// What the reader does for a setting that would settle a requirement.
+/// Tells the user of a sensor form how to apply a setting that would make a requirement decidable.
 pub(crate) fn remedy(setting: &Setting, asked: &RequirementFinding) -> String {
     // The form changes `max_loss` only while that equals `max_gap`. Otherwise it would change the silence alone.
     let has_field_for_losses =
@@ -44,7 +45,8 @@ pub(crate) fn remedy(setting: &Setting, asked: &RequirementFinding) -> String {
     field.unwrap_or_else(|| "have the watch's manifest changed".to_owned())
 }
 
-/// The label of a field with the value to type. `None` if no field has this setting.
+/// Returns the label of the setting's form field, followed by the value to enter. Returns `None` if the
+/// setting has no field.
 fn filled_field(setting: &Setting) -> Option<String> {
     let label = label(setting.parameter())?;
     Some(format!("“{label}” {}", setting.value()))
@@ -65,7 +67,7 @@ mod tests {
     fn cases<T: DeserializeOwned>(name: &str) -> T {
         let mut all: Value = serde_json::from_str(include_str!("wording/cases.json")).unwrap();
         if let Some(cases) = all[name].as_array_mut() {
-            // An earlier version stored these without their fields.
+            // Skip the cases in the legacy format, which is a plain sentence without structured fields.
             cases.retain(|case| case["code"] != "sentence");
         }
         serde_json::from_value(all[name].take()).unwrap()

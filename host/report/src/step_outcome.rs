@@ -10,19 +10,19 @@ use serde::{Serialize, Serializer};
 pub struct StepOutcome {
     /// Name of the step.
     pub step: String,
-    /// The phase it belongs to.
+    /// The phase that the step belongs to.
     pub phase: String,
-    /// Id of its instrument, if it has one.
+    /// The id of the step's instrument, if it has one.
     pub instrument: Option<String>,
-    /// Attempts made.
+    /// The number of attempts that were made.
     pub attempts: u32,
-    /// How its last round ended.
+    /// The outcome of the step's last round.
     pub outcome: StepStatus,
     /// What went wrong, if anything.
     pub message: Option<String>,
-    /// Number of its readings.
+    /// The number of readings that the step produced.
     pub readings: usize,
-    /// How it read each file of its source.
+    /// How the step read each file of its data source.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<FileRead>,
 }
@@ -45,20 +45,20 @@ impl StepOutcome {
 /// The state of a step. It is displayed and serialized as the name that the API uses.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum StepStatus {
-    /// It has not been started.
+    /// The step has not been started.
     #[default]
     NotRun,
     /// An attempt is running.
     Running,
-    /// It waits for its next attempt.
+    /// The step is waiting for its next attempt.
     Waiting,
-    /// It completed.
+    /// The step completed.
     Completed,
-    /// It was skipped.
+    /// The step was skipped.
     Skipped,
-    /// It failed. The text is the name of the failure, such as `memory-limit`.
+    /// The step failed. The string is the name of the failure, such as `memory-limit`.
     Failed(String),
-    /// Retention has removed its record.
+    /// Retention has removed the step's record.
     Removed,
 }
 
@@ -76,7 +76,7 @@ impl StepStatus {
         }
     }
 
-    /// The status that has this name in the API. Any other name is that of a failure.
+    /// Parses a status from its name in the API. An unknown name is treated as the name of a failure.
     pub fn from_name(name: &str) -> Self {
         let known =
             [Self::NotRun, Self::Running, Self::Waiting, Self::Completed, Self::Skipped, Self::Removed];

@@ -52,7 +52,7 @@ pub(crate) fn capitalized(text: &str) -> String {
     format!("{capital}{}", &text[capital.len()..])
 }
 
-/// A sentence of a finding with a capital letter and a full stop.
+/// Capitalizes `text` and appends a full stop if it has none.
 pub(crate) fn sentence(text: &str) -> String {
     capitalized(text) + if text.ends_with('.') { "" } else { "." }
 }
@@ -90,7 +90,7 @@ pub(crate) fn reading_of(estimate: &Estimate, value: f64) -> String {
     format::between(value, estimate.least.value, estimate.greatest.value)
 }
 
-/// A share in percent. Only a share of exactly 0 is shown as 0 %, and only one of exactly 1 as 100 %.
+/// Formats a fraction as a percentage. Only exactly 0 is shown as 0 %, and only exactly 1 as 100 %.
 pub(crate) fn percent(share: f64) -> String {
     match share * 100.0 {
         percent if percent > 0.0 && percent < 0.5 => "< 1 %".to_owned(),
@@ -100,7 +100,7 @@ pub(crate) fn percent(share: f64) -> String {
     }
 }
 
-/// The text as one word of a shell command. It is quoted only if a shell could take it for something else.
+/// Formats `text` as a single shell argument. It is quoted only if a shell might otherwise misinterpret it.
 pub fn shell_word(text: &str) -> String {
     let is_plain = !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || "_./:@%+=,-".contains(c));
     if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }

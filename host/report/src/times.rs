@@ -1,4 +1,4 @@
-//! Times as people read them: on the clock of the input files, with the name of the zone.
+//! Formats times for people, in the time zone of the input files and with the name of that zone.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,8 @@ pub struct Times {
     written: Written,
 }
 
-/// Which files have times without a zone. The host takes such times as UTC.
+/// Whether none, some or all of the files have times without a time zone. The host interprets such times as
+/// UTC.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Written {
     None,
@@ -31,12 +32,13 @@ impl Times {
         Self { zone: TimeZone::UTC, written: Written::None }
     }
 
-    /// The times of a file that has no zone.
+    /// Returns a formatter for a file that has no time zone. It shows times as they were written in the file.
     pub fn as_written() -> Self {
         Self { written: Written::All, ..Self::utc() }
     }
 
-    /// The times of a report. If the inquiry has periods, their zone is the default.
+    /// Returns the formatter for a report. If `wanted` is `None` and the inquiry has periods, the time zone
+    /// of the periods is used.
     pub(crate) fn of_report(input: &ReportInput<'_>, wanted: Option<TimeZone>) -> Self {
         Self::of(input.steps, wanted.or_else(|| time_zone_named(&input.plan.calendar()?.time_zone)))
     }
@@ -72,7 +74,7 @@ impl Times {
         self.name() != "UTC" && !self.is_as_written()
     }
 
-    /// `Europe/Berlin`, `UTC+02:00`, `UTC` or `as written`.
+    /// Returns the name of the time zone, such as `Europe/Berlin`, `UTC+02:00`, `UTC` or `as written`.
     pub(crate) fn name(&self) -> String {
         match self.zone.iana_name() {
             _ if self.is_as_written() => "as written".to_owned(),
@@ -81,7 +83,7 @@ impl Times {
         }
     }
 
-    /// The zone, and what was assumed about it.
+    /// Describes the time zone, including how times without a zone were interpreted.
     pub fn in_words(&self) -> String {
         match self.written {
             Written::None => self.name(),
@@ -94,7 +96,7 @@ impl Times {
         time.to_jiff().to_zoned_datetime(self.zone.clone())
     }
 
-    /// `2 Mar 2026 14:05 CET`. Seconds and milliseconds are shown unless they are zero.
+    /// Formats a time like `2 Mar 2026 14:05 CET`. Seconds and milliseconds are shown unless they are zero.
     pub fn at(&self, time: Timestamp) -> String {
         self.to_step(time, step_of(time))
     }
@@ -114,7 +116,8 @@ impl Times {
             .collect()
     }
 
-    /// `2 Mar 2026 08:00 to 5 Mar 2026 08:00 CET`. The day and the zone are not repeated.
+    /// Formats an interval like `2 Mar 2026 08:00 to 5 Mar 2026 08:00 CET`. The date and the time zone are
+    /// written only once if both ends share them.
     pub fn span(&self, from: Timestamp, until: Timestamp) -> String {
         if from == until {
             return self.at(from);
@@ -139,7 +142,7 @@ impl Times {
     }
 }
 
-/// `2 Mar 2026`.
+/// Formats a date like `2 Mar 2026`.
 pub(crate) fn day(zoned: &ZonedDateTime) -> String {
     zoned.strftime("%-d %b %Y").to_string()
 }
@@ -153,7 +156,8 @@ fn clock(zoned: &ZonedDateTime, step: TimeSpan) -> String {
     zoned.strftime(pattern).to_string()
 }
 
-/// `CET`, or `UTC+04:00` for a zone without letters.
+/// Returns the abbreviation of the time zone, such as `CET`. For a zone without an abbreviation, returns its
+/// offset, such as `UTC+04:00`.
 fn abbreviation(zoned: &ZonedDateTime) -> String {
     let info = zoned.time_zone().to_offset_info(zoned.timestamp());
     match info.abbreviation() {

@@ -1,4 +1,5 @@
-//! Sorts what a finding says: the short verdicts, the other answers, and the reasons that nothing else shows.
+//! Groups the statements of a finding into short verdicts, other answers, and reasons that are not shown
+//! elsewhere.
 
 use std::cmp::Reverse;
 
@@ -29,14 +30,16 @@ pub(crate) fn prefix(finding: &Finding, asked: &RequirementFinding) -> String {
     if finding.requirements.len() > 1 { format!("{}: ", asked.id) } else { String::new() }
 }
 
-/// The leading reasons: silent instruments, then the answers to what was asked. The other reasons say what the answers rest on.
+/// Returns the leading reasons of the finding: silent instruments, then the answers to the manifest's
+/// questions. The remaining reasons give the evidence for these answers.
 pub(crate) fn answers(finding: &Finding, reader: Reader<'_>) -> Vec<String> {
     let mut reasons = wording::reasons(finding, reader);
     reasons.truncate(count_answers(finding));
     reasons
 }
 
-/// The answers that are not those of requirements: silent instruments, missing readings and the belief.
+/// Returns the answers that do not concern a requirement: silent instruments, missing readings and the
+/// belief.
 pub(crate) fn other_answers(finding: &Finding, reader: Reader<'_>) -> Vec<String> {
     if reasons_are_the_answer(finding) {
         return wording::reasons(finding, reader);
@@ -45,8 +48,9 @@ pub(crate) fn other_answers(finding: &Finding, reader: Reader<'_>) -> Vec<String
     answers.filter(|(_, kind)| *kind != ReasonKind::Requirement).map(|(answer, _)| answer).collect()
 }
 
-/// The reasons that are neither answers, advice nor remarks. The estimate of a quantity with a requirement is left out too, because the
-/// requirement has figures of its own. `has_exclusions` says that the reader also gets a table of the excluded readings.
+/// Returns the reasons that are not answers, advice or remarks. The estimate of a quantity that has a
+/// requirement is also omitted, because the requirement shows its own figures. If `has_exclusions` is true,
+/// the reader gets a table of the excluded readings, so their counts are omitted too.
 pub(crate) fn other_reasons(finding: &Finding, has_exclusions: bool, reader: Reader<'_>) -> Vec<String> {
     if reasons_are_the_answer(finding) {
         return Vec::new();
@@ -60,7 +64,8 @@ pub(crate) fn other_reasons(finding: &Finding, has_exclusions: bool, reader: Rea
     rest.filter(|(_, kind)| !is_shown_elsewhere(*kind)).map(|(reason, _)| reason).collect()
 }
 
-/// Whether nothing was asked and nothing was measured.
+/// Returns whether the finding has neither answers nor the verdict `MEASURED`. In that case, all of its
+/// reasons are shown as the answer.
 fn reasons_are_the_answer(finding: &Finding) -> bool {
     count_answers(finding) == 0 && finding.verdict != Verdict::Measured
 }

@@ -1,7 +1,7 @@
 //! Runs blocking work on another thread.
 //!
-//! The compiler generates tokio's code for a task again for each type of work. Here the work and its result are boxed, so
-//! that all callers share one copy.
+//! The compiler generates a separate copy of tokio's task code for each closure type. This module boxes the
+//! closure and its result, so that all callers share one copy.
 
 use std::any::Any;
 use std::marker::PhantomData;

@@ -7,14 +7,15 @@ use rustix::process::{Resource, Rlimit, setrlimit};
 /// The scheduling priority of a child (`nice`).
 const NICENESS: i32 = 10;
 
-/// An environment variable for child processes, in KiB. By default the allocator (mimalloc) reserves 1 GiB of address
-/// space at once, and the child's limit counts it.
+/// The environment variable that sets how much address space the allocator (mimalloc) of a child process
+/// reserves at once, in KiB. The default is 1 GiB, which would count against the child's address space limit.
 pub const CHILD_ALLOCATOR: (&str, &str) = ("MIMALLOC_ARENA_RESERVE", "32768");
 
-/// Limit the CPU time, the address space and the open files of this process, a child that reads untrusted data.
+/// Limits the CPU time, the address space and the open files of the current process. A child process that
+/// reads untrusted data calls this.
 ///
 /// # Errors
-/// When the system refuses a limit.
+/// When the operating system rejects a limit.
 pub fn limit_child(cpu_seconds: u64, memory_bytes: u64, open_files: u64) -> rustix::io::Result<()> {
     // If the machine still runs out of memory, the kernel kills this process before the host. Only Linux has this file.
     let _ = fs::write("/proc/self/oom_score_adj", "1000");

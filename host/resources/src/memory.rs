@@ -10,7 +10,7 @@ pub const LITTLE: usize = 12;
 /// The maximum reserve for small requests, in MiB. It is enough for more calls than ever run at once.
 const MOST_KEPT: usize = 1024;
 
-/// Clones share the same memory.
+/// A pool of memory that tenants share. Clones refer to the same pool.
 #[derive(Clone)]
 pub struct MemoryPool {
     usual: Shares,
@@ -18,7 +18,7 @@ pub struct MemoryPool {
 }
 
 impl MemoryPool {
-    /// `whole` is in MiB.
+    /// Creates a pool with a total size of `whole` MiB.
     pub fn new(whole: usize) -> Self {
         let little = (whole / 4).min(MOST_KEPT);
         Self { usual: Shares::new(whole - little), little: Shares::with_least(little, LITTLE) }
@@ -36,7 +36,7 @@ impl MemoryPool {
         amount.saturating_mul(8) <= self.whole() && self.usual.has_room(Some(tenant), amount)
     }
 
-    /// The most that one request can get.
+    /// Returns the largest amount that one request can get, in MiB.
     pub fn whole(&self) -> usize {
         self.usual.whole()
     }

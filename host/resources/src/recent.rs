@@ -1,4 +1,4 @@
-//! Remembers for a short while that something is true for a digest, such as that its blob is stored.
+//! A short-lived cache of digests for which some fact is known, for example that the digest's blob is stored.
 
 use std::borrow::Borrow;
 use std::hash::Hash;
@@ -11,10 +11,10 @@ use parking_lot::Mutex;
 /// How long a noted digest stays valid. This is less than the age at which a journal may delete an
 /// unreferenced blob.
 pub const COUNTS_FOR: Duration = Duration::from_secs(300);
-/// The most digests that are remembered.
+/// The maximum number of digests in the cache.
 const MAX_REMEMBERED: NonZeroUsize = NonZeroUsize::new(65_536).unwrap();
 
-/// The digests, with the time at which each was noted.
+/// A set of recently recorded digests, each with the time at which it was recorded.
 #[derive(Debug)]
 pub struct RecentDigests<D: Eq + Hash>(Mutex<LruCache<D, Instant>>);
 
@@ -25,7 +25,7 @@ impl<D: Eq + Hash> Default for RecentDigests<D> {
 }
 
 impl<D: Eq + Hash> RecentDigests<D> {
-    /// Whether the digest was noted lately.
+    /// Returns whether the digest was recorded within the last [`COUNTS_FOR`].
     pub fn has<Q: Eq + Hash + ?Sized>(&self, digest: &Q) -> bool
     where
         D: Borrow<Q>,

@@ -12,13 +12,13 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 
-/// Units that tenants share. Clones share the same ones.
+/// A pool of units that tenants share. Clones refer to the same pool.
 #[derive(Clone)]
 pub struct Shares(Arc<Shared>);
 
 struct Shared {
     whole: usize,
-    /// Units that each tenant may hold even if all are taken.
+    /// The guaranteed minimum: the number of units that each tenant may hold even if the pool is exhausted.
     least: usize,
     state: Mutex<State>,
 }
@@ -26,9 +26,9 @@ struct Shared {
 #[derive(Default)]
 struct State {
     taken: usize,
-    /// Units that each tenant holds, if any.
+    /// The number of units that each tenant holds. Tenants that hold none have no entry.
     tenants: HashMap<String, usize>,
-    /// Requests that wait, by tenant. The first tenant has the next turn.
+    /// A queue of waiting requests for each tenant. The first tenant is served next.
     turns: VecDeque<(Option<String>, VecDeque<Waiting>)>,
 }
 
@@ -37,7 +37,7 @@ struct Waiting {
     ready: oneshot::Sender<Share>,
 }
 
-/// Units that somebody holds until this is dropped.
+/// Units taken from a pool. Dropping this value returns them.
 pub struct Share {
     of: Shares,
     tenant: Option<String>,
@@ -47,10 +47,10 @@ pub struct Share {
 /// Which limit kept a request from getting units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Exhausted {
-    /// The tenant holds its whole share.
+    /// The request would exceed the limit for one tenant.
     #[error("this tenant has {limit} {what} already, which is as many as one may have of this host")]
     Tenant {
-        /// The share of one tenant.
+        /// The maximum number of units that one tenant may hold.
         limit: usize,
         /// The name of the units.
         what: &'static str,
@@ -58,7 +58,7 @@ pub enum Exhausted {
     /// Too few units are free.
     #[error("this host has {limit} {what} already, and takes no more")]
     Host {
-        /// The number of all units.
+        /// The total number of units in the pool.
         limit: usize,
         /// The name of the units.
         what: &'static str,
@@ -66,14 +66,14 @@ pub enum Exhausted {
 }
 
 enum Refusal {
-    /// The tenant would hold more than one tenant may.
+    /// The request would exceed the limit for one tenant.
     Tenant,
-    /// Not enough is free.
+    /// Too few units are free in the pool.
     Whole,
 }
 
 impl Shares {
-    /// `whole` units, at least one.
+    /// Creates a pool of `whole` units. The pool always has at least one unit.
     pub fn new(whole: usize) -> Self {
         Self::with_least(whole, 0)
     }
@@ -130,7 +130,8 @@ impl Shares {
         self.state().refuses(tenant, amount.clamp(1, self.0.whole), &self.0).is_none()
     }
 
-    /// Whether the tenant would have to wait only because of what others hold.
+    /// Returns whether a request for `amount` units would have to wait because too few units are free, rather
+    /// than because of the tenant's own limit.
     pub fn is_taken_by_others(&self, tenant: Option<&str>, amount: usize) -> bool {
         matches!(self.state().refuses(tenant, amount.clamp(1, self.0.whole), &self.0), Some(Refusal::Whole))
     }
@@ -151,7 +152,7 @@ impl Shares {
         Share { of: self.clone(), tenant: tenant.map(str::to_owned), amount }
     }
 
-    /// Serve the waiting requests for which enough is free.
+    /// Grants the waiting requests for which enough units are free.
     fn serve(&self) {
         // Collects the shares of requests that were just abandoned. Dropping a share takes the lock, so they
         // are dropped last.
@@ -166,7 +167,7 @@ impl Shares {
     }
 }
 
-/// The most that one tenant may hold of `whole` units.
+/// Returns the maximum number of units that one tenant may hold in a pool of `whole` units.
 pub fn share(whole: usize) -> usize {
     whole - whole / 4
 }
@@ -192,7 +193,7 @@ impl State {
         }
     }
 
-    /// Take the next request out of the queue, if enough is free for it.
+    /// Removes and returns the next waiting request, if enough units are free for it.
     fn next(&mut self, of: &Shared) -> Option<(Option<String>, Waiting)> {
         let mut at = 0;
         while let Some((tenant, line)) = self.turns.get_mut(at) {
@@ -244,7 +245,7 @@ impl Drop for Share {
                 state.tenants.remove(tenant);
             }
         }
-        // The tenant has just had its turn, so it goes behind the others that wait.
+        // This tenant has just had its turn, so move it to the back of the queue.
         if let Some(at) = state.turns.iter().position(|(known, _)| *known == self.tenant)
             && let Some(line) = state.turns.remove(at)
         {
@@ -271,7 +272,7 @@ mod tests {
 
     type Waits<'a> = Pin<Box<dyn Future<Output = Share> + 'a>>;
 
-    /// The share, if it was given.
+    /// Polls the future once, and returns the share if it has been granted.
     fn poll(waits: &mut Waits<'_>) -> Option<Share> {
         match waits.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(share) => Some(share),

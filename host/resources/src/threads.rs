@@ -26,7 +26,7 @@ pub struct Threads {
 pub struct Interrupted(JoinError);
 
 impl Threads {
-    /// Without a runtime of low priority, work runs on the caller's runtime.
+    /// Creates the threads. If `low_priority` is `None`, work runs on the caller's runtime.
     pub fn new(low_priority: Option<Handle>) -> Self {
         let processors = std::thread::available_parallelism().map_or(1, NonZero::get);
         Self { low_priority, processors: Shares::new(processors) }
@@ -42,7 +42,7 @@ impl Threads {
         self.low_priority.clone().unwrap_or_else(Handle::current)
     }
 
-    /// Runs work to its end. Dropping the future ends the work.
+    /// Runs `work` to completion. Dropping the returned future cancels the work.
     ///
     /// # Errors
     /// If the work did not finish.
@@ -54,7 +54,8 @@ impl Threads {
         AbortOnDropHandle::new(threads.spawn(work.in_current_span())).await.map_err(Interrupted)
     }
 
-    /// Starts blocking work. Nothing can interrupt it, so long work should watch a [`StopOnDrop`].
+    /// Starts blocking work. The work cannot be cancelled from outside, so long-running work should check the
+    /// flag of a [`StopOnDrop`].
     pub fn spawn_blocking<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
@@ -62,7 +63,7 @@ impl Threads {
         Blocking::on(&self.handle(), work)
     }
 
-    /// Wraps work so that it takes turns with other tenants each time that it yields.
+    /// Wraps `work` so that other tenants get a turn on the processor each time the work yields.
     pub fn in_turns<W: Future>(&self, tenant: &str, work: W) -> impl Future<Output = W::Output> + use<W> {
         InTurns::new(&self.processors, tenant, work)
     }
@@ -73,7 +74,7 @@ impl Threads {
 pub struct StopOnDrop(Arc<AtomicBool>);
 
 impl StopOnDrop {
-    /// The flag for the work.
+    /// Returns the flag that the blocking work should check.
     pub fn flag(&self) -> Arc<AtomicBool> {
         self.0.clone()
     }

@@ -1,18 +1,20 @@
-//! Shares the processors between tenants, however many calls each tenant runs.
+//! Shares the processors fairly between tenants, regardless of how many calls each tenant runs.
 //!
-//! The sandbox interrupts a computing call every few milliseconds. Without turns, all calls would then wait in one queue, and a
-//! tenant with a hundred calls would get a hundred times the processor time of a tenant with one.
+//! The sandbox makes a CPU-bound call yield every few milliseconds. If all calls then waited in one queue, a
+//! tenant with a hundred calls would get a hundred times as much processor time as a tenant with one call.
+//! Tenants therefore take turns.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use crate::shares::{Share, Shares};
 
-/// Does the work while it holds a processor, and frees the processor whenever the work is interrupted or waits.
+/// A future that polls `work` only while it holds a processor. It releases the processor whenever the work is
+/// interrupted or waits.
 pub(crate) struct InTurns<W> {
     processors: Shares,
     tenant: String,
-    /// Waits for the next turn.
+    /// The pending request for a processor.
     turn: Option<Pin<Box<dyn Future<Output = Share> + Send>>>,
     work: Pin<Box<W>>,
 }

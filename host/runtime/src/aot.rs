@@ -30,11 +30,11 @@ const MAX_AGE: Duration = Duration::from_secs(3600);
 /// The file extension of compiled code.
 pub(crate) const EXTENSION: &str = "cwasm";
 
-/// Digest of what compiled code was made from, in lower-case hex.
+/// The cache key of compiled code: a digest of the component and the engine settings, in lower-case hex.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Key(String);
 
-/// The folder of compiled code.
+/// The on-disk cache of compiled code.
 #[derive(Debug)]
 pub(crate) struct Cache {
     folder: PathBuf,
@@ -43,7 +43,7 @@ pub(crate) struct Cache {
     limit: u64,
 }
 
-/// How full the folder is.
+/// The number of files in the cache and their total size.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Fill {
     pub(crate) files: u64,
@@ -51,10 +51,10 @@ pub(crate) struct Fill {
 }
 
 impl Cache {
-    /// Open or make the folder and its key.
+    /// Opens the cache folder and reads its secret key, creating both if they do not exist.
     ///
     /// # Errors
-    /// When the folder cannot be made or written, or belongs to someone else.
+    /// When the folder cannot be created or written, or belongs to another user.
     pub(crate) fn open(folder: &Path, limit: u64, engine: &Engine) -> Result<Self, RuntimeError> {
         let refuse = |message: String| RuntimeError::CacheDir { path: folder.to_path_buf(), message };
         let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
@@ -86,7 +86,8 @@ impl Cache {
         Key(hex::encode(hash.finalize()))
     }
 
-    /// Map compiled code, if this host wrote some for the key. A file that fails the check is removed.
+    /// Memory-maps the compiled code for `key`, if this host has stored any. A file that fails verification
+    /// is removed.
     pub(crate) fn load(&self, engine: &Engine, key: &Key) -> Option<Component> {
         for path in self.files_of(key) {
             match self.load_file(engine, key, &path) {
@@ -117,7 +118,7 @@ impl Cache {
         deserialize::map(engine, &Verified::by_cache(path)).map_err(|error| error.to_string())
     }
 
-    /// A temporary file in the same folder, so that it can be renamed.
+    /// Creates a temporary file in the cache folder, so that it can later be renamed to its final name.
     ///
     /// # Errors
     /// When the folder cannot be written.
@@ -182,7 +183,8 @@ impl Cache {
             .collect()
     }
 
-    /// Remove the least recently used files until the rest fits. A mapped file stays usable after it is removed.
+    /// Removes the least recently used files, except `keep`, until the cache is within its size limit. A file
+    /// that is memory-mapped stays usable after its removal.
     fn evict(&self, keep: &Path) {
         let mut files = self.files();
         let mut total: u64 = files.iter().map(|(_, _, bytes)| bytes).sum();
@@ -209,7 +211,7 @@ fn remove_leftovers(folder: &Path) {
     }
 }
 
-/// A digest of wasmtime's version, of all settings that shape code, and of the target.
+/// Returns a digest of wasmtime's version, the target, and all settings that affect the generated code.
 pub(crate) fn settings_digest(engine: &Engine) -> [u8; 32] {
     struct Feed(Sha256);
     impl std::hash::Hasher for Feed {
@@ -248,7 +250,7 @@ fn secret(folder: &Path) -> io::Result<[u8; 32]> {
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
     file.write_all(&drawn)?;
     file.sync_all()?;
-    // A hard link replaces no file, so the key that was written first stays.
+    // Creating a hard link fails if the file exists, so the key that was written first is kept.
     let linked = fs::hard_link(&temporary, &path);
     fs::remove_file(&temporary)?;
     match linked {

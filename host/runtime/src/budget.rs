@@ -1,11 +1,12 @@
-//! How much memory there is: the container's limit where there is one, else the machine's memory.
+//! Detects the available memory. This is the container's limit if there is one, and otherwise the machine's
+//! memory.
 
 use std::fs;
 use std::path::Path;
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Assumed where neither a container limit nor the machine's memory can be read.
+/// The number of bytes to assume if neither a container limit nor the machine's memory size can be read.
 const FALLBACK: u64 = 2 << 30;
 
 /// Bytes of memory that this process may use.
@@ -20,7 +21,8 @@ pub(crate) fn detect() -> u64 {
     }
 }
 
-/// Files and connections that this process may have open. Raises the limit as far as the system allows.
+/// Raises this process's limit on open files and connections as far as the system allows, and returns the
+/// resulting limit.
 pub fn open_files() -> usize {
     let limit = getrlimit(Resource::Nofile);
     let raised = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, maximum: limit.maximum });
@@ -66,7 +68,8 @@ fn container_limit(root: &Path, membership: &str) -> Option<u64> {
     smallest
 }
 
-/// `None` for `max`, and for the huge number that means "no limit" in version 1.
+/// Parses a cgroup memory limit. Returns `None` if there is no limit, which is written as `max`, or as a huge
+/// number in cgroups version 1.
 fn limit_value(text: &str) -> Option<u64> {
     text.trim().parse::<u64>().ok().filter(|limit| *limit < 1 << 60)
 }

@@ -1,4 +1,4 @@
-//! One call of a guest, from its start to its outcome: the time that it may take, and why it ended.
+//! Runs one call into a guest, enforces its time limit, and determines why it ended.
 
 use std::future::Future;
 use std::time::{Duration, Instant};
@@ -21,7 +21,7 @@ pub(crate) const CANCEL_GRACE: Duration = Duration::from_millis(500);
 
 /// The number of frames from the top of the guest's stack that a trap message lists.
 const TRAP_FRAMES: usize = 8;
-/// Bytes of a trap's text that are kept.
+/// The maximum length of a trap's message, in bytes.
 const MAX_TRAP_TEXT: usize = 2 << 10;
 
 /// A call that is running, from [`begin`] to [`Call::end`].
@@ -33,13 +33,13 @@ pub(crate) struct Call {
     _running: Running,
 }
 
-/// What came out of a call.
+/// How a call ended.
 pub(crate) enum CallEnd<T> {
     /// The guest returned.
     Returned(T),
     /// The guest trapped or was ended by a limit within wasmtime.
     Error(wasmtime::Error),
-    /// The time was up while the guest waited for the host.
+    /// The deadline passed while the guest was waiting for the host.
     OutOfTime,
     /// The guest was cancelled and did not return within [`CANCEL_GRACE`].
     Cancelled,
@@ -51,13 +51,13 @@ pub(crate) struct Used {
     pub(crate) fuel: u64,
 }
 
-/// Set the limits of one call.
+/// Starts a call by setting its deadline and fuel in the store.
 pub(crate) fn begin(store: &mut Store<Guest>, ticker: &Ticker) -> wasmtime::Result<Call> {
     let running = ticker.run();
     let started = Instant::now();
     let wall = store.data().limits.wall;
     let fuel = store.data().limits.fuel.unwrap_or(u64::MAX);
-    // If the limit is too large for the clock, a year will do.
+    // If adding the time limit would overflow `Instant`, use a deadline one year from now.
     let deadline = started.checked_add(wall).unwrap_or_else(|| started + Duration::from_secs(86_400 * 365));
     store.set_fuel(fuel)?;
     store.set_epoch_deadline(1);
@@ -131,7 +131,7 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
         return Failure::ResultLimit { what: "host resources".to_owned(), limit, asked: limit + 1 };
     }
     let text = trap_text(&error);
-    // wasmtime does not export these types of error, so only their text tells them apart.
+    // wasmtime does not export these error types, so they can be recognized only by their messages.
     if text.contains("fuel allocated for hostcalls has been exhausted") {
         let limit = limits.result_bytes;
         return Failure::ResultLimit { what: "bytes out of the guest".to_owned(), limit, asked: limit + 1 };
@@ -178,7 +178,7 @@ pub(crate) fn returned(store: &mut Store<Guest>, mut failure: Failure) -> Failur
     guest.limiter.take_refused().unwrap_or(failure)
 }
 
-/// The cause and the top of the guest's stack.
+/// Formats the cause of a trap, followed by the top frames of the guest's stack.
 fn trap_text(error: &wasmtime::Error) -> String {
     let mut text = match error.downcast_ref::<Trap>() {
         Some(trap) => trap.to_string(),

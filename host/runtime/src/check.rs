@@ -11,19 +11,19 @@ use crate::inspect::Inspection;
 pub struct CheckReport {
     /// SHA-256 of the bytes, lower-case hex.
     pub digest: String,
-    /// Bytes.
+    /// The size of the component in bytes.
     pub size: u64,
-    /// The component's imports, in its order; empty if it is not a component.
+    /// The component's imports, in the order of their declaration. Empty if the file is not a component.
     pub imports: Vec<String>,
-    /// The component's exports, in its order.
+    /// The component's exports, in the order of their declaration.
     pub exports: Vec<String>,
     /// Bytes of linear memory with which a session starts.
     pub minimum_memory: u64,
     /// Table elements with which a session starts.
     pub minimum_table_elements: u64,
-    /// What was found, errors first.
+    /// The problems that the check found, with errors before warnings.
     pub findings: Vec<Finding>,
-    /// The instrument's description of itself, where it could be loaded.
+    /// The instrument's description of itself, or `None` if the component could not be loaded.
     pub description: Option<Description>,
 }
 
@@ -34,26 +34,26 @@ impl CheckReport {
     }
 }
 
-/// One thing that was found.
+/// A problem that the check found in a component.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// How much it matters.
+    /// Whether the problem is an error or a warning.
     pub severity: Severity,
-    /// Short name, as `unknown-import`.
+    /// A short identifier of the problem, such as `unknown-import`.
     pub name: String,
-    /// What was found.
+    /// A description of the problem.
     pub message: String,
-    /// What to do about it, where there is something to do.
+    /// Advice on how to fix the problem, if there is any.
     pub help: Option<String>,
 }
 
-/// How much a finding matters.
+/// The severity of a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Severity {
     /// The component cannot be installed.
     Error,
-    /// The author of the component may want to know.
+    /// The component can be installed, but its author may want to know about the problem.
     Warning,
 }
 

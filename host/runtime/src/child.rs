@@ -10,26 +10,28 @@ use rustix::process::{Resource, Rlimit, setrlimit};
 
 use crate::engine;
 
-/// Path of the component.
+/// The environment variable with the path of the component.
 pub(crate) const INPUT: &str = "INQUISITOR_COMPILE_INPUT";
-/// Path that the compiled code is written to.
+/// The environment variable with the path to which the child writes the compiled code.
 pub(crate) const OUTPUT: &str = "INQUISITOR_COMPILE_OUTPUT";
-/// Seconds of CPU time.
+/// The environment variable with the child's CPU time limit, in seconds.
 pub(crate) const CPU_SECONDS: &str = "INQUISITOR_COMPILE_CPU_SECONDS";
-/// Bytes of address space.
+/// The environment variable with the child's address space limit, in bytes.
 pub(crate) const MEMORY_BYTES: &str = "INQUISITOR_COMPILE_MEMORY_BYTES";
 
-/// Bytes of memory that the child may write to.
+/// The environment variable with the child's limit on writable memory, in bytes.
 pub(crate) const DATA_BYTES: &str = "INQUISITOR_COMPILE_DATA_BYTES";
 
 /// Exit code: the compiler refused the component. The reason is on the standard error output.
 pub(crate) const REFUSED: u8 = 65;
-/// Exit code: memory ran out, and the compiler could still report it.
+/// Exit code: the compiler ran out of memory, but was still able to report that.
 pub(crate) const NO_MEMORY: u8 = 66;
-/// Exit code: the child could not work for lack of settings, limits or files.
+/// Exit code: the child could not compile because it could not read its settings, apply its limits or access
+/// its files.
 pub(crate) const BROKEN: u8 = 67;
 
-/// Files that the child may have open: its three streams, the component, the result and what the system library needs.
+/// The child's limit on open files. It covers the three standard streams, the component, the output file, and
+/// files that the system library opens.
 const OPEN_FILES: u64 = 32;
 
 /// If this process was started as the compiling child, compiles and exits. Otherwise does nothing. This is

@@ -42,9 +42,11 @@ impl Inspection {
     }
 }
 
-/// The most similar name that the host has, if one is similar enough.
+/// Returns the name of the host interface that is most similar to `name`, if any is similar enough to
+/// suggest.
 fn nearest(name: &str) -> Option<String> {
-    // Names much longer than any of ours are not typing errors, and comparing them costs the product of the lengths.
+    // A name that is much longer than any interface name cannot be a typo. Skip it, because the cost of the
+    // edit distance is the product of both lengths.
     if name.len() > 100 {
         return None;
     }

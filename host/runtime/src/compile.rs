@@ -13,13 +13,13 @@ use crate::child;
 use crate::config::{CompileLimits, CompilerCommand};
 use crate::error::LoadError;
 
-/// Bytes of the child's messages that are kept.
+/// The maximum number of bytes to read from the child's standard error output.
 const MAX_MESSAGE: u64 = 16 << 10;
 
 /// The maximum number of compiler threads in the child, so that it shares the machine with running steps.
 const MAX_THREADS: usize = 4;
 
-/// Compile a component. Returns a file in the cache's folder with the code.
+/// Compiles a component. Returns a temporary file in the cache folder that contains the compiled code.
 ///
 /// # Errors
 /// When a limit was reached, the compiler refused the component, or a file or process could not be made.
@@ -70,7 +70,8 @@ pub(crate) async fn compile(
     let stderr = child.stderr.take();
     let ended = tokio::time::timeout(limits.wall, async {
         if let Some(stderr) = stderr {
-            // Read up to the bound, then close the pipe: a child that writes more gets an error instead of waiting.
+            // Read up to the limit, then close the pipe. If the child writes more, it gets an error instead
+            // of blocking.
             let mut bounded = stderr.take(MAX_MESSAGE);
             let _ = bounded.read_to_end(&mut said).await;
         }
@@ -98,7 +99,7 @@ pub(crate) async fn compile(
     Ok(output)
 }
 
-/// Why the child ended.
+/// Converts the child's exit status and its error output (`said`) into a result.
 fn outcome(status: ExitStatus, said: &str, limits: CompileLimits) -> Result<(), LoadError> {
     const SIGABRT: i32 = 6;
     const SIGKILL: i32 = 9;
@@ -137,9 +138,11 @@ fn outcome(status: ExitStatus, said: &str, limits: CompileLimits) -> Result<(), 
     })
 }
 
-/// Tells a damaged component from a valid one that the compiler does not accept.
+/// Converts the compiler's rejection into an error. It distinguishes a malformed component from a valid
+/// component that the compiler does not accept.
 fn refused(message: String) -> LoadError {
-    // Only the validator names an offset; other messages are about valid code.
+    // Only the validator's messages include an offset. Any other message means that the component passed
+    // validation.
     if message.contains("at offset ") {
         LoadError::Malformed { message }
     } else {

@@ -1,4 +1,4 @@
-//! What an operator may set.
+//! The runtime settings that an operator can configure.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -11,7 +11,8 @@ pub struct RuntimeConfig {
     /// The folder for compiled code. It is created if absent, and its mode is set to 0700. A folder that
     /// belongs to another user is refused.
     pub cache_dir: PathBuf,
-    /// Folder of compiled code that came with the host, if there is one. Used only if nobody but root can write to it.
+    /// The folder of precompiled code that was shipped with the host, if there is one. It is used only if
+    /// root is the only user who can write to it.
     pub shipped_code: Option<PathBuf>,
     /// Bytes of memory that the whole host may use. `None` takes the limit of the container (cgroup), else the
     /// machine's memory.
@@ -22,15 +23,18 @@ pub struct RuntimeConfig {
     pub compile_limits: CompileLimits,
     /// The maximum number of concurrent compilations. With one, the other cores stay free for running steps.
     pub concurrent_compilations: usize,
-    /// Bytes that compiled code may take on disk; the least recently used goes first.
+    /// The maximum size of the compiled code on disk, in bytes. The least recently used files are evicted
+    /// first.
     pub disk_cache_bytes: u64,
-    /// Plugins kept ready in memory; the least recently used goes first.
+    /// The maximum number of plugins that stay loaded in memory. The least recently used plugin is evicted
+    /// first.
     pub loaded_plugins: usize,
     /// Bytes of linear memory that a component may take for `describe`.
     pub describe_memory: u64,
-    /// Largest linear memory of one session in bytes, whatever the request says. A multiple of 64 KiB.
+    /// The maximum linear memory of one session in bytes, even if the session's request asks for more. Must
+    /// be a multiple of 64 KiB.
     pub max_memory: u64,
-    /// Most table elements of one session, whatever the request says.
+    /// The maximum number of table elements of one session, even if the session's request asks for more.
     pub max_table_elements: u64,
     /// The maximum number of open sessions. Further sessions wait. `None` derives the number from the memory
     /// budget.
@@ -41,7 +45,8 @@ pub struct RuntimeConfig {
 }
 
 impl RuntimeConfig {
-    /// Defaults, with compiled code in `cache_dir` and this very program as the compiler.
+    /// Returns the default settings. Compiled code is stored in `cache_dir`, and the running program acts as
+    /// the compiler.
     pub fn new(cache_dir: impl Into<PathBuf>) -> Self {
         Self {
             cache_dir: cache_dir.into(),
@@ -53,7 +58,7 @@ impl RuntimeConfig {
             // Enough for about thirty Python components of 34 MB, or thousands written in Rust.
             disk_cache_bytes: 1 << 30,
             loaded_plugins: 64,
-            // Interpreters of Python take some 40 MiB.
+            // A Python interpreter needs about 40 MiB.
             describe_memory: 64 << 20,
             max_memory: 1 << 30,
             max_table_elements: 1_000_000,
@@ -63,13 +68,14 @@ impl RuntimeConfig {
     }
 }
 
-/// A program with its arguments. It must call [`compile_child_main`](crate::compile_child_main) and end with its exit
-/// code; everything else reaches it through its environment.
+/// The command that starts the compiler process. The program must call
+/// [`compile_child_main`](crate::compile_child_main) and exit with the code that this function returns. All
+/// other input is passed in environment variables.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CompilerCommand {
     /// Path of the program; `None` is the running program itself.
     pub program: Option<PathBuf>,
-    /// Its arguments.
+    /// The program's arguments.
     pub arguments: Vec<OsString>,
 }
 
@@ -80,7 +86,8 @@ impl CompilerCommand {
     }
 }
 
-/// Limits of one compilation: an uploaded component may attack the compiler too.
+/// The resource limits of one compilation. They are needed because an uploaded component may be crafted to
+/// attack the compiler.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CompileLimits {
     /// Seconds of CPU time, all threads together.
@@ -93,14 +100,15 @@ pub struct CompileLimits {
     pub data_bytes: u64,
     /// Time until the child is killed.
     pub wall: Duration,
-    /// Cores that the compiler leaves to others, so that the machine keeps serving.
+    /// The number of cores that the compiler leaves unused, so that the host can keep serving requests.
     pub spare_cores: usize,
 }
 
 impl Default for CompileLimits {
     fn default() -> Self {
-        // A Python component of 18 MB takes 6 to 13 seconds of CPU and 360 MiB. The wall time is long, because the child yields
-        // to everything else: on a busy machine it took ten times its CPU time.
+        // Compiling an 18 MB Python component takes 6 to 13 seconds of CPU time and 360 MiB. The wall time
+        // limit is long because the child runs at low priority. On a busy machine, its wall time was ten
+        // times its CPU time.
         Self {
             cpu_seconds: 90,
             memory_bytes: 2 << 30,

@@ -30,7 +30,7 @@ const MAX_CAPABILITIES: usize = 64;
 /// The maximum length of a capability's target, in bytes.
 const MAX_TARGET: usize = 1 << 10;
 
-/// Refuses a result that has more of something than its limit allows.
+/// Rejects a result if the amount `asked` exceeds `limit`. `what` names the limited resource in the failure.
 pub(crate) fn check_limit(what: &str, asked: u64, limit: u64) -> Result<(), Failure> {
     if asked > limit {
         return Err(Failure::ResultLimit { what: what.to_owned(), limit, asked });
@@ -38,10 +38,10 @@ pub(crate) fn check_limit(what: &str, asked: u64, limit: u64) -> Result<(), Fail
     Ok(())
 }
 
-/// Check every reading.
+/// Checks every reading and series of an observation against the plugin contract.
 ///
 /// # Errors
-/// The first violation, with the reading that has it.
+/// The first violation. It identifies the offending reading or series.
 pub(crate) fn check_observation(observation: &Observation, description: &Description) -> Result<(), Failure> {
     for (index, reading) in observation.readings.iter().enumerate() {
         check_reading(reading, description)
@@ -143,7 +143,7 @@ fn check_uncertainty(uncertainty: f64) -> Result<(), String> {
 /// Check the name of an attribute.
 ///
 /// # Errors
-/// What is wrong with it.
+/// When the name is empty or too long.
 pub(crate) fn check_attribute(name: &str) -> Result<(), String> {
     match name.chars().count() {
         0 => Err("the name of an attribute is empty".to_owned()),
@@ -225,7 +225,7 @@ fn check_prose(field: &str, text: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Lower case, digits and hyphens, a letter first.
+/// Checks that `name` starts with a letter and has only lower-case letters, digits and hyphens.
 fn check_name(field: &str, name: &str) -> Result<(), String> {
     let right = (1..=MAX_NAME).contains(&name.len())
         && name.starts_with(|first: char| first.is_ascii_lowercase())
@@ -249,7 +249,8 @@ fn check_alias(alias: &str) -> Result<(), String> {
     })
 }
 
-/// Lower case, digits and underscores, a letter first.
+/// Checks that the name of a quantity starts with a letter and has only lower-case letters, digits and
+/// underscores.
 fn check_quantity_name(name: &str) -> Result<(), String> {
     let right = (1..=MAX_NAME).contains(&name.len())
         && name.starts_with(|first: char| first.is_ascii_lowercase())

@@ -1,4 +1,5 @@
-//! An instrument's description of itself, checked, with facts read from its component without running it.
+//! An instrument's validated description of itself, together with facts that the host reads from the
+//! component without running it.
 
 use std::collections::BTreeMap;
 
@@ -6,16 +7,16 @@ use inquisitor_findings::reading::Value;
 use serde::{Deserialize, Serialize};
 use serde_json::Map;
 
-/// A plugin's description of itself, with what its component needs.
+/// A plugin's description of itself, together with the memory, tables and imports that its component needs.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Description {
     /// The name that manifests use as `type`.
     pub name: String,
     /// Semantic version.
     pub version: String,
-    /// One line on what it measures.
+    /// A one-line summary of what the plugin measures.
     pub summary: String,
-    /// Other names under which manifests may ask for it.
+    /// Alternative names by which manifests can refer to the plugin.
     pub aliases: Vec<String>,
     /// The quantities that it may measure.
     pub quantities: Vec<Quantity>,
@@ -36,23 +37,24 @@ pub struct Description {
 }
 
 impl Description {
-    /// Whether the instrument declares the quantity, by its name or as any (`*`).
+    /// Returns whether the instrument declares `quantity`, either by name or with the wildcard `*`.
     pub fn declares(&self, quantity: &str) -> bool {
         self.quantities.iter().any(|declared| declared.name == quantity || declared.name == ANY_QUANTITY)
     }
 }
 
-/// The name under which an instrument declares that its parameters decide what it measures.
+/// The wildcard quantity name. An instrument declares it if its parameters determine which quantities it
+/// measures.
 pub(crate) const ANY_QUANTITY: &str = "*";
 
 /// A quantity that an instrument may give readings of.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quantity {
-    /// Name in readings and axioms; `*` if the parameters decide.
+    /// The name used in readings and axioms, or `*` if the instrument's parameters determine the name.
     pub name: String,
-    /// UCUM code of the unit in which it is usually given.
+    /// The UCUM code of the quantity's usual unit.
     pub unit: String,
-    /// What it is, in a sentence.
+    /// A one-sentence description of the quantity.
     pub description: String,
 }
 
@@ -73,9 +75,9 @@ pub enum Capability {
 /// The optional lifecycle functions of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Lifecycle {
-    /// `calibrate` does something.
+    /// Whether the instrument implements `calibrate`.
     pub calibrate: bool,
-    /// `checkpoint` and `restore` work.
+    /// Whether the instrument implements `checkpoint` and `restore`.
     pub checkpoint: bool,
 }
 
@@ -84,6 +86,6 @@ pub struct Lifecycle {
 pub struct Calibration {
     /// The end of the calibration's validity in nanoseconds since the Unix epoch, if it is known.
     pub valid_until: Option<i64>,
-    /// Figures for the record.
+    /// Values that the instrument reports to document the calibration.
     pub attributes: BTreeMap<String, Value>,
 }

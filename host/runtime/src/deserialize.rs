@@ -1,4 +1,4 @@
-//! The one place that turns bytes on disk into machine code.
+//! The only module that loads bytes from disk as executable machine code.
 
 #![allow(unsafe_code)]
 
@@ -7,16 +7,19 @@ use std::path::Path;
 use wasmtime::Engine;
 use wasmtime::component::Component;
 
-/// A file that only this host or root can have written. Only the two modules that check this create one.
+/// The path of a file that only this host or root can have written. Only the modules `aot` and `shipped` may
+/// create this type, after they have verified that.
 pub(crate) struct Verified<'a>(&'a Path);
 
 impl<'a> Verified<'a> {
-    /// To be called by [`crate::aot::Cache`] alone, after it has checked the file's keyed digest.
+    /// Marks a cached file as verified. Only [`crate::aot::Cache`] may call this, after it has checked the
+    /// file's keyed digest.
     pub(crate) fn by_cache(path: &'a Path) -> Self {
         Self(path)
     }
 
-    /// To be called by [`crate::shipped`] alone, after it has checked that root alone can write the file and its folders.
+    /// Marks a shipped file as verified. Only [`crate::shipped`] may call this, after it has checked that
+    /// only root can write to the file and its folders.
     pub(crate) fn by_owner(path: &'a Path) -> Self {
         Self(path)
     }

@@ -1,4 +1,4 @@
-//! The error by which the host ends a call of a guest.
+//! The error that the host raises to abort a guest's call.
 
 use inquisitor_values::Failure;
 

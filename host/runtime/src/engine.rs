@@ -8,8 +8,9 @@ use wasmtime::{
 
 use crate::config::RuntimeConfig;
 
-/// Bytes of stack for a guest's own frames. Interpreters of Python and JavaScript overflow wasmtime's default of 512 KiB in
-/// ordinary recursion; 1 MiB serves all toolchains that were tried.
+/// The stack size for the guest's own frames, in bytes. Python and JavaScript interpreters overflow
+/// wasmtime's default of 512 KiB during ordinary recursion. 1 MiB is enough for all toolchains that were
+/// tested.
 pub(crate) const GUEST_STACK: usize = 1 << 20;
 
 /// The stack size of the fibre on which a call runs, in bytes. It holds the guest's frames and the host
@@ -19,9 +20,10 @@ const FIBRE_STACK: usize = 2 << 20;
 
 /// Core instances that one component may have. Python components have about a dozen, one for each shared library.
 pub(crate) const MAX_CORE_INSTANCES: u32 = 200;
-/// Linear memories that one component may have. All known toolchains make one or two; adapters share them.
+/// The maximum number of linear memories in one component. All known toolchains produce one or two, and
+/// adapter modules share these memories.
 const MAX_MEMORIES: u32 = 8;
-/// Tables that one component may have: one for each core module at most.
+/// The maximum number of tables in one component. A core module normally has at most one table.
 const MAX_TABLES: u32 = 64;
 /// The maximum size of one core instance's metadata (globals, imports, one entry for each function), in
 /// bytes. wasmtime's default of 1 MiB holds about 30,000 functions, and interpreters come close to that.
@@ -29,15 +31,15 @@ const MAX_CORE_INSTANCE_BYTES: usize = 4 << 20;
 /// The maximum size of a component instance's own metadata, in bytes.
 const MAX_COMPONENT_INSTANCE_BYTES: usize = 4 << 20;
 
-/// Memory assumed for each open session, to derive the number of slots. Components in Rust take 1 to 2 MiB, Python some
-/// 40 MiB.
+/// The estimated memory use of an open session, from which the number of slots is derived. Rust components
+/// use 1 to 2 MiB, and Python components about 40 MiB.
 const BYTES_PER_SESSION: u64 = 32 << 20;
 /// The maximum number of slots. Each reserves about 10 GiB of the 128 TiB of address space.
 const MOST_SESSIONS: u64 = 1_000;
 /// The minimum number of slots, so that a small container still runs steps concurrently.
 const FEWEST_SESSIONS: u64 = 16;
 
-/// The memory budget divided by this may stay resident in free slots.
+/// Unused slots may together keep `1 / RESIDENT_SHARE` of the memory budget resident.
 const RESIDENT_SHARE: u64 = 16;
 /// The maximum number of bytes of a linear memory that stay resident in a free slot. 2 MiB measured better
 /// than 0 and 256 KiB, because a fresh instance finds its pages mapped and takes no page faults.
@@ -46,9 +48,9 @@ const MOST_RESIDENT: u64 = 2 << 20;
 /// The size of the pool of instances.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct PoolSize {
-    /// Sessions open at once.
+    /// The maximum number of sessions that are open at once.
     pub(crate) sessions: u32,
-    /// Free slots that keep pages resident.
+    /// The number of unused slots that keep their memory pages resident.
     pub(crate) warm: u32,
     /// The bytes that each warm slot keeps resident.
     pub(crate) resident: usize,
@@ -70,12 +72,13 @@ impl PoolSize {
     }
 }
 
-/// Settings that shape compiled code. The compiling child and the host must agree on all of them; wasmtime compares them
-/// when it loads the code.
+/// Returns the settings that affect the generated code. The compiler process and the host must use the same
+/// settings, and wasmtime checks this when it loads the code.
 pub(crate) fn code_settings() -> Config {
     let mut config = Config::new();
-    // Only what toolchains emit by default. The fewer features, the less of the compiler a hostile component can reach.
-    // QuickJS needs tail calls, and the parts of a composed component need multiple memories to call each other.
+    // Disable the features that toolchains do not emit by default, so that a malicious component can reach
+    // less of the compiler. Tail calls stay enabled because QuickJS needs them. Multiple memories stay
+    // enabled because the parts of a composed component need them to call each other.
     for feature in [
         WasmFeatures::THREADS,
         WasmFeatures::MEMORY64,
@@ -94,16 +97,17 @@ pub(crate) fn code_settings() -> Config {
     // Fuel counting is compiled into the code, so it is always on. It has no measurable cost. A call without
     // a fuel limit gets unlimited fuel.
     config.consume_fuel(true);
-    // A NaN has the same bits on every machine, so that a replay compares equal.
+    // Give a NaN the same bits on every machine, so that a replay produces identical results.
     config.cranelift_nan_canonicalization(true);
-    // The other allocator compiles faster, but its code is slower; compiling happens once.
+    // The other register allocator compiles faster but produces slower code. Prefer fast code, because a
+    // component is compiled only once.
     config.cranelift_regalloc_algorithm(RegallocAlgorithm::Backtracking);
     config.max_wasm_stack(GUEST_STACK);
     config.async_stack_size(FIBRE_STACK);
     config
 }
 
-/// The engine of a compiling child: nothing runs in it, so it reserves nothing.
+/// Creates the engine for the compiler process. It never runs a component, so it reserves no instance pool.
 pub(crate) fn for_compiling() -> wasmtime::Result<Engine> {
     let mut config = code_settings();
     config.allocation_strategy(InstanceAllocationStrategy::OnDemand);
@@ -119,7 +123,7 @@ pub(crate) fn for_any_processor() -> wasmtime::Result<Engine> {
     Engine::new(&config)
 }
 
-/// The engine of the host, and whether its instances come from a pool.
+/// Creates the engine that runs components. Also returns whether the engine uses the pooling allocator.
 pub(crate) fn for_running(settings: &RuntimeConfig, size: PoolSize) -> wasmtime::Result<(Engine, bool)> {
     if settings.pooling {
         let mut config = code_settings();
@@ -138,11 +142,11 @@ pub(crate) fn for_running(settings: &RuntimeConfig, size: PoolSize) -> wasmtime:
 
 fn pool(settings: &RuntimeConfig, size: PoolSize) -> PoolingAllocationConfig {
     let mut pool = PoolingAllocationConfig::new();
-    // Each session needs one component instance and one fibre. `Runtime` opens no more sessions at once, so that a
-    // session waits for its slot and is not refused.
+    // Each session needs one component instance and one fibre. `Runtime` never opens more than this number of
+    // sessions at once, so a further session waits for a slot instead of being rejected by the pool.
     pool.total_component_instances(size.sessions);
     pool.total_stacks(size.sessions);
-    // These reserve no memory, so there are enough for every session at its own limit.
+    // Core instances reserve no memory, so allow enough of them for every session to reach its limit.
     pool.total_core_instances(size.sessions.saturating_mul(MAX_CORE_INSTANCES));
     // Memories and tables reserve address space, so there are only two memories and eight tables for each session on
     // average. If they run out, the call ends with a failure of the host that may be retried.
@@ -160,7 +164,8 @@ fn pool(settings: &RuntimeConfig, size: PoolSize) -> PoolingAllocationConfig {
     pool.table_elements(usize::try_from(settings.max_table_elements).unwrap_or(usize::MAX));
     pool.max_unused_warm_slots(size.warm);
     pool.linear_memory_keep_resident(size.resident);
-    // A table's first 64 KiB: 8,000 elements, more than most components have.
+    // Keep the first 64 KiB of each table resident. That is about 8,000 elements, which is more than most
+    // components have.
     pool.table_keep_resident(64 << 10);
     // Reset only the pages that a guest wrote to. One system call finds them, on Linux 6.7 and later.
     pool.pagemap_scan(Enabled::Auto);

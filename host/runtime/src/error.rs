@@ -7,7 +7,7 @@ use inquisitor_values::Failure;
 /// Why a runtime could not be made.
 #[derive(Debug, thiserror::Error)]
 pub enum RuntimeError {
-    /// wasmtime refused the settings on this machine.
+    /// wasmtime rejected the engine settings on this machine.
     #[error("cannot start the WebAssembly engine: {0}")]
     Engine(String),
     /// The cache folder cannot be used.
@@ -15,7 +15,7 @@ pub enum RuntimeError {
     CacheDir {
         /// The folder.
         path: PathBuf,
-        /// What is wrong and what to do.
+        /// A description of the problem and how to fix it.
         message: String,
     },
     /// A thread could not be started.
@@ -26,7 +26,7 @@ pub enum RuntimeError {
 /// Why a component could not be loaded.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum LoadError {
-    /// The file is larger than a component may be.
+    /// The file exceeds the size limit for components.
     #[error("the component has {bytes} bytes, {allowed} are allowed")]
     TooLarge {
         /// Bytes of the component.
@@ -46,13 +46,13 @@ pub enum LoadError {
     /// The bytes are a damaged component.
     #[error("the component is malformed: {message}")]
     Malformed {
-        /// What is wrong and at which offset.
+        /// A description of the defect, with its offset.
         message: String,
     },
     /// The component imports an interface that no host of this contract provides.
     #[error("the component imports what this host does not have: {}", list_unknown(.imports))]
     UnknownImport {
-        /// Every such import, with the nearest name that the host has.
+        /// All unknown imports, each with the most similar name that the host provides.
         imports: Vec<UnknownImport>,
     },
     /// The component is not an instrument.
@@ -64,10 +64,10 @@ pub enum LoadError {
         /// The missing interfaces.
         names: Vec<String>,
     },
-    /// An import or export has another type than the contract says.
+    /// The type of an import or export differs from the type in the plugin contract.
     #[error("an interface has another type than the contract says: {what}")]
     WrongType {
-        /// Which one and how it differs.
+        /// The name of the import or export, and how its type differs.
         what: String,
     },
     /// The component is built for WASI 0.3.
@@ -75,13 +75,13 @@ pub enum LoadError {
         "the component imports `{import}` of WASI 0.3; this contract is on WASI 0.2: build for the target wasm32-wasip2"
     )]
     Wasi03 {
-        /// The first such import.
+        /// The first import from WASI 0.3.
         import: String,
     },
     /// The component starts with more memory than any session may have.
     #[error("the component needs {needed} bytes of memory to start, {allowed} are allowed")]
     MemoryTooLarge {
-        /// Bytes that its memories have at the start.
+        /// The initial size of all the component's memories, in bytes.
         needed: u64,
         /// Bytes allowed.
         allowed: u64,
@@ -89,7 +89,7 @@ pub enum LoadError {
     /// The component starts with larger tables than any session may have.
     #[error("the component needs {needed} table elements to start, {allowed} are allowed")]
     TableTooLarge {
-        /// Elements that its tables have at the start.
+        /// The initial number of elements in all the component's tables.
         needed: u64,
         /// Elements allowed.
         allowed: u64,
@@ -97,7 +97,7 @@ pub enum LoadError {
     /// Compiling took too long.
     #[error("compiling the component took longer than allowed ({limit})")]
     CompileTime {
-        /// Which limit, as `90 s of CPU time`.
+        /// The limit that was exceeded, such as `90 s of CPU time`.
         limit: String,
     },
     /// Compiling took too much memory.
@@ -112,7 +112,7 @@ pub enum LoadError {
         /// The compiler's message.
         message: String,
     },
-    /// The component did not describe itself.
+    /// The call to the component's `describe` function failed.
     #[error("the component's `describe` did not answer: {0}")]
     Describe(Failure),
     /// The component's description of itself is not valid.
@@ -124,7 +124,7 @@ pub enum LoadError {
     /// The host could not read or write a file, or start the compiler.
     #[error("{message}")]
     Io {
-        /// What could not be done and why.
+        /// The operation that failed, and the cause.
         message: String,
     },
 }
@@ -134,7 +134,7 @@ pub enum LoadError {
 pub struct UnknownImport {
     /// Name of the import.
     pub name: String,
-    /// The nearest name that the host has, where one is near.
+    /// The most similar name that the host provides, if any is similar enough.
     pub nearest: Option<String>,
 }
 
@@ -185,7 +185,8 @@ impl LoadError {
 }
 
 impl LoadError {
-    /// Whether the error is the host's and not the component's: the component may load later, or on another host.
+    /// Returns whether the error was caused by the host rather than by the component. If so, the component
+    /// may load successfully later or on another host.
     pub fn is_of_host(&self) -> bool {
         matches!(self, Self::CompileTime { .. } | Self::CompileMemory { .. } | Self::Io { .. })
     }

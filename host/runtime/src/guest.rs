@@ -34,10 +34,11 @@ pub(crate) struct Guest {
     pub(crate) tape: Tape,
     /// The tape for rows. It is `tape` if rows are recorded, and otherwise a tape that records nothing.
     pub(crate) rows_tape: Tape,
-    /// The zero of the monotonic clock.
+    /// The instant at which the guest's monotonic clock reads zero.
     pub(crate) opened: Instant,
     pub(crate) seed: Option<[u8; 32]>,
-    // Both are boxed because they are large, and the guest is moved several times. They are made when they are first used.
+    // The next two fields are boxed because they are large and `Guest` is moved several times. Both are
+    // created on first use.
     pub(crate) random: Option<Box<ChaCha20Rng>>,
     pub(crate) rows_digest: Option<Box<blake3::Hasher>>,
     pub(crate) logs: Logs,
@@ -49,11 +50,11 @@ pub(crate) struct Guest {
     /// Whether the guest reports its own progress. If not, the host reports how much of the file was read.
     pub(crate) reports_progress: bool,
     pub(crate) substrate: Option<Arc<dyn Source>>,
-    /// Bytes kept from an earlier step.
+    /// The state that the instrument stored in an earlier step.
     pub(crate) state: Option<Vec<u8>>,
     /// Whether the guest stored `state` in this session.
     pub(crate) stored: bool,
-    /// The checkpoint that is kept beside `state`.
+    /// The instrument's checkpoint, which is stored together with `state`.
     pub(crate) checkpoint: Option<Vec<u8>>,
     /// If this is set, an observation stores the packed times and values of each series here.
     pub(crate) packed: Option<Vec<[Vec<u8>; 2]>>,
@@ -61,13 +62,13 @@ pub(crate) struct Guest {
 
 #[derive(Debug)]
 pub(crate) struct Meter {
-    /// Calls to the host so far, all calls of the guest together.
+    /// The total number of host calls so far, summed over all calls into the guest.
     pub(crate) host_calls: u64,
     /// The value of `host_calls` at which the running call reaches its limit.
     host_calls_end: u64,
     /// Rows pulled from the substrate.
     pub(crate) rows: u64,
-    /// When the running call has to end.
+    /// The deadline of the running call.
     pub(crate) deadline: Instant,
 }
 
@@ -117,7 +118,7 @@ impl Guest {
         self.stored = false;
     }
 
-    /// A call begins.
+    /// Resets the per-call limits at the start of a call.
     pub(crate) fn begin(&mut self, deadline: Instant) {
         self.meter.deadline = deadline;
         self.meter.host_calls_end = self.meter.host_calls.saturating_add(self.limits.host_calls);

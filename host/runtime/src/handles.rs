@@ -1,7 +1,7 @@
-//! How many resources of the host a session may hold at once.
+//! Limits on the number of host resources that a session may hold at once.
 
-/// Host resources (streams, sockets, files, pollables, readers) that a session may hold at once. Programs use a few
-/// dozen. Each takes memory of the host, and perhaps one of its open files.
+/// The maximum number of host resources (streams, sockets, files, pollables, readers) that a session may hold
+/// at once. Typical programs use a few dozen. Each resource uses host memory and possibly a file descriptor.
 pub(crate) const MAX_RESOURCES: usize = 128;
 
 /// Sockets that a session may hold at once. Each is a file descriptor of the host.

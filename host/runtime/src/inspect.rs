@@ -1,5 +1,6 @@
-//! What can be read from a component before it is compiled: whether it is one, its imports and exports, and how much
-//! memory it starts with. Reads the outer structure only; the compiler validates the rest, in its own process.
+//! Inspects a file without compiling it. This determines whether it is a component, its imports and exports,
+//! and its initial memory size. Only the outer structure is parsed. The compiler validates the rest in a
+//! separate process.
 
 use wasmparser::{Encoding, Parser, Payload};
 
@@ -21,9 +22,9 @@ pub(crate) struct Inspection {
     pub(crate) imports: Vec<String>,
     /// Names of the component's own exports.
     pub(crate) exports: Vec<String>,
-    /// Bytes of all memories at the start.
+    /// The initial size of all memories, in bytes.
     pub(crate) minimum_memory: u64,
-    /// Elements of all tables at the start.
+    /// The initial number of elements in all tables.
     pub(crate) minimum_table_elements: u64,
 }
 

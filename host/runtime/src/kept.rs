@@ -6,7 +6,7 @@
 /// The prefix of kept bytes that include a checkpoint. Bytes without this prefix hold only a state.
 const MARK: &[u8; 8] = b"\0inq-cp1";
 
-/// State and checkpoint, each if there is one.
+/// The data that are kept for an instrument between steps: an optional state and an optional checkpoint.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Kept {
     pub(crate) state: Option<Vec<u8>>,
@@ -27,7 +27,7 @@ impl Kept {
         parts.unwrap_or(Self { state: Some(bytes), checkpoint: None })
     }
 
-    /// The bytes to keep; `None` if there is nothing.
+    /// Serializes the state and the checkpoint for storage. Returns `None` if both are absent.
     pub(crate) fn write(self) -> Option<Vec<u8>> {
         let Some(checkpoint) = self.checkpoint else { return self.state };
         let state = self.state.as_deref().unwrap_or_default();

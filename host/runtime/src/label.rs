@@ -1,6 +1,8 @@
-//! A plugin's name and version in a custom section, so that a host knows them before it spends a minute on compiling.
+//! Stores a plugin's name and version in a custom section, so that a host can read them before it spends a
+//! minute on compilation.
 //!
-//! A label is a hint, and only ever leads to an early refusal. The plugin's own description decides everything else.
+//! The label is only a hint. The host uses it only to reject a plugin early, and relies on the plugin's own
+//! description for everything else.
 
 use wasmparser::{Parser, Payload};
 

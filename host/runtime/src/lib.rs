@@ -1,11 +1,12 @@
 //! The sandbox. It loads one untrusted component, grants its capabilities, limits and meters it, calls it,
 //! and records everything that the component could observe.
 //!
-//! The sandbox schedules nothing, retries nothing and judges no reading beyond the plugin contract. It knows
-//! no manifest file, no network peer and no ledger. Only this crate knows wasmtime.
+//! The sandbox does not schedule or retry calls, and checks readings only against the plugin contract. It is
+//! independent of manifests, network peers and the ledger. Only this crate uses wasmtime.
 //!
-//! Where to start reading: [`Runtime::load`] (`runtime.rs`) turns bytes into a [`Plugin`]; [`Plugin::run`] (`plugin.rs`)
-//! is one step of an inquiry; [`Session`] (`session.rs`) is an open instrument. Under them:
+//! Where to start reading: [`Runtime::load`] (`runtime.rs`) turns bytes into a [`Plugin`]; [`Plugin::run`]
+//! (`plugin.rs`) is one step of an inquiry; [`Session`] (`session.rs`) is an open instrument. They build on
+//! these modules:
 //!
 //! | module | its one job |
 //! |---|---|

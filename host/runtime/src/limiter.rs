@@ -1,4 +1,5 @@
-//! Memory and tables of one session, counted over all memories and tables of all its instances.
+//! Limits the memory and table sizes of one session. The limits apply to the totals over all of the session's
+//! instances.
 
 use inquisitor_values::Failure;
 use wasmtime::ResourceLimiter;
@@ -44,12 +45,12 @@ impl Limiter {
         self.peak_memory
     }
 
-    /// Whether a growth of memory was refused, in any call.
+    /// Returns whether any call of this session was denied a request to grow its memory.
     pub(crate) fn outgrew_memory(&self) -> bool {
         self.outgrew_memory
     }
 
-    /// The growth that was refused last in this call, if any.
+    /// Takes the failure for the most recent request to grow that was denied during this call, if any.
     pub(crate) fn take_refused(&mut self) -> Option<Failure> {
         self.refused.take()
     }

@@ -1,4 +1,5 @@
-//! Links functions of the host so that their answers go through the tape. In a replay, the functions themselves never run.
+//! Links host functions so that their results go through the tape, which records or replays them. During a
+//! replay, the host functions themselves are not called.
 
 use std::pin::Pin;
 
@@ -7,7 +8,7 @@ use wasmtime::component::{ComponentNamedList, Lift, Linker, LinkerInstance, Lowe
 use crate::guest::Guest;
 use crate::tape::{Tape, Taped};
 
-/// What a function of the host returns. It becomes a value for the component, or a trap.
+/// The return type of a host function. It is converted into either a value for the component or a trap.
 pub(crate) trait Returned: 'static {
     type Value: Taped + Send + 'static;
 
@@ -39,7 +40,8 @@ impl<'a> Interface<'a> {
         Ok(Self { instance: linker.instance(name)?, tape })
     }
 
-    /// Links a function. Its name in WIT is `prefix` and then `call` with hyphens. `results` makes a tuple of its value.
+    /// Links the host function `live`. Its WIT name is `prefix` followed by `call`, with underscores replaced
+    /// by hyphens. `results` converts the return value into the result tuple.
     pub(crate) fn function<P, R, O>(
         &mut self,
         (prefix, call): (&str, &'static str),
@@ -57,7 +59,7 @@ impl<'a> Interface<'a> {
         })
     }
 
-    /// Like [`Self::function`], for one that may wait.
+    /// Like [`Self::function`], but for an async host function.
     pub(crate) fn async_function<P, R, O>(
         &mut self,
         (prefix, call): (&str, &'static str),
@@ -77,7 +79,7 @@ impl<'a> Interface<'a> {
         })
     }
 
-    /// Links a resource. Dropping one may trap, so that goes through the tape too.
+    /// Links a resource type. Dropping a resource may trap, so drops also go through the tape.
     pub(crate) fn resource<T: 'static>(
         &mut self,
         name: &str,
@@ -89,7 +91,7 @@ impl<'a> Interface<'a> {
         })
     }
 
-    /// Like [`Self::resource`], for one that may wait when it is dropped.
+    /// Like [`Self::resource`], but for a resource whose drop is async.
     pub(crate) fn async_resource<T: 'static>(
         &mut self,
         name: &str,
@@ -135,7 +137,8 @@ fn wit_name(prefix: &str, call: &str) -> String {
     if call == "new" { prefix.to_owned() } else { format!("{prefix}{}", call.replace('_', "-")) }
 }
 
-/// Links functions of one trait or module that return a value. `$view` gives their first argument.
+/// Links several functions of one trait or module, each of which returns a value. `$view` is the expression
+/// for their first argument.
 macro_rules! functions {
     ($interface:ident, $prefix:literal, $host:ident, |$guest:ident| $view:expr, $($call:ident($($argument:ident),*)),* $(,)?) => {$(
         $interface.function(($prefix, stringify!($call)), |value| (value,), |$guest, ($($argument,)*)| {
@@ -145,7 +148,7 @@ macro_rules! functions {
 }
 pub(crate) use functions;
 
-/// Like [`functions`], for those that may wait.
+/// Like [`functions`], but for async functions.
 macro_rules! async_functions {
     ($interface:ident, $prefix:literal, $host:ident, |$guest:ident| $view:expr, $($call:ident($($argument:ident),*)),* $(,)?) => {$(
         $interface.async_function(($prefix, stringify!($call)), |value| (value,), |$guest, ($($argument,)*)| {

@@ -10,7 +10,7 @@ use crate::request::Limits;
 use crate::ticker::Ticker;
 use crate::world_v1;
 
-/// What a plugin and its sessions share.
+/// The data that a plugin shares with all of its sessions.
 pub(crate) struct Loaded {
     pub(crate) digest_hex: String,
     pub(crate) description: Description,
@@ -22,7 +22,7 @@ pub(crate) struct Loaded {
     pub(crate) caps: Caps,
 }
 
-/// The host's own bounds on the limits of a session.
+/// The host's upper bounds for the limits that a session requests.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Caps {
     pub(crate) memory: u64,
@@ -31,7 +31,7 @@ pub(crate) struct Caps {
 }
 
 impl Caps {
-    /// Lowers limits to what this host can give.
+    /// Clamps `limits` to this host's upper bounds.
     pub(crate) fn lower(&self, limits: &mut Limits) {
         limits.memory = limits.memory.min(self.memory);
         limits.result_bytes = limits.result_bytes.min(self.memory);

@@ -8,11 +8,11 @@ use parking_lot::{Mutex, MutexGuard};
 
 use crate::request::Listener;
 
-/// Bytes of one line's text that are kept.
+/// The maximum length of a log line's text, in bytes.
 pub(crate) const MAX_LINE: usize = 8 << 10;
-/// Attributes of one line that are kept, as in the contract.
+/// The maximum number of attributes of a log line, as specified in the plugin contract.
 pub(crate) const MAX_ATTRIBUTES: usize = 32;
-/// Bytes of one attribute's name or value that are kept.
+/// The maximum length of an attribute's name or value, in bytes.
 const MAX_ATTRIBUTE: usize = 1 << 10;
 /// The bytes that are charged for each line in addition to its text, so that the number of empty lines is
 /// limited too.
@@ -34,7 +34,8 @@ impl Logs {
         Self(Arc::new(Mutex::new(Book { lines: Vec::new(), left: 0, dropped: 0, listener })))
     }
 
-    /// Another step of the session begins, with its own listener.
+    /// Prepares the log for the session's next step. Replaces the listener and resets the count of dropped
+    /// lines.
     pub(crate) fn resume(&self, listener: Option<Arc<dyn Listener>>) {
         let mut book = self.book();
         (book.listener, book.dropped) = (listener, 0);
@@ -45,7 +46,7 @@ impl Logs {
         self.book().left = bytes;
     }
 
-    /// One line. The text may be of any length and content.
+    /// Adds a log line. `message` may have any length and content, because it is truncated and escaped here.
     pub(crate) fn line(&self, level: LogLevel, message: &str, attributes: Vec<(String, String)>) {
         let mut book = self.book();
         if book.left == 0 {
@@ -56,7 +57,7 @@ impl Logs {
         let attributes: usize = line.attributes.iter().map(|(name, value)| name.len() + value.len()).sum();
         let bytes = (line.message.len() + attributes) as u64 + LINE_OVERHEAD;
         if bytes > book.left {
-            // What comes after is dropped too, so that the kept lines have no gap in them.
+            // Drop all later lines too, so that there is no gap between the lines that are kept.
             book.left = 0;
             book.dropped += 1;
             return;
@@ -68,7 +69,7 @@ impl Logs {
         book.lines.push(line);
     }
 
-    /// Whether further lines are only counted.
+    /// Returns whether the log limit is reached, so that further lines are dropped and only counted.
     pub(crate) fn is_full(&self) -> bool {
         self.book().left == 0
     }
@@ -92,7 +93,7 @@ impl Logs {
     }
 }
 
-/// Name and value of an attribute, cut and escaped.
+/// Truncates and escapes the name and the value of an attribute.
 pub(crate) fn attribute(name: &str, value: &str) -> (String, String) {
     (escape(name, MAX_ATTRIBUTE), escape(value, MAX_ATTRIBUTE))
 }
@@ -109,7 +110,7 @@ impl Lines {
         Self { logs, level, rest: Vec::new() }
     }
 
-    /// Take more bytes. A line that is too long is cut.
+    /// Appends bytes and logs each line that they complete. A line that is too long is truncated.
     pub(crate) fn write(&mut self, mut bytes: &[u8]) {
         while let Some(end) = bytes.iter().position(|byte| *byte == b'\n') {
             let (line, after) = bytes.split_at(end);

@@ -38,7 +38,7 @@ impl Plugin {
         &self.0.digest_hex
     }
 
-    /// What the instrument says of itself.
+    /// Returns the instrument's description of itself.
     pub fn description(&self) -> &Description {
         &self.0.description
     }
@@ -191,7 +191,8 @@ impl Loaded {
         limits.through(&request.tape).map_err(|Ended(failure)| none(failure))?;
         // Lower the limits again, because in a replay they come from an untrusted tape.
         self.caps.lower(limits);
-        // Checked before an instance is made, so that the failure has both numbers.
+        // Check this before instantiation, so that the failure can report both the limit and the required
+        // amount.
         if self.description.minimum_memory > limits.memory {
             let limit = limits.memory;
             let asked = self.description.minimum_memory;
@@ -234,7 +235,8 @@ fn report(result: Result<Observation, Failure>, end: SessionEnd) -> Report {
     Report { result, logs, usage, transcript, state, denials, outgrew_memory }
 }
 
-// Steps run as tasks that move between threads; these fail to compile if that stops being possible.
+// Steps run as tasks that can move between threads. These assertions fail to compile if one of the types is
+// not `Send`.
 const _: () = {
     const fn sendable<T: Send>() {}
     sendable::<Session>();

@@ -1,4 +1,4 @@
-//! What a caller gives for a session, and what it gets back beside the result.
+//! The inputs of a session, and the report that the caller gets with the result.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,20 +16,20 @@ use crate::ended::Ended;
 use crate::handles::{FEW_SOCKETS, MAX_RESOURCES, MAX_SOCKETS};
 use crate::tape::Tape;
 
-/// Everything that a session may use. It has nothing else.
+/// The inputs and permissions of a session. The session has no access to anything else.
 #[derive(Clone)]
 pub struct SessionRequest {
-    /// Parameters of the session, secrets resolved.
+    /// The session's parameters, with secrets already resolved.
     pub parameters: Parameters,
     /// Facts of the inquiry.
     pub facts: Facts,
     /// Limits of each call.
     pub limits: Limits,
-    /// Access granted.
+    /// The capabilities granted to the session.
     pub grants: Grants,
-    /// The data; `None` if the inquiry has no substrate.
+    /// The data source, or `None` if the inquiry has none.
     pub substrate: Option<Arc<dyn Source>>,
-    /// Bytes kept from an earlier step.
+    /// The state that the instrument stored in an earlier step.
     pub state: Option<Vec<u8>>,
     /// The seed of all random bytes. With `None`, a random seed is generated.
     pub seed: Option<[u8; 32]>,
@@ -40,12 +40,12 @@ pub struct SessionRequest {
     pub tapes_rows: bool,
     /// Ends the session's calls early.
     pub cancel: CancellationToken,
-    /// Gets log lines and progress as they come.
+    /// Receives log lines and progress reports as the guest produces them.
     pub listener: Option<Arc<dyn Listener>>,
 }
 
 impl SessionRequest {
-    /// The most files and connections of the host that the session may have open at once.
+    /// Returns the maximum number of host files and connections that the session may have open at once.
     pub fn files_at_most(&self) -> usize {
         match (self.grants.http.is_empty() && self.grants.files.is_empty(), self.grants.may_connect()) {
             (true, false) => FEW_SOCKETS,
@@ -72,7 +72,7 @@ pub struct Facts {
     pub step: String,
     /// Identifier of the instrument.
     pub instrument: String,
-    /// Attempt, from 1.
+    /// The number of the attempt, starting at 1.
     pub attempt: u32,
     /// When the step was started.
     pub started: Timestamp,
@@ -88,7 +88,8 @@ pub const MAX_READINGS: u64 = 15_000_000;
 const LEAST_CELL: u64 = 2;
 /// The most bytes that a reading of a series takes, with its time, value and uncertainty.
 const MOST_READING: u64 = 24;
-/// Bytes of data for which a call gets one more second. Files are read some ten times as fast.
+/// The number of bytes of data that extends the time limit of a call by one second. Files are read about ten
+/// times faster than this rate.
 const BYTES_PER_SECOND: u64 = 4 << 20;
 
 /// Limits of each call.
@@ -98,13 +99,13 @@ pub struct Limits {
     pub memory: u64,
     /// Elements of all tables together.
     pub table_elements: u64,
-    /// Core instances.
+    /// The maximum number of core WebAssembly instances.
     pub instances: u32,
     /// Wall time of one call.
     pub wall: Duration,
     /// Fuel of one call. With `None`, only the wall time limits the CPU.
     pub fuel: Option<u64>,
-    /// Calls to the host in one call of the guest.
+    /// The maximum number of host calls during one call into the guest.
     pub host_calls: u64,
     /// Bytes of log lines that are kept in one call; more are counted and dropped.
     pub log_bytes: u64,
@@ -112,9 +113,10 @@ pub struct Limits {
     pub readings: u64,
     /// Bytes of one result.
     pub result_bytes: u64,
-    /// Bytes of kept state and of a checkpoint.
+    /// The maximum size of the stored state and of a checkpoint, in bytes.
     pub state_bytes: u64,
-    /// Bytes that stay free on the disk of a folder that the guest may write to; see [`inquisitor_folder::Folder::has_room`].
+    /// The number of bytes that must remain free on a disk that the guest can write to. See
+    /// [`inquisitor_folder::Folder::has_room`].
     #[serde(default)]
     pub free_disk: Option<u64>,
 }
@@ -181,9 +183,9 @@ impl Default for Limits {
 
 /// Receives a session's log lines and progress while it runs. It must not block.
 pub trait Listener: Send + Sync {
-    /// A log line within the limits.
+    /// Receives a log line. Lines that exceed the log limit are not passed on.
     fn log(&self, line: &LogLine);
-    /// Progress, 0 to 1.
+    /// Receives a progress report. `fraction` is between 0 and 1.
     fn progress(&self, fraction: f64, message: &str);
 }
 
@@ -202,7 +204,8 @@ pub struct Report {
     pub state: Option<Vec<u8>>,
     /// The requests that were denied, such as `tcp 10.0.0.5:502`. The guest may have continued without them.
     pub denials: Vec<String>,
-    /// Whether the guest asked for more memory than it may have; it may have gone on without it.
+    /// Whether the guest requested more memory than its limit allows. The guest may have continued without
+    /// that memory.
     pub outgrew_memory: bool,
 }
 

@@ -3,8 +3,9 @@
 use bytemuck::NoUninit;
 use inquisitor_substrate::batch::{Batch, ColumnValues};
 
-/// Feed a batch to a digest: position, rows, and column by column a letter for the type, the values in little-endian form
-/// (texts and bytes with their length before them), and the presence bits.
+/// Adds a batch to a digest. The index of the first row and the size of the batch are hashed first. Each
+/// column then adds a letter for its type, its values in little-endian form, and its presence bits. Texts and
+/// byte strings are prefixed with their length.
 pub(crate) fn digest_batch(hash: &mut blake3::Hasher, batch: &Batch) {
     hash.update(&batch.first_row.to_le_bytes());
     hash.update(&(batch.rows as u64).to_le_bytes());
@@ -42,7 +43,8 @@ pub(crate) fn digest_batch(hash: &mut blake3::Hasher, batch: &Batch) {
     }
 }
 
-/// Feed the values as they lie in memory. All hosts are little-endian, so the digest is the same on all of them.
+/// Hashes `letter` and the in-memory bytes of `values`. All hosts are little-endian, so the digest is the
+/// same on all of them.
 fn plain<T: NoUninit>(hash: &mut blake3::Hasher, letter: u8, values: &[T]) {
     const { assert!(cfg!(target_endian = "little"), "records of little-endian machines could not be compared") };
     hash.update(&[letter]);

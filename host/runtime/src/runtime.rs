@@ -1,4 +1,5 @@
-//! From a component's bytes to a plugin: inspect it, compile it unless that was done before, link it, call `describe`.
+//! Turns a component's bytes into a plugin. The runtime inspects the component, compiles it unless compiled
+//! code exists, links it, and calls `describe`.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -32,15 +33,17 @@ use crate::tape::Tape;
 use crate::ticker::Ticker;
 use crate::{budget, compile, shipped, wasi, world_v1};
 
-/// Wall time of `describe`. A Python component starts its interpreter for it.
+/// The wall time limit for `describe`. A Python component has to start its interpreter within this time.
 const DESCRIBE_WALL: Duration = Duration::from_secs(10);
-/// Bytes of the answer of `describe`: two schemas of 256 KiB and some prose.
+/// The size limit for the result of `describe`, in bytes. It allows for two schemas of 256 KiB and some
+/// descriptive text.
 const DESCRIBE_BYTES: u64 = 4 << 20;
 /// The limit on host calls in `describe`. It is high because interpreters inspect their environment at
 /// startup.
 const DESCRIBE_HOST_CALLS: u64 = 100_000;
 
-/// With less address space than this, the compiler fails on a component with an interpreter (360 MiB measured).
+/// The minimum address space for the compiler. With less, it fails on components that embed an interpreter,
+/// which were measured to need 360 MiB.
 const LEAST_COMPILER_MEMORY: u64 = 512 << 20;
 
 /// The sandbox. Clones share it.
@@ -57,7 +60,7 @@ struct Shared {
     cache: Cache,
     compilations: Semaphore,
     slots: Arc<Semaphore>,
-    /// In MiB.
+    /// The memory pool that sessions share, counted in MiB.
     memory: MemoryPool,
     files: Shares,
     loaded: Mutex<LoadedPlugins>,
@@ -70,14 +73,14 @@ struct LoadedPlugins {
     plugins: HashMap<[u8; 32], (u64, Plugin)>,
 }
 
-/// How full the caches and the slots are: gauges for an operator.
+/// The current usage of the caches and session slots, for the operator's metrics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CacheStatus {
     /// Plugins ready in memory.
     pub loaded: usize,
     /// Files of compiled code on disk.
     pub disk_files: u64,
-    /// Their bytes.
+    /// The total size of the compiled code on disk, in bytes.
     pub disk_bytes: u64,
     /// Sessions open now.
     pub open_sessions: u32,
@@ -97,17 +100,18 @@ impl std::fmt::Debug for Runtime {
 }
 
 impl Runtime {
-    /// Start the sandbox: an engine, its pool, the thread that interrupts guests, and the folder of compiled code.
+    /// Starts the sandbox. This creates the engine with its instance pool, starts the thread that interrupts
+    /// guests, and opens the cache of compiled code.
     ///
     /// # Errors
-    /// When the settings do not fit the machine or the folder cannot be used.
+    /// When the settings do not work on this machine or the cache folder cannot be used.
     pub fn new(mut config: RuntimeConfig) -> Result<Self, RuntimeError> {
         let engine_error = |error: wasmtime::Error| RuntimeError::Engine(format!("{error:#}"));
         let budget = config.memory_budget.unwrap_or_else(budget::detect);
         let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         let size = PoolSize::derive(budget, u32::try_from(cores).unwrap_or(u32::MAX), config.max_sessions);
         let memory = budget.saturating_sub(budget::reserve(budget));
-        // One session never gets more memory than all sessions share.
+        // Cap the memory of one session at the total memory available to all sessions.
         config.max_memory = config.max_memory.min(memory) & !0xffff;
         let compiler = &mut config.compile_limits.memory_bytes;
         *compiler = (*compiler).min((memory / 2).max(LEAST_COMPILER_MEMORY));
@@ -134,17 +138,17 @@ impl Runtime {
         })))
     }
 
-    /// Load a component: check it, compile it in a child process unless its code is in the cache, link it, and ask it
-    /// to describe itself. Loading the same bytes again costs only a digest.
+    /// Loads a component. This checks it, compiles it in a child process unless its code is cached, links it,
+    /// and calls its `describe`. Loading the same bytes again only computes their digest.
     ///
     /// # Errors
-    /// Why it cannot be loaded.
+    /// When the component cannot be loaded. The error gives the reason.
     pub fn load<'a>(&'a self, component: &'a [u8]) -> BoxFuture<'a, Result<Plugin, LoadError>> {
         Box::pin(self.load_for(None, component))
     }
 
     async fn load_for(&self, tenant: Option<&str>, component: &[u8]) -> Result<Plugin, LoadError> {
-        // Checked before hashing; `inspect` gives the error.
+        // Check the size first, to avoid hashing an oversized file. `inspect` returns the appropriate error.
         if component.len() > crate::inspect::MAX_COMPONENT_BYTES {
             return inspect(component).and(Err(LoadError::NotWasm));
         }
@@ -196,7 +200,7 @@ impl Runtime {
         Box::pin(async move {
             let key = self.0.cache.key(&Sha256::digest(component).into());
             if let Ok(Some(_)) = self.0.cached(&key).await {
-                // This component compiled before, so a failure here is the host's and not the component's.
+                // This component has compiled successfully before, so a failure now is the host's fault.
                 if let Err(error) = self.0.compile(Some(tenant), component, &key).await {
                     tracing::warn!(%error, "a component that is known could not be compiled again");
                 }
@@ -212,7 +216,8 @@ impl Runtime {
         &self.0.memory
     }
 
-    /// Files and connections that sessions share, like [`Runtime::memory`]. See [`SessionRequest::files_at_most`].
+    /// Returns the pool of open files and connections that sessions share, as they share [`Runtime::memory`].
+    /// See [`SessionRequest::files_at_most`].
     pub fn files(&self) -> &Shares {
         &self.0.files
     }
@@ -222,7 +227,7 @@ impl Runtime {
         self.0.size.sessions as usize
     }
 
-    /// How full the caches and the slots are.
+    /// Returns the current usage of the caches and session slots.
     pub fn status(&self) -> CacheStatus {
         let fill = self.0.cache.fill();
         let free = u32::try_from(self.0.slots.available_permits()).unwrap_or(u32::MAX);
@@ -276,7 +281,8 @@ impl Shared {
         }
     }
 
-    /// Compiled code that came with the host, else from the cache, else from the compiler.
+    /// Returns the compiled code of a component. Tries the code shipped with the host first, then the cache,
+    /// and otherwise compiles the component.
     async fn compiled(
         self: &Arc<Self>,
         tenant: Option<&str>,
@@ -303,7 +309,7 @@ impl Shared {
         })
     }
 
-    /// Wait for a turn, then compile, even if the cache has the code.
+    /// Waits for a compilation permit and then compiles the component, even if its code is already cached.
     async fn compile(
         self: &Arc<Self>,
         tenant: Option<&str>,
@@ -336,7 +342,7 @@ impl Shared {
             limits.data_bytes = limits.data_bytes.min((share as u64) << 20);
         }
         let code = compile::compile(&self.cache, component, &config.compiler, limits).await?;
-        // Digests tens of megabytes, so it runs on a thread that may block.
+        // Storing the code hashes tens of megabytes, so do it on a blocking thread.
         let shared = Arc::clone(self);
         let key = key.clone();
         let stored = spawn_blocking(move || shared.cache.store(&key, code)).await;
@@ -344,7 +350,8 @@ impl Shared {
         stored.map_err(|error| LoadError::io("cannot keep the compiled code", error))
     }
 
-    /// Compiled code from the cache. Reads and digests up to tens of megabytes, so it runs on a thread that may block.
+    /// Loads compiled code from the cache. This reads and hashes up to tens of megabytes, so it runs on a
+    /// blocking thread.
     async fn cached(self: &Arc<Self>, key: &Key) -> Result<Option<Component>, LoadError> {
         let shared = Arc::clone(self);
         let key = key.clone();
@@ -374,7 +381,7 @@ impl Shared {
         })))
     }
 
-    /// Call `describe`, with nothing granted and tight limits.
+    /// Calls `describe` with no capabilities and with tight limits.
     async fn describe(
         &self,
         pre: &world_v1::Pre,

@@ -1,4 +1,5 @@
-//! An open instrument: an instance of its component, alive from `open` to the end.
+//! A session is an open instrument. It holds an instance of the component from the call to `open` until the
+//! session ends.
 
 use std::sync::Arc;
 
@@ -22,7 +23,7 @@ use crate::logs::attribute;
 use crate::request::{Limits, SessionRequest};
 use crate::world_v1;
 
-/// What a session gives back beside its results.
+/// The logs, resource usage and state that a session returns in addition to its results.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct SessionEnd {
     /// Log lines, in order.
@@ -51,12 +52,12 @@ pub struct Session {
     plugin: Arc<Loaded>,
     wall: TimeSpan,
     fuel: u64,
-    /// Why no call can be made any more.
+    /// The failure that made the session unusable, if any. Further calls return this failure.
     dead: Option<Failure>,
-    /// Whether a call is running. Stays true if its future was dropped, because the guest is then stuck in the middle
-    /// of it.
+    /// Whether a call is running. It stays true if the call's future was dropped, because the guest is then
+    /// stuck in the middle of that call.
     in_call: bool,
-    /// The slot that the session holds among all that may be open.
+    /// The permit that counts this session against the limit on open sessions.
     _slot: OwnedSemaphorePermit,
 }
 
@@ -84,7 +85,7 @@ impl Session {
         }
     }
 
-    /// Make the instance and open the instrument, as one call under one set of limits.
+    /// Instantiates the component and opens the instrument. Both count as one call and share its limits.
     pub(crate) async fn open(&mut self, parameters: &Parameters) -> Result<(), Failure> {
         let parameters = json(parameters)?;
         let call = self.begin()?;
@@ -171,7 +172,7 @@ impl Session {
         guest.packed = (guest.limits.readings > Limits::default().readings).then(Vec::new);
     }
 
-    /// Closes the instrument, and completes its last observation.
+    /// Closes the instrument and completes `result`, its last observation, by unpacking any packed series.
     pub(crate) async fn finish_with(
         mut self,
         mut result: Result<Observation, Failure>,
@@ -196,7 +197,7 @@ impl Session {
         self.dead.is_none()
     }
 
-    /// Write a line of the host's own into the instrument's log.
+    /// Writes a warning from the host into the instrument's log.
     pub(crate) fn warn(&self, message: &str) {
         self.store.data().logs.line(LogLevel::Warn, message, Vec::new());
     }
@@ -229,7 +230,7 @@ impl Session {
         self.store.data().facts.attempt
     }
 
-    /// Lets the first attempt of another inquiry continue the session.
+    /// Resets the attempt number, so that the first attempt of another inquiry can reuse the session.
     pub fn forget_attempts(&mut self) {
         self.store.data_mut().facts.attempt = 0;
     }
@@ -243,7 +244,8 @@ impl Session {
         end
     }
 
-    /// Go on for another step. Grants, limits, the clock and randomness stay as they were when the session was opened.
+    /// Resumes the session for another step. Grants, limits, the clock and the random generator carry over
+    /// from when the session was opened.
     pub(crate) fn resume(&mut self, request: SessionRequest) {
         self.store.data_mut().resume(request);
     }
@@ -263,7 +265,8 @@ impl Session {
             }
         }
         let mut guest = self.store.into_data();
-        // First drop the streams and answers that the guest left open: they still write to the log.
+        // First drop the streams and responses that the guest left open, because they can still write to the
+        // log.
         drop(std::mem::take(&mut guest.table));
         brought(&mut guest, self.wall, self.fuel)
     }
@@ -308,7 +311,7 @@ impl Session {
     }
 }
 
-/// What a session gives back for the time since it was opened or resumed.
+/// Collects the session's logs, usage and state for the time since it was opened or resumed.
 fn brought(guest: &mut Guest, wall: TimeSpan, fuel: u64) -> SessionEnd {
     let transcript = Transcript {
         seed: guest.seed.filter(|_| guest.random.is_some()).unwrap_or_default(),
@@ -340,7 +343,8 @@ fn brought(guest: &mut Guest, wall: TimeSpan, fuel: u64) -> SessionEnd {
     }
 }
 
-/// The figures of a calibration for the session's log. The log is kept with the step, so they are on record.
+/// Converts the values of a calibration into attributes for the session's log. The log is stored with the
+/// step, so this records the calibration.
 fn figures(calibration: &Calibration) -> Vec<(String, String)> {
     let valid_until = calibration.valid_until.map(|time| attribute("valid_until_ns", &time.to_string()));
     let figures = calibration.attributes.iter().map(|(name, value)| attribute(name, &value_text(value)));

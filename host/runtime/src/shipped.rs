@@ -21,8 +21,8 @@ use crate::engine;
 /// The mode bits that let users other than the owner write.
 const OTHERS_WRITE: u32 = 0o022;
 
-/// The folder's code for the component with this digest. `None` if there is none, or if it cannot be trusted or used:
-/// then the host compiles the component itself.
+/// Loads the precompiled code for the component with this digest from `folder`. Returns `None` if there is no
+/// such code, or if it cannot be trusted or used. The host then compiles the component itself.
 pub(crate) fn load(folder: &Path, engine: &Engine, component: &[u8; 32]) -> Option<Component> {
     let path = folder.join(name(component));
     if !path.is_file() {
@@ -40,7 +40,7 @@ pub(crate) fn load(folder: &Path, engine: &Engine, component: &[u8; 32]) -> Opti
         .ok()
 }
 
-/// Why a component was not compiled ahead. Each variant has wasmtime's message.
+/// Why ahead-of-time compilation of a component failed. Each variant holds wasmtime's message.
 #[derive(Debug, thiserror::Error)]
 pub enum CompileError {
     /// The compiler could not be set up for this architecture.
@@ -51,11 +51,11 @@ pub enum CompileError {
     Component(String),
 }
 
-/// Compile a component for such a folder. The code runs on any processor of this architecture. Returns the file's name
-/// and its content.
+/// Compiles a component for a folder of shipped code. The code runs on any processor of this architecture.
+/// Returns the file's name and its content.
 ///
 /// # Errors
-/// If the compiler cannot be set up, or refuses the component.
+/// If the compiler cannot be set up, or rejects the component.
 pub fn compile_ahead(component: &[u8]) -> Result<(PathBuf, Vec<u8>), CompileError> {
     let engine = engine::for_any_processor().map_err(|error| CompileError::Engine(format!("{error:#}")))?;
     let code = engine
@@ -68,7 +68,8 @@ fn name(component: &[u8; 32]) -> PathBuf {
     Path::new(&hex::encode(component)).with_extension(EXTENSION)
 }
 
-/// Check that only root can have written or replaced the file, and that this process cannot, even if it runs as root.
+/// Checks that only root can have written or replaced the file. Also checks that this process cannot write to
+/// it, even if the process runs as root.
 fn is_roots_alone(file: &Path) -> Result<(), &'static str> {
     let file = fs::canonicalize(file).map_err(|_| "it cannot be found")?;
     for path in file.ancestors() {

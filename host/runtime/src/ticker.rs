@@ -1,5 +1,5 @@
-//! The thread that interrupts guests: it raises the engine's epoch while calls run, so that a guest that never returns
-//! is stopped.
+//! The thread that interrupts guests. It increments the engine's epoch while calls are running, so that a
+//! guest that never returns can be stopped.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -13,10 +13,12 @@ use wasmtime::{Engine, EngineWeak};
 /// interruption costs a few microseconds.
 pub(crate) const TICK: Duration = Duration::from_millis(2);
 
-/// After this long without a call the thread sleeps until the next one, so that an idle host wakes no core.
+/// After this long without a call, the thread sleeps until the next call begins. This keeps an idle host from
+/// waking the CPU.
 const IDLE: Duration = TICK;
 
-/// Counts running calls. The thread holds only a weak handle of the engine and ends with it.
+/// A handle to the ticker thread that counts the running calls. The thread holds only a weak reference to the
+/// engine, and exits when the engine is dropped.
 #[derive(Clone)]
 pub(crate) struct Ticker {
     shared: Arc<Shared>,
@@ -41,7 +43,7 @@ impl Ticker {
     /// Start the thread.
     ///
     /// # Errors
-    /// When the system starts no thread.
+    /// When the operating system cannot start the thread.
     pub(crate) fn start(engine: &Engine) -> std::io::Result<Self> {
         let shared = Arc::new(Shared { running: AtomicUsize::new(0), parked: AtomicBool::new(false) });
         let weak = engine.weak();
@@ -51,7 +53,8 @@ impl Ticker {
         Ok(Self { shared, thread: handle.thread().clone() })
     }
 
-    /// Count a call as running. Costs two atomic operations, and a wake-up only after an idle spell.
+    /// Counts a call as running until the returned guard is dropped. This costs two atomic operations, plus a
+    /// wake-up if the thread was parked.
     pub(crate) fn run(&self) -> Running {
         // The order matters. The thread sets `parked` before it checks the counter again; a caller raises the counter
         // before it checks `parked`. So at least one of them notices the other.
@@ -71,7 +74,8 @@ fn tick(engine: &EngineWeak, shared: &Shared) {
         } else if idle_since.elapsed() >= IDLE {
             shared.parked.store(true, Ordering::SeqCst);
             if shared.running.load(Ordering::SeqCst) == 0 {
-                // The timeout lets the thread end when the engine is dropped without another call.
+                // The timeout lets the thread exit if the engine is dropped and no further call wakes the
+                // thread.
                 thread::park_timeout(Duration::from_secs(60));
             }
             shared.parked.store(false, Ordering::SeqCst);

@@ -1,7 +1,7 @@
-//! Decides whether the host serves the version of an interface that a component names.
+//! Decides whether the host supports the interface version that a component requests.
 
-/// Whether `name` is `interface` in a version that `host` (major, minor) serves. From 1.0 on the major version must be
-/// the same, before 1.0 the minor version too.
+/// Returns whether `name` refers to `interface` in a version that is compatible with the version `host`
+/// (major, minor). The major versions must be equal. Before 1.0, the minor versions must be equal too.
 pub(crate) fn serves(name: &str, interface: &str, host: (u64, u64)) -> bool {
     let Some(version) = name.strip_prefix(interface).and_then(|rest| rest.strip_prefix('@')) else {
         return false;

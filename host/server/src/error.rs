@@ -1,4 +1,4 @@
-//! Why a host does not start or had to stop.
+//! Errors that prevent a host from starting or force it to stop.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use inquisitor_app::start::StartError;
 use inquisitor_journal::JournalError;
 
-/// Why a host does not start or had to stop.
+/// An error that prevents a host from starting or forces it to stop.
 #[derive(Debug, thiserror::Error)]
 pub enum ServerError {
     /// The address cannot be listened on.
@@ -14,7 +14,7 @@ pub enum ServerError {
     Listen {
         /// The address.
         address: SocketAddr,
-        /// Why.
+        /// The underlying I/O error.
         #[source]
         source: std::io::Error,
     },
@@ -39,7 +39,7 @@ pub enum ServerError {
         /// What is wrong.
         message: String,
     },
-    /// Consensus ended by itself: a file could not be written, or one is damaged.
+    /// The Raft consensus stopped on its own, because a file could not be written or is damaged.
     #[error("this member has stopped: {0}")]
     Stopped(String),
     /// The operating system could not create threads.

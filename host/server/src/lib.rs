@@ -1,7 +1,7 @@
 //! The HTTP side of a host: sockets, TLS, the API under `/v1`, and the worker that passes the API on.
 //!
-//! It reads requests and writes responses. `inquisitor_app` decides everything in between. The pages are a crate above this one,
-//! whose routes [`serve`] is given.
+//! It reads requests and writes responses. `inquisitor_app` decides everything in between. The web pages are
+//! in a crate that depends on this one, and their routes are passed to [`serve`].
 //!
 //! # Where to start reading
 //! Each module imports only from those below it in this list.

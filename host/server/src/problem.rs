@@ -12,15 +12,16 @@ pub type Result<T, E = HttpError> = std::result::Result<T, E>;
 
 pub(crate) const MEDIA_TYPE: &str = "application/problem+json";
 
-/// Why a request has failed. Its response is a [`Problem`], and has the error among its extensions for the layers around it.
+/// The reason that a request failed. It becomes a response with a [`Problem`] body. The error is also stored
+/// in the response's extensions, where middleware can read it.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 #[error("{}", self.detail())]
 pub enum HttpError {
     /// A failure that does not depend on HTTP.
     App(AppError),
-    /// The request did not come in time.
+    /// The request did not arrive in time.
     Timeout(String),
-    /// The body has a type or an encoding that is not read.
+    /// The body has an unsupported media type or encoding.
     UnsupportedMediaType(String),
 }
 
@@ -34,27 +35,27 @@ where
 }
 
 impl HttpError {
-    /// A 400.
+    /// Creates a 400 Bad Request error.
     pub fn bad_request(detail: impl Into<String>) -> Self {
         Self::App(AppError::invalid(detail))
     }
 
-    /// A 404.
+    /// Creates a 404 Not Found error.
     pub fn not_found(detail: impl Into<String>) -> Self {
         Self::App(AppError::not_found(detail))
     }
 
-    /// A 409.
+    /// Creates a 409 Conflict error.
     pub fn conflict(detail: impl Into<String>) -> Self {
         Self::App(AppError::conflict(detail))
     }
 
-    /// A 500. The cause goes to the log, and not to the client.
+    /// Creates a 500 Internal Server Error. The cause is logged, and is not sent to the client.
     pub fn internal(error: &(dyn std::error::Error + 'static)) -> Self {
         Self::App(AppError::internal(error))
     }
 
-    /// What happened, and what to do.
+    /// Returns the message that explains what happened and what to do about it.
     pub fn detail(&self) -> &str {
         match self {
             Self::App(error) => error.detail(),
@@ -62,7 +63,7 @@ impl HttpError {
         }
     }
 
-    /// The detail, and the commands that would allow what was refused, as one text.
+    /// Returns the detail as one text together with the commands that would permit the refused action.
     pub fn detail_with_remedies(&self) -> String {
         match self {
             Self::App(error) => error.detail_with_remedies(),
@@ -162,7 +163,8 @@ pub(crate) fn with_request(mut response: Response, request: &str) -> Response {
     };
     let Some(problem) = problem else { return response };
     let mut answer = respond(&Problem { request: Some(request.into()), ..problem });
-    // Keep the other headers, such as `Allow`, and every challenge.
+    // Keep the original response's other headers, such as `Allow`, and all of its `WWW-Authenticate`
+    // challenges.
     answer.headers_mut().remove(header::WWW_AUTHENTICATE);
     let (mut parts, _) = response.into_parts();
     parts.headers.remove(header::CONTENT_LENGTH);
@@ -172,7 +174,7 @@ pub(crate) fn with_request(mut response: Response, request: &str) -> Response {
     Response::from_parts(parts, answer.into_body())
 }
 
-/// The problem for an error that has no body, or only plain text.
+/// Builds a problem for an error response that has no body or only a plain text body.
 fn bare(response: &Response) -> Option<Problem> {
     let status = response.status();
     let kind = response.headers().get(header::CONTENT_TYPE);

@@ -6,8 +6,8 @@
 //! 3. Continue unfinished inquiries, and follow the declared manifests.
 //! 4. Become ready.
 //!
-//! Stop, within [`ServerConfig::shutdown_timeout`]: stop being ready, take nothing new, end the streams of events, let
-//! requests and steps finish, close the stores.
+//! Stop, within [`ServerConfig::shutdown_timeout`]: report not ready, accept no new work, end the event
+//! streams, let requests and steps finish, close the stores.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -38,7 +38,8 @@ type Result<T, E = ServerError> = std::result::Result<T, E>;
 /// The maximum number of workers' tunnels that may wait for the accept loop.
 const WAITING_TUNNELS: usize = 1024;
 
-/// The parts of a host. The server takes them over: it drives the inquiries, and closes the conductor when it stops.
+/// The components of a host. The server takes ownership of them: it drives the inquiries, and closes the
+/// conductor when it stops.
 pub struct Parts {
     /// The opened conductor.
     pub conductor: Arc<Conductor>,
@@ -47,18 +48,19 @@ pub struct Parts {
     /// The plugins that ship with the host. The host is already listening while they load. Uploaded plugins
     /// are added to them.
     pub plugins: PluginFiles,
-    /// Settings of the executor. The server sets its folders, its storage and its threads.
+    /// Settings of the executor. The server fills in the executor's folders, storage and threads.
     pub executor: ExecutorConfig,
     /// The data directory that the conductor was opened on. Incoming uploads are written below it. So are reports that
     /// manifests write to files, unless [`ServerConfig::artifact_dir`] is set.
     pub data_dir: PathBuf,
     /// Makes the routes of the pages for browsers.
     pub pages: fn(&Arc<App>) -> Router<Arc<App>>,
-    /// Called with the address once the host listens. For port 0 it has the port that the system chose.
+    /// Called with the bound address once the host listens. If port 0 was requested, the address has the port
+    /// that the system chose.
     pub on_listening: Option<Box<dyn FnOnce(SocketAddr) + Send>>,
 }
 
-/// Serve until `shutdown` is done, then stop in good order and close the conductor.
+/// Serves until `shutdown` completes, then stops gracefully and closes the conductor.
 ///
 /// # Errors
 /// If the configuration cannot be used, the address is not free, or a plugin of [`PluginFiles::files`] cannot be loaded. A
@@ -127,7 +129,8 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
     ended
 }
 
-/// Lets requests and steps finish within `patience`, and ends the duties. `stop` tells the `server` to take nothing new.
+/// Waits up to `patience` for requests and steps to finish, and ends the background duties. `stop` signals
+/// the `server` task to accept no new requests.
 async fn finish(server: JoinHandle<()>, stop: watch::Sender<bool>, duties: Duties, patience: Duration) {
     let deadline = Instant::now() + patience;
     tracing::info!(patience_s = patience.as_secs_f64(), "stopping");

@@ -12,7 +12,7 @@ pub(crate) struct Yielding(Option<Runtime>);
 
 impl Yielding {
     /// # Errors
-    /// When the system starts no threads.
+    /// If the operating system cannot start the threads.
     pub(crate) fn start() -> std::io::Result<Self> {
         let threads = Builder::new_multi_thread()
             .thread_name("instruments")

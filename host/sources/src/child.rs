@@ -5,7 +5,8 @@ use std::process::ExitCode;
 use crate::mysql;
 use crate::shared::{subprocess, tables};
 
-/// Writes the rows of the standard input to the standard output. The program must exit with the returned code at once.
+/// Parses the data on standard input, and writes the rows to standard output. The program must then exit at
+/// once with the returned code.
 pub fn child_main() -> ExitCode {
     subprocess::serve(|table, rows| match table {
         Some(table) => tables::write(table, rows),

@@ -12,8 +12,9 @@ use crate::context::{Context, Leaving};
 use crate::data::Data;
 use crate::failure::ReadError;
 
-/// One kind of source. The host has one value of each, which may keep state between the rounds of an inquiry. Only a
-/// source with such state needs `acknowledge`, `behind`, `leave` and `forget`.
+/// A reader for one kind of source. The host has one instance of each connector, and the instance may keep
+/// state between the rounds of an inquiry. Only connectors with such state need to implement `acknowledge`,
+/// `behind`, `leave` and `forget`.
 #[async_trait]
 pub(crate) trait Connector: Send + Sync {
     /// Which sources of a manifest this connector reads.
@@ -30,7 +31,8 @@ pub(crate) trait Connector: Send + Sync {
     /// also redacts the secrets of `context` from failures and from the causes of losses.
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, ReadError>;
 
-    /// Whether [`Connector::read`] is known to write rows to the disk, so that the caller waits for room first.
+    /// Whether [`Connector::read`] is known to write rows to the disk. If so, the caller first waits for a
+    /// disk slot.
     fn needs_disk(&self, source: &Substrate) -> bool {
         source.url().is_some()
     }
@@ -43,14 +45,14 @@ pub(crate) trait Connector: Send + Sync {
         Vec::new()
     }
 
-    /// Announces that the next round of each step is the last one on this host.
+    /// Notifies the connector that the next round of each step is the last round on this host.
     fn leave(&self, _inquiry: &InquiryId, _leaving: Leaving) {}
 
     /// Transfers a step's subscription to a step of the inquiry's successor. Each step is identified by its
     /// inquiry and its position.
     fn pass_on(&self, _from: (&InquiryId, usize), _to: (&InquiryId, usize)) {}
 
-    /// Drops everything that is kept for an inquiry.
+    /// Drops all state that the connector keeps for an inquiry.
     fn forget(&self, _inquiry: &InquiryId) {}
 }
 
@@ -70,7 +72,8 @@ pub(crate) enum Output {
     Parsed(Data),
 }
 
-/// A source's `type` in the manifest, with the schemes of its `url` if that type has several connectors.
+/// Identifies the sources that a connector reads: the `type` in the manifest and, if several connectors share
+/// that type, the `url` schemes.
 #[derive(Clone, Copy)]
 pub(crate) enum Kind {
     File,
@@ -92,7 +95,7 @@ impl Kind {
         }
     }
 
-    /// The schemes that this kind reads for a source of that type.
+    /// Returns the URL schemes of this kind, or an empty list if `source` has a different `type`.
     fn schemes(self, source: &Substrate) -> &'static [&'static str] {
         match (self, source) {
             (Self::Database(schemes), Substrate::Database { .. })
@@ -126,7 +129,7 @@ impl Registration {
     }
 }
 
-/// The problems of a source as the manifest declares it. This opens nothing.
+/// Returns the problems in a source's declaration in the manifest. Does not open the source.
 pub fn check_parameters(source: &Substrate) -> Vec<ParameterProblem> {
     match Registration::all().find(|registered| (registered.kind)().matches(source)) {
         Some(registered) => (registered.check)(source).err().unwrap_or_default(),

@@ -29,14 +29,14 @@ pub struct Host {
     pub store: Arc<dyn AttemptStore>,
     /// Access to servers and secrets.
     pub egress: Egress,
-    /// The threads for parsing, and for anything that a server can keep busy.
+    /// The threads for parsing, and for any work whose duration a remote server controls.
     pub threads: Threads,
     /// The memory that sources share with instruments.
     pub memory: MemoryPool,
     /// The open files and connections that sources share with instruments.
     pub descriptors: Shares,
-    /// The folder for the files of inquiries that were submitted with a key. `None` means the folder that was recorded with the
-    /// inquiry.
+    /// The base folder for file sources of inquiries that were submitted with a key. If `None`, the folder
+    /// that was recorded with the inquiry is used.
     pub substrate_root: Option<PathBuf>,
 }
 
@@ -65,7 +65,7 @@ impl Request<'_> {
     }
 }
 
-/// What an attempt needs of a source.
+/// Whether an attempt needs rows from a source, or only an access check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Wanted {
     /// The rows for this round.
@@ -96,7 +96,7 @@ pub(crate) struct Context<'a> {
     pub(crate) host: &'a Host,
     pub(crate) pools: &'a Pools,
     pub(crate) request: Request<'a>,
-    /// Remembers each secret that it resolves, for redaction.
+    /// Resolves references to secrets, and remembers each resolved secret so that it can be redacted.
     pub(crate) secrets: Resolver<'a>,
     /// The disk slot. It is held for as long as the rows are being read, because they occupy disk space.
     pub(crate) disk_slot: Option<Share>,
@@ -109,7 +109,8 @@ impl<'a> Context<'a> {
         &self.request.inquiry.bounds.tenant
     }
 
-    /// The server's address as the manifest has it. It holds no secret, so messages may show it.
+    /// Returns the server's URL as written in the manifest. The URL contains no secret, so messages may show
+    /// it.
     pub(crate) fn url(&self) -> &'a str {
         self.request.source.url().unwrap_or_default()
     }
@@ -124,7 +125,8 @@ impl<'a> Context<'a> {
         self.secrets.parameters(self.request.source.parameters()).map_err(invalid)
     }
 
-    /// Notes that the server has begun to send rows. From now on, any failure to get the rest is a loss, and so is the timeout.
+    /// Records that the server has begun to send rows. From now on, any failure to get the remaining rows
+    /// counts as a loss, including a timeout.
     pub(crate) fn answer_begins(&self) {
         self.has_begun.store(true, Ordering::Relaxed);
     }
@@ -138,14 +140,14 @@ impl<'a> Context<'a> {
         if self.has_begun.load(Ordering::Relaxed) { ReadError::cut_short(error.failure) } else { error }
     }
 
-    /// Waits for a slot on the disk, unless this request has one.
+    /// Waits for a slot for writing to the disk, unless this request already holds one.
     pub(crate) async fn reserve_disk(&mut self) {
         if self.disk_slot.is_none() {
             self.disk_slot = Some(self.pools.disk.wait(Some(self.tenant()), 1).await);
         }
     }
 
-    /// Waits for this many MiB of memory.
+    /// Waits until this many MiB of memory are available, and reserves them.
     pub(crate) async fn reserve_memory(&self, mib: usize) -> Share {
         self.host.memory.wait(Some(self.tenant()), mib).await
     }
@@ -180,8 +182,9 @@ impl<'a> Context<'a> {
 }
 
 impl Host {
-    /// The folder from which an inquiry reads its files. `base_dir` is the folder on the member that accepted the inquiry, so this
-    /// host prefers its own.
+    /// Returns the folder from which an inquiry reads its files. `base_dir` is a folder on the member that
+    /// accepted the inquiry. For an inquiry submitted with a key, this host therefore prefers its own
+    /// `substrate_root`.
     pub fn base_dir<'a>(&'a self, origin: &Origin, base_dir: Option<&'a Path>) -> Option<&'a Path> {
         match origin {
             Origin::Local | Origin::Declared { .. } => base_dir,
@@ -189,8 +192,8 @@ impl Host {
         }
     }
 
-    /// Open the file that the manifest names. Unless the inquiry is the user's own, the file must lie in the inquiry's folder,
-    /// and the tenant must be allowed to read it.
+    /// Opens the file that the manifest names. Unless the user runs the inquiry locally, the file must be
+    /// inside the inquiry's folder, and the tenant must be allowed to read it.
     pub(crate) fn open_file(
         &self,
         inquiry: &Inquiry,

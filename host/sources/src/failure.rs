@@ -28,7 +28,8 @@ impl ReadError {
         Self { failure, losses: vec![Loss { is_recoverable: true, ..loss }] }
     }
 
-    /// The rows arrived, and the host cannot parse one of them.
+    /// Creates the error for rows that arrived but include a row that the host cannot parse. The whole round
+    /// counts as lost.
     pub(crate) fn unreadable(failure: Failure) -> Self {
         Self {
             losses: vec![Loss::new(Part::Round, Timestamp::now(), Timestamp::now(), of_failure(&failure))],
@@ -52,18 +53,18 @@ pub fn redact_losses(losses: &mut [Loss], redactor: &Redactor) {
     }
 }
 
-/// The manifest's parameters are wrong.
+/// Returns the failure for invalid parameters in the manifest.
 pub(crate) fn invalid(error: impl Display) -> Failure {
     invalid_at("parameters", error)
 }
 
-/// The manifest's parameters have these problems.
+/// Returns the failure for a list of problems in the manifest's parameters.
 #[allow(clippy::needless_pass_by_value, reason = "errors are mapped with it")]
 pub(crate) fn problems(problems: Vec<ParameterProblem>) -> Failure {
     invalid(ParameterProblem::list(&problems))
 }
 
-/// A field of the manifest's source is wrong.
+/// Returns the failure for an invalid field of the manifest's source.
 pub(crate) fn invalid_at(field: &str, error: impl Display) -> Failure {
     Failure::InvalidParameters { pointer: format!("/substrate/source/{field}"), message: error.to_string() }
 }
@@ -73,7 +74,7 @@ pub(crate) fn failed(error: impl Display) -> Failure {
     Failure::Failed { message: format!("{SOURCE_FAILED}{error}") }
 }
 
-/// The same failure, in a case where another attempt would not help.
+/// Converts a failure into a permanent one, for cases where a retry would not help.
 pub(crate) fn permanent(failure: &Failure) -> Failure {
     failed(sentence(&of_failure(failure)))
 }
@@ -83,7 +84,8 @@ pub(crate) fn unavailable(error: impl Display) -> Failure {
     Failure::Unavailable { message: format!("{SOURCE_FAILED}{error}"), retry_after: None }
 }
 
-/// The failure of a step that could not open the file or folder which the manifest's `field` names.
+/// Returns the failure for a step that could not open a file or folder. `field` is the manifest field that
+/// names the path.
 pub fn file_failure(field: &str, refusal: Refusal) -> Failure {
     match refusal {
         Refusal::Denied(message, _) => {

@@ -4,7 +4,7 @@
 //! A source gets the data onto the host. [`inquisitor_substrate`] parses them, and the executor hands them to an instrument.
 //! Start at [`Sources`].
 
-// The sources. Each registers itself.
+// One module for each source. Each source adds itself to the registry.
 #[cfg(test)]
 mod example;
 mod file;

@@ -73,7 +73,8 @@ pub async fn open_file(
         .map_err(|error| OpenError::Unavailable { path: path.to_owned(), message: error.to_string() })?
 }
 
-/// Parses the contents of a source's files, each with its path in the plan, as a step does.
+/// Parses the files of a source in the same way as a step does. `contents` holds each file's path in the plan
+/// and its bytes.
 ///
 /// # Errors
 /// As for [`open_file`], and if the source refers to a secret.

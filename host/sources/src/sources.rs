@@ -32,9 +32,10 @@ pub struct Sources {
     pools: Pools,
 }
 
-/// A request that has its connector, and room on the disk if it needs any.
+/// A request whose connector has been found, and which holds a disk slot if it needs one.
 ///
-/// It is read in two stages, so that a slow server does not hold a slot for calls: [`Opening::fetch`], then [`Opening::open`].
+/// The source is read in two stages: [`Opening::fetch`], then [`Opening::open`]. Waiting for a slow server
+/// therefore does not occupy a slot for instrument calls.
 pub struct Opening<'a> {
     connector: &'a dyn Connector,
     context: Context<'a>,
@@ -42,7 +43,8 @@ pub struct Opening<'a> {
 }
 
 impl Sources {
-    /// `message_kib` is the memory for the messages of brokers between two rounds.
+    /// Creates the sources. `message_kib` is the memory, in KiB, for buffering broker messages between two
+    /// rounds.
     pub fn new(host: Host, message_kib: usize) -> Self {
         // The temporary folder may not exist yet.
         let disk = tempfile::env::temp_dir().ancestors().find_map(|folder| Folder::open(folder).ok());
@@ -84,7 +86,8 @@ impl Sources {
         Ok(Opening { connector: connector.as_ref(), context, fetched: None })
     }
 
-    /// How each file of `data` was read for an observation, with its digest if the file has not changed meanwhile.
+    /// Returns a description of how each file of `data` was read for an observation. A description includes
+    /// the file's digest if the file has not changed in the meantime.
     pub async fn files_read(
         &self,
         inquiry: &Inquiry,
@@ -104,7 +107,8 @@ impl Sources {
         self.connectors.iter().flat_map(|(_, connector)| connector.behind(inquiry)).collect()
     }
 
-    /// Announces that the next round of each step is the last one on this host. A listener disconnects in that round.
+    /// Notifies the connectors that the next round of each step is the last round on this host. A broker
+    /// listener disconnects in that round.
     pub fn leave(&self, inquiry: &InquiryId, leaving: Leaving) {
         self.connectors.iter().for_each(|(_, connector)| connector.leave(inquiry, leaving));
     }
@@ -122,10 +126,11 @@ impl Sources {
 }
 
 impl Opening<'_> {
-    /// Gets the rows from the source's server. Without this call, [`Opening::open`] gets them, and sets no timeout.
+    /// Fetches the rows from the source's server, within the request's timeout. If this method is not called,
+    /// [`Opening::open`] fetches the rows without a timeout.
     ///
     /// # Errors
-    /// If the server does not give all rows in time.
+    /// If the server does not send all rows in time.
     pub async fn fetch(&mut self) -> Result<(), ReadError> {
         let url = self.context.url();
         let timeout = self.context.request.timeout;
@@ -153,7 +158,7 @@ impl Opening<'_> {
             Some(fetched) => fetched,
             None => self.connector.read(&mut self.context).await?,
         };
-        // All rows are here, so a later error does not cut the answer short.
+        // All rows have arrived, so a later error must not be reported as a truncated response.
         self.context.has_begun = AtomicBool::new(false);
         match output {
             Output::Parsed(data) => Ok(data),

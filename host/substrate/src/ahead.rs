@@ -1,4 +1,4 @@
-//! Parses the next batch of a long file on another thread, while the instrument works on this one.
+//! Parses the next batch of a long file on another thread, while the instrument processes the current batch.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,9 +19,10 @@ pub(crate) struct ReadAhead {
     /// The underlying rows. `None` once they have moved to the thread.
     rows: Option<Box<dyn Rows>>,
     taken: usize,
-    /// Whether a reader of the source has started a thread. Only one may.
+    /// Whether any reader of this source has started a read-ahead thread. Only one reader may do so.
     has_thread: Arc<AtomicBool>,
-    /// The batches, and a channel that closes when the thread has dropped the rows.
+    /// The channel on which the thread sends batches, and a channel that closes when the thread has dropped
+    /// its reader.
     thread: Option<(Receiver<Next>, Receiver<()>)>,
     /// The remainder of a batch that had more rows than the reader asked for.
     rest: Option<Batch>,
@@ -111,7 +112,7 @@ fn split_off(batch: &mut Batch, at: usize) -> Batch {
 mod tests {
     use super::*;
 
-    /// Each row has its number, and every third value is absent.
+    /// A test reader in which each row holds its own row number. Every third value is absent.
     struct Numbers(std::ops::Range<i64>);
 
     impl Rows for Numbers {

@@ -6,7 +6,7 @@ pub use crate::column::{ColumnInfo, ColumnType};
 use crate::description::Description;
 use crate::lost::Marker;
 
-/// Rows a batch may have at most.
+/// The maximum number of rows in a batch.
 pub const MAX_BATCH_ROWS: usize = 65_536;
 /// The maximum size of a batch's values in bytes, not counting overhead. A batch with a single row may be
 /// larger.
@@ -14,20 +14,20 @@ pub const MAX_BATCH_BYTES: usize = 8 << 20;
 
 const MALFORMED: &str = "the source is malformed: ";
 
-/// Values of one column. An absent value has a filler in its place.
+/// The values of one column. An absent value is stored as a dummy value.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ColumnValues {
-    /// Of a number column.
+    /// The values of a number column.
     Number(Vec<f64>),
-    /// Of an integer column.
+    /// The values of an integer column.
     Integer(Vec<i64>),
-    /// Of a text column.
+    /// The values of a text column.
     Text(Vec<String>),
-    /// Of a boolean column.
+    /// The values of a boolean column.
     Boolean(Vec<bool>),
-    /// Of a bytes column.
+    /// The values of a bytes column.
     Bytes(Vec<Vec<u8>>),
-    /// Of a timestamp column.
+    /// The values of a timestamp column.
     Timestamp(Vec<i64>),
 }
 
@@ -43,7 +43,7 @@ pub struct Column {
 /// Consecutive rows, column by column.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Batch {
-    /// Position of the first row in the source, counted over all rows.
+    /// The index of the batch's first row within the source. The index counts all rows, selected or not.
     pub first_row: u64,
     /// Number of rows; 0 if all were skipped, see [`Rows::next`].
     pub rows: usize,
@@ -66,14 +66,14 @@ pub enum Scalar {
     Bytes(Vec<u8>),
 }
 
-/// What to read.
+/// The columns and rows to read from a source.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Selection {
     /// Columns by name; empty means all.
     pub columns: Vec<String>,
-    /// Only rows in which each of these columns equals the value. Numbers, integers and texts that read as the same
-    /// number are equal. In a file, surrounding space does not count, and case mostly does not; see
-    /// `docs/reference/files.md`.
+    /// Selects only the rows in which each of these columns equals the given value. Numbers, integers and
+    /// texts are equal if they parse as the same number. In a file, surrounding whitespace is ignored, and
+    /// case is usually ignored. See `docs/reference/files.md`.
     pub where_equal: Vec<(String, Scalar)>,
     /// Row of the source to start at.
     pub from_row: u64,
@@ -85,16 +85,16 @@ pub enum SourceError {
     /// There is no column of this name.
     #[error("there is no column `{0}`")]
     NoSuchColumn(String),
-    /// Another attempt may succeed.
+    /// A transient failure. Another attempt may succeed.
     #[error("the source is unavailable: {0}")]
     Unavailable(String),
-    /// The data are not as declared; says where and why.
+    /// The data do not match their declaration. The explanation gives the location and the reason.
     #[error("{MALFORMED}{0}")]
     Malformed(Explanation),
 }
 
 impl SourceError {
-    /// The error as it displays, with its advice as types.
+    /// Converts the error into an explanation that has the same text and keeps the advice as structured data.
     pub fn explanation(self) -> Explanation {
         match self {
             Self::Malformed(explanation) => explanation.after(MALFORMED),
@@ -111,10 +111,10 @@ pub trait Source: Send + Sync {
     /// When the source cannot be read or is malformed.
     fn columns(&self) -> Result<Vec<ColumnInfo>, SourceError>;
 
-    /// A reader of the selection from its first row.
+    /// Opens a reader that is positioned at the first row of the selection.
     ///
     /// # Errors
-    /// When a column does not exist or the source cannot be read.
+    /// If a column does not exist or the source cannot be read.
     fn open(&self, selection: &Selection) -> Result<Box<dyn Rows>, SourceError>;
 
     /// Returns whether `columns`, `open` or the readers may block on a disk or a network. If they cannot, as
@@ -130,7 +130,7 @@ pub trait Source: Send + Sync {
         Vec::new()
     }
 
-    /// How the source is read and what it held; `None` if it is not read from a file.
+    /// Describes how the source is read and what it contained. Returns `None` if the source is not a file.
     fn description(&self) -> Option<Description> {
         None
     }
@@ -146,7 +146,7 @@ pub trait Source: Send + Sync {
     }
 }
 
-/// A reader at a position. Blocking: callers on an async runtime give it a thread that may block.
+/// A cursor over the rows of a source. Reading blocks, so async callers must use a thread that may block.
 pub trait Rows: Send {
     /// Returns the next rows, or `None` at the end. A batch has at most `max_rows` rows. That limit is at
     /// least 1, and is capped by [`MAX_BATCH_ROWS`] and [`MAX_BATCH_BYTES`].

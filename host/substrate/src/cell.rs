@@ -22,7 +22,7 @@ pub enum Cell<'a> {
     Timestamp(i64),
 }
 
-/// A number as written: integers keep all their digits.
+/// A number parsed from text. Integers are kept separate from floats so that they lose no digits.
 #[derive(Debug, Clone, Copy)]
 enum Numeric {
     Integer(i64),
@@ -55,13 +55,13 @@ impl Numeric {
     }
 }
 
-/// A value to select rows by, made ready to be compared with many cells.
+/// A filter value, parsed in advance so that it can be compared with many cells.
 #[derive(Debug, Clone)]
 pub struct Wanted {
     scalar: Scalar,
-    /// The value as a number, where it reads as one.
+    /// The value as a number, if it can be parsed as one.
     numeric: Option<Numeric>,
-    /// The value as nanoseconds since the Unix epoch, where it reads as a time.
+    /// The value as nanoseconds since the Unix epoch, if it can be parsed as a time.
     moment: Option<i64>,
 }
 
@@ -89,8 +89,8 @@ impl Wanted {
             || self.equals(&Cell::Text(Cow::Borrowed(text)))
     }
 
-    /// Whether a cell equals the value. An absent cell equals nothing. A time equals an integer of the same
-    /// nanoseconds and a text that is the same time in RFC 3339.
+    /// Whether a cell equals the filter value. An absent cell equals nothing. A timestamp cell equals an
+    /// integer with the same number of nanoseconds, and also an RFC 3339 text for the same time.
     pub(crate) fn equals(&self, cell: &Cell<'_>) -> bool {
         let numeric = |other| self.numeric.is_some_and(|own| own.equals(other));
         match cell {
@@ -110,7 +110,7 @@ impl Wanted {
 /// The overhead of a text in bytes, in addition to its characters.
 const TEXT: usize = size_of::<String>();
 
-/// A column of a batch while rows are added.
+/// A builder for one column of a batch.
 #[derive(Debug)]
 pub struct Gathering {
     values: ColumnValues,
@@ -169,7 +169,7 @@ impl Gathering {
         bytes
     }
 
-    /// Adds a row of a number column that is present: a faster [`Self::push`].
+    /// Appends a value to a number column. This is a fast path for [`Self::push`].
     #[inline]
     pub(crate) fn push_number(&mut self, number: f64) -> usize {
         match (&mut self.values, &self.present) {
@@ -182,7 +182,7 @@ impl Gathering {
         }
     }
 
-    /// Adds a row of an integer column that is present; as [`Self::push_number`].
+    /// Appends a value to an integer column. This is a fast path like [`Self::push_number`].
     #[inline]
     pub(crate) fn push_integer(&mut self, integer: i64) -> usize {
         match (&mut self.values, &self.present) {
@@ -195,7 +195,7 @@ impl Gathering {
         }
     }
 
-    /// Adds a row of a column of times that is present; as [`Self::push_number`].
+    /// Appends a value to a timestamp column. This is a fast path like [`Self::push_number`].
     #[inline]
     pub(crate) fn push_time(&mut self, moment: i64) -> usize {
         match (&mut self.values, &self.present) {
@@ -238,7 +238,7 @@ fn push_to<T>(values: &mut Vec<T>, value: T, bytes: usize) -> usize {
     bytes
 }
 
-/// A bitmap of so many set bits; the spare bits of the last byte are clear.
+/// Returns a bitmap with `rows` bits set. The unused bits of the last byte are zero.
 fn all_set(rows: usize) -> Vec<u8> {
     let mut bitmap = vec![0xff; rows.div_ceil(8)];
     if let (Some(last), used @ 1..) = (bitmap.last_mut(), rows % 8) {
@@ -247,7 +247,7 @@ fn all_set(rows: usize) -> Vec<u8> {
     bitmap
 }
 
-/// Appends the bit of a row; rows come in order.
+/// Appends the presence bit for `row`. Rows must be added in order.
 fn set(bitmap: &mut Vec<u8>, row: usize, is_present: bool) {
     if row.is_multiple_of(8) {
         bitmap.push(0);

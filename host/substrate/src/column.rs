@@ -27,6 +27,6 @@ pub struct ColumnInfo {
     pub name: String,
     /// Type of the values.
     pub kind: ColumnType,
-    /// UCUM code where the source knows it.
+    /// The unit as a UCUM code, if the source knows it.
     pub unit: Option<String>,
 }

@@ -23,7 +23,7 @@ use crate::units::Conversion;
 /// cannot be converted.
 ///
 /// # Errors
-/// When there are no parts, or if some have times in a zone and others only as written.
+/// When there are no parts, or if some parts have times with a time zone and others have times without one.
 pub fn concatenate(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn Source>, OpenError> {
     let malformed = |path: &str, message: Explanation| OpenError::Malformed {
         path: path.to_owned(),
@@ -85,7 +85,7 @@ fn widen(column: &mut ColumnInfo, other: &ColumnInfo) {
 struct Part {
     name: String,
     source: Arc<dyn Source>,
-    /// The part's columns, each with its name in the whole record.
+    /// The part's columns, each paired with the name that it has in the combined table.
     columns: Vec<(String, ColumnInfo)>,
 }
 
@@ -180,14 +180,14 @@ impl Source for Concatenated {
     }
 }
 
-/// A cause that names the file of its row.
+/// Adds the file's name to the cause of a loss.
 fn in_file(name: &str, cause: Cause) -> Cause {
     match cause {
         Cause::UnreadableRow(mut row) => {
             row.file = Some(name.to_owned());
             Cause::UnreadableRow(row)
         }
-        // The file has a marker that an earlier version stored.
+        // Any other cause comes from a loss marker that an earlier version stored in the file.
         other => Cause::Sentence { text: format!("`{name}`: {}", legacy::losses::sentence(&other)) },
     }
 }
@@ -200,7 +200,8 @@ fn named((name, mut description): (String, Description)) -> Description {
     description
 }
 
-/// The description of two parts together. It keeps the parameters on which both agree, and the zone of the first.
+/// Merges the descriptions of two parts. The result keeps the parameters on which both parts agree, and the
+/// time zone of the first part.
 fn merge(mut whole: Description, part: Description) -> Description {
     whole.parameters.retain(|name, value| part.parameters.get(name) == Some(value));
     whole.assumptions.extend(part.assumptions);
@@ -248,7 +249,7 @@ struct Chain {
     rows: Option<Box<dyn Rows>>,
     /// The number of rows in the parts before the current one.
     before: u64,
-    /// Rows of this part up to the end of its last batch.
+    /// The number of rows in the current part, up to the end of the last batch read.
     seen: u64,
     /// The first error. Every further call returns it again.
     error: Option<SourceError>,

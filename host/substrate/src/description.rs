@@ -1,4 +1,5 @@
-//! How a file was read and what it held, for people to check before they trust a verdict.
+//! Describes how a file was read and what it contained, so that users can check this before they trust a
+//! verdict.
 
 use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::spec::Parameters;
@@ -9,7 +10,8 @@ use crate::roles::Role;
 /// A snapshot of what is known about a source. The counts are zero until a reader has reached the end.
 #[derive(Debug, Clone, PartialEq, Default, Serialize)]
 pub struct Description {
-    /// The given and the detected options. As a manifest's `parameters` they read the file in the same way.
+    /// The options that were given or detected. Used as a manifest's `parameters`, they read the file in the
+    /// same way.
     pub parameters: Parameters,
     /// How the time zone of the times was determined.
     pub zone: Zone,
@@ -17,39 +19,42 @@ pub struct Description {
     pub time_column: Option<String>,
     /// The name and the role of each column.
     pub roles: Vec<(String, Role)>,
-    /// The columns for which the header has something like a unit that is not understood, each with that text.
+    /// The columns whose header has a unit-like text that is not a known unit. Each entry is the column's
+    /// name and that text.
     pub strange_units: Vec<(String, String)>,
-    /// The columns whose unit only the parameter `units` states.
+    /// The columns whose unit comes only from the `units` parameter.
     pub given_units: Vec<String>,
     /// What the file says about its logger.
     pub logger: Logger,
     /// Short sentences about the assumptions that were made where the file was ambiguous.
     pub assumptions: Vec<Explanation>,
-    /// The header and the first rows as the file has them, without control characters. Long lines are cut.
+    /// The header and the first rows as written in the file, without control characters. Long lines are
+    /// truncated.
     pub first_lines: Vec<String>,
-    /// Rows of data, selected or not.
+    /// The number of data rows, whether selected or not.
     pub rows: u64,
     /// Lines that are not rows.
     pub skipped: Skipped,
     /// The numeric columns that the last finished reader selected.
     pub columns_read: Vec<ColumnRead>,
-    /// The earliest and the latest time of that reader's rows that have a value, in nanoseconds since the Unix epoch.
+    /// The earliest and the latest time among the rows in which the last finished reader found a value, in
+    /// nanoseconds since the Unix epoch.
     pub period: Option<(i64, i64)>,
     /// The distinct values in each column that a reader filtered on. At most [`MAX_LABELS`] values are listed
     /// for a column, in addition to the selected ones.
     pub labels: Vec<Label>,
 }
 
-/// What a file says about the logger that wrote it. Each text is as the file has it.
+/// Details that a file gives about the logger that wrote it. Each text is kept as written in the file.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct Logger {
-    /// Its model.
+    /// The logger's model.
     pub model: Option<String>,
-    /// Its serial number.
+    /// The logger's serial number.
     pub serial: Option<String>,
-    /// The date of its calibration.
+    /// The date of the logger's calibration.
     pub calibrated: Option<String>,
-    /// The date on which its next calibration is due.
+    /// The date on which the logger's next calibration is due.
     pub due: Option<String>,
 }
 
@@ -65,15 +70,16 @@ pub enum Zone {
     /// The rows have no times.
     #[default]
     NoTimes,
-    /// Nothing states a zone, so the times are read as UTC.
+    /// Neither the file nor the parameters give a time zone, so the times are read as UTC.
     AsWritten,
-    /// Each time has its own offset, or counts from a moment that has one.
+    /// Each time has its own UTC offset, or is relative to a start time that has an offset.
     InEachTime,
     /// One zone or offset applies to all times.
     Named {
-        /// The zone as `time_zone` takes it: `Europe/Berlin`, `+02:00` or `UTC`.
+        /// The zone in the form that the `time_zone` parameter accepts, such as `Europe/Berlin`, `+02:00` or
+        /// `UTC`.
         name: String,
-        /// Where it was found.
+        /// Where the zone was found.
         origin: ZoneOrigin,
     },
 }
@@ -95,7 +101,7 @@ pub enum ZoneOrigin {
 pub struct Skipped {
     /// Lines above the header.
     pub preamble: u64,
-    /// Rows of units and the like below the header.
+    /// Rows below the header that hold units or similar information.
     pub units: u64,
     /// Lines in the table that are empty, hold only delimiters, or are comments.
     pub blank: u64,
@@ -112,7 +118,8 @@ impl Skipped {
     }
 }
 
-/// What a numeric column held in the selected rows. Each row is in exactly one of the four counts.
+/// Counts of the kinds of cells that a numeric column had in the selected rows. Each row adds to exactly one
+/// of the four counts.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct ColumnRead {
     /// The column's name.
@@ -124,11 +131,11 @@ pub struct ColumnRead {
     pub values: u64,
     /// Empty cells.
     pub empty: u64,
-    /// Cells such as `---` or `NaN`, and those that could not be read.
+    /// Placeholder cells such as `---` or `NaN`, and cells that could not be parsed.
     pub placeholders: u64,
-    /// Cells such as `Hi` or `>70`.
+    /// Cells that mark an out-of-range value, such as `Hi` or `>70`.
     pub overloads: u64,
-    /// The first lines with a placeholder, at most [`MAX_PLACEHOLDER_LINES`].
+    /// The line numbers of the first placeholders, at most [`MAX_PLACEHOLDER_LINES`].
     pub placeholder_lines: Vec<u64>,
 }
 
@@ -137,9 +144,9 @@ pub struct ColumnRead {
 pub struct Label {
     /// The column's name.
     pub column: String,
-    /// The value as it is spelled, without surrounding space. Empty for rows that have none.
+    /// The value as written in the file, without surrounding whitespace. Empty for rows that have no value.
     pub label: String,
-    /// Rows with this value, among those that met the reader's earlier conditions.
+    /// The number of rows with this value, among the rows that passed the reader's earlier filters.
     pub rows: u64,
     /// Whether some reader of this source selected the value.
     pub is_selected: bool,

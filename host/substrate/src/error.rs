@@ -9,10 +9,10 @@ use crate::parameters::{ExplainedProblem, for_manifest};
 /// Why a substrate could not be opened.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum OpenError {
-    /// The manifest's parameters are wrong; all problems at once, at least one.
+    /// The manifest's parameters are invalid. The list has every problem, and is never empty.
     #[error("the substrate's parameters are wrong: {}", ParameterProblem::list(&for_manifest(.0)))]
     Parameters(Vec<ExplainedProblem>),
-    /// The path is relative and there is no folder that it is relative to.
+    /// The path is relative, and there is no base folder to resolve it against.
     #[error(
         "the path `{path}` is relative, and this inquiry has no folder that it could be relative to; use an absolute path"
     )]
@@ -31,7 +31,7 @@ pub enum OpenError {
     NotAFile {
         /// The path as resolved.
         path: String,
-        /// What it is.
+        /// The kind of entry at the path, such as a directory.
         what: &'static str,
     },
     /// The file cannot be read now.
@@ -39,15 +39,15 @@ pub enum OpenError {
     Unavailable {
         /// The path as resolved.
         path: String,
-        /// What the operating system says.
+        /// The operating system's error message.
         message: String,
     },
-    /// The file is not as declared.
+    /// The file does not match its declaration.
     #[error("`{path}`: {message}")]
     Malformed {
         /// The path as resolved.
         path: String,
-        /// Where and why.
+        /// The location and the cause of the problem.
         message: Explanation,
         /// Whether the fault is in a row. If not, the file as a whole is not a table of the declared form.
         is_row: bool,
@@ -59,7 +59,7 @@ pub enum OpenError {
         path: String,
         /// The settings that fit the file; empty if they cannot be listed.
         choices: Vec<Setting>,
-        /// The question, with the parameter and its values.
+        /// A question for the user that names the parameter and its possible values.
         message: Explanation,
         /// The header and the first rows, as in a [`crate::description::Description`].
         first_lines: Vec<String>,

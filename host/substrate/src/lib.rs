@@ -41,11 +41,12 @@ pub use crate::error::OpenError;
 pub use crate::file::message;
 pub use crate::units::ucum_of;
 
-/// Opens the text file that a substrate names, relative to `base_dir`. This is only for manifests of this machine's own user. For
-/// other manifests, the caller decides what may be read, opens the file and calls [`read`].
+/// Opens the text file that a substrate names, relative to `base_dir`. Use this only for manifests that the
+/// local user runs. For other manifests, the caller must check what may be read, open the file, and call
+/// [`read`].
 ///
 /// # Errors
-/// When the parameters are wrong, or the file cannot be read or does not match them.
+/// If the parameters are wrong, or the file cannot be read or does not match them.
 pub fn open(substrate: &Substrate, base_dir: Option<&Path>) -> Result<Arc<dyn Source>, OpenError> {
     let Substrate::File { path, parameters } = substrate else {
         let message = "a list of files is read only in an inquiry; name one file".into();
@@ -59,11 +60,11 @@ pub fn open(substrate: &Substrate, base_dir: Option<&Path>) -> Result<Arc<dyn So
     read(Opened::new(file, &path, Origin::Finished), parameters, None)
 }
 
-/// Opens the file at `path`, relative to `base_dir`, and returns it with its whole path. Only for manifests of this
-/// machine's own user.
+/// Opens the file at `path`, relative to `base_dir`, and returns it with its resolved path. Use this only for
+/// manifests that the local user runs.
 ///
 /// # Errors
-/// When there is none, or it is no file.
+/// If nothing exists at the path, or the path is not a regular file.
 pub fn find(path: &str, base_dir: Option<&Path>) -> Result<(File, String), OpenError> {
     let resolved = match base_dir {
         _ if Path::new(path).is_absolute() => PathBuf::from(path),

@@ -1,6 +1,7 @@
-//! What is known of cells, rows and messages that could not be read.
+//! Markers that record cells, rows and messages that could not be read.
 //!
-//! A reader never fails because of them. It leaves a [`Marker`], which becomes a loss in the finding.
+//! Unreadable data never make a reader fail. The reader creates a [`Marker`] instead, which becomes a loss in
+//! the finding.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,29 +17,31 @@ use serde_json::json;
 /// the most similar one.
 pub const MAX_MARKERS: usize = 64;
 
-/// The member that makes a stored JSON object a marker.
+/// The member name that identifies a stored JSON object as a marker.
 pub(crate) const MEMBER: &str = "inquisitor:lost";
 
-/// What is known of one or more rows that could not be read. Markers are stored among pushed rows.
+/// A record of one or more rows that could not be read, with the known details about them. Markers are stored
+/// among pushed rows.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Marker {
     /// The earliest time that the rows may be from, in nanoseconds since the Unix epoch.
     pub from: i64,
-    /// The latest such time.
+    /// The latest time that the rows may be from, in nanoseconds since the Unix epoch.
     pub until: i64,
     /// Where the first row is, and why it could not be read.
     #[serde(flatten, with = "legacy::losses")]
     pub cause: Cause,
     /// The text columns whose values are known.
     pub labels: BTreeMap<String, String>,
-    /// Whether the rows certainly had no other text column.
+    /// Whether `labels` is known to be complete, so that the rows had no other text column.
     pub has_all_labels: bool,
     /// The columns whose values are lost. `None` means that any column may be affected.
     pub columns: Option<BTreeSet<String>>,
 }
 
 impl Marker {
-    /// A marker for rows that may have any labels and columns. A [`Timeline`] gives it its time.
+    /// Creates a marker for rows whose labels and columns are unknown. A [`Timeline`] assigns the time span
+    /// later.
     pub(crate) fn new(cause: Cause) -> Self {
         Self { from: 0, until: 0, cause, labels: BTreeMap::new(), has_all_labels: false, columns: None }
     }
@@ -73,9 +76,9 @@ impl Marker {
 pub(crate) struct Markers(Vec<Marker>);
 
 impl Markers {
-    /// Adds a marker, or merges it with another one if there are too many.
+    /// Adds a marker. If the list is full, merges the marker into the most similar existing marker.
     pub(crate) fn add(&mut self, marker: Marker) {
-        // Several readers of one source find the same rows.
+        // Ignore duplicates, because several readers of one source find the same unreadable rows.
         if self.0.contains(&marker) {
             return;
         }
@@ -114,7 +117,7 @@ impl Markers {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Lost {
     placed: Markers,
-    /// The markers among rows that have no times.
+    /// The markers from data whose rows have no times.
     untimed: Markers,
 }
 
@@ -131,18 +134,20 @@ impl Lost {
 #[derive(Debug, Default)]
 pub(crate) struct Timeline {
     lost: Arc<Mutex<Lost>>,
-    /// The markers that wait for the next row with a time.
+    /// Markers whose time span is unknown until the next row with a time is read.
     waiting: Markers,
     previous: Option<i64>,
 }
 
 impl Timeline {
-    /// All markers are in `lost` once the timeline is finished or dropped.
+    /// Creates a timeline that adds its markers to `lost`. All markers have been added once the timeline is
+    /// finished or dropped.
     pub(crate) fn new(lost: Arc<Mutex<Lost>>) -> Self {
         Self { lost, waiting: Markers::default(), previous: None }
     }
 
-    /// Notes the time of the next row.
+    /// Records the time of the next row. Waiting markers get the span between the previous time and this
+    /// time.
     #[inline]
     pub(crate) fn pass(&mut self, time: i64) {
         let previous = self.previous.replace(time).unwrap_or(time);
@@ -182,7 +187,7 @@ mod tests {
 
     use super::*;
 
-    /// A lost `level` of the measurement `tank`.
+    /// Returns a marker for a lost `level` value of the measurement `tank`.
     fn marker(at: i64, site: &str) -> Marker {
         let labels = [("measurement", "tank"), ("site", site)];
         Marker {

@@ -10,7 +10,7 @@ use inquisitor_values::Parameter;
 use jiff::Timestamp;
 use serde_json::Value;
 
-/// Names for a message: `a, b or c`.
+/// Formats names for a message, as in `a, b or c`.
 pub fn one_of(names: &[&str]) -> String {
     match names {
         [] => String::new(),
@@ -30,7 +30,8 @@ pub fn nearest<'a>(wrong: &str, known: &[&'a str]) -> Option<&'a str> {
         .map(|(_, name)| name)
 }
 
-/// The position of a name: the exact one, else the only one that differs just in case or surrounding space.
+/// Returns the index of `name` in `names`. If there is no exact match, accepts a match that ignores case and
+/// surrounding whitespace, provided that it is the only one.
 pub(crate) fn position_of<'a>(name: &str, names: impl Iterator<Item = &'a str> + Clone) -> Option<usize> {
     names.clone().position(|known| known == name).or_else(|| {
         let name = name.trim().to_lowercase();
@@ -53,17 +54,18 @@ fn named(name: &str) -> Explanation {
     }
 }
 
-/// A [`ParameterProblem`] whose advice keeps its type, so that `check` can name its own options.
+/// A [`ParameterProblem`] whose advice is kept as structured data, so that the `check` command can phrase the
+/// advice with its own command-line options.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ExplainedProblem {
-    /// JSON Pointer to the parameter, within the parameters' owner.
+    /// A JSON Pointer to the parameter, relative to the object that has the parameters.
     pub pointer: String,
     /// What is wrong and what would be right.
     pub message: Explanation,
 }
 
 impl ExplainedProblem {
-    /// The problem, preceded by the name of its parameter in place of a pointer.
+    /// Returns the problem's message, prefixed with the parameter's name instead of its JSON Pointer.
     pub fn with_name(&self) -> Explanation {
         let name = self.pointer.trim_start_matches("/parameters/").split('/').next().unwrap_or_default();
         named(name).then(": ").then(self.message.clone())
@@ -76,7 +78,7 @@ impl From<ParameterProblem> for ExplainedProblem {
     }
 }
 
-/// The problems in the terms of a manifest.
+/// Converts the problems into plain [`ParameterProblem`]s whose advice refers to manifest parameters.
 pub fn for_manifest(problems: &[ExplainedProblem]) -> Vec<ParameterProblem> {
     problems
         .iter()
@@ -87,7 +89,7 @@ pub fn for_manifest(problems: &[ExplainedProblem]) -> Vec<ParameterProblem> {
         .collect()
 }
 
-/// Those of the parameters that have these names.
+/// Returns only the parameters that are listed in `names`.
 pub fn only(parameters: &Parameters, names: &[&str]) -> Parameters {
     let mut parameters = parameters.clone();
     parameters.retain(|name, _| names.contains(&name.as_str()));
@@ -98,7 +100,7 @@ pub fn only(parameters: &Parameters, names: &[&str]) -> Parameters {
 pub struct Reader<'a> {
     object: &'a Parameters,
     pointer: String,
-    /// What is wrong so far.
+    /// The problems found so far.
     pub problems: Vec<ExplainedProblem>,
 }
 
@@ -122,7 +124,7 @@ impl<'a> Reader<'a> {
         reader
     }
 
-    /// What is wrong, in the terms of a manifest.
+    /// Returns the problems found, with advice that refers to manifest parameters.
     pub fn into_problems(self) -> Vec<ParameterProblem> {
         for_manifest(&self.problems)
     }
@@ -162,7 +164,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A text.
+    /// Reads a text parameter.
     pub fn text(&mut self, name: &str) -> Option<&'a str> {
         match self.value(name)? {
             Value::String(text) => Some(text),
@@ -173,7 +175,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// `true` or `false`.
+    /// Reads a boolean parameter.
     pub fn flag(&mut self, name: &str) -> Option<bool> {
         match self.value(name)? {
             Value::Bool(flag) => Some(*flag),
@@ -184,7 +186,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A finite number of a range.
+    /// Reads a finite number that must be within `range`.
     pub fn number(&mut self, name: &str, range: RangeInclusive<f64>) -> Option<f64> {
         let number = self.value(name)?.as_f64().filter(|number| number.is_finite());
         match number {
@@ -196,7 +198,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A whole number of a range.
+    /// Reads a whole number that must be within `range`.
     pub fn whole(&mut self, name: &str, range: RangeInclusive<u64>) -> Option<u64> {
         match self.value(name)?.as_u64() {
             Some(number) if range.contains(&number) => Some(number),
@@ -207,7 +209,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A length of time in nanoseconds, greater than zero: a number of seconds, or text such as `10s` or `1h30min`.
+    /// Reads a positive duration, and returns it in nanoseconds. The parameter is a number of seconds, or
+    /// text such as `10s` or `1h30min`.
     pub fn duration(&mut self, name: &str) -> Option<i64> {
         let value = self.value(name)?;
         let duration = nanoseconds(value).filter(|duration| *duration > 0);
@@ -220,7 +223,7 @@ impl<'a> Reader<'a> {
         duration
     }
 
-    /// A moment, nanoseconds since the Unix epoch: RFC 3339.
+    /// Reads an RFC 3339 time, and returns it as nanoseconds since the Unix epoch.
     pub fn moment(&mut self, name: &str) -> Option<i64> {
         let moment = self.value(name)?.as_str().and_then(rfc3339);
         if moment.is_none() {
@@ -248,7 +251,7 @@ impl<'a> Reader<'a> {
         moment
     }
 
-    /// A list of distinct, non-empty texts, at most `most`.
+    /// Reads a list of 1 to `most` distinct, non-empty texts.
     pub fn names(&mut self, name: &str, most: usize) -> Option<Vec<String>> {
         let Value::Array(items) = self.value(name)? else {
             self.problem(name, "must be a list of texts");
@@ -275,7 +278,7 @@ impl<'a> Reader<'a> {
         (names.len() == items.len()).then_some(names)
     }
 
-    /// A UCUM code.
+    /// Reads a unit, which must be a UCUM code.
     pub fn unit(&mut self, name: &str) -> Option<String> {
         let unit = self.text(name)?;
         match check_unit(unit) {
@@ -288,27 +291,28 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Whether a text is a UCUM code.
+/// Checks that `unit` is a valid UCUM code.
 pub(crate) fn check_unit(unit: &str) -> Result<(), String> {
     ucum::validate(unit).map_err(|error| format!("{} is not a UCUM code: {error}", shown(unit)))
 }
 
-/// Nanoseconds since the Unix epoch of an RFC 3339 text.
+/// Parses an RFC 3339 time into nanoseconds since the Unix epoch.
 pub(crate) fn rfc3339(text: &str) -> Option<i64> {
     let moment: Timestamp = text.parse().ok()?;
     i64::try_from(moment.as_nanosecond()).ok()
 }
 
-/// The range in words.
+/// Describes a range for an error message.
 fn describe(range: &RangeInclusive<f64>) -> String {
     match (*range.start(), *range.end()) {
-        // Written with an exponent where it has many digits.
+        // Use exponent notation for very large bounds.
         (start, end) if start.abs().max(end.abs()) >= 1e9 => format!("a number of {start:e} to {end:e}"),
         (start, end) => format!("a number of {start} to {end}"),
     }
 }
 
-/// Nanoseconds of a length of time: a number of seconds, or text of numbers with units.
+/// Converts a duration to nanoseconds. The duration is a number of seconds, or text that has numbers with
+/// units.
 fn nanoseconds(value: &Value) -> Option<i64> {
     let total = match value {
         Value::Number(seconds) => (seconds.as_f64()? * 1e9).round(),

@@ -7,12 +7,12 @@ use crate::batch::{
 use crate::cell::{Cell, Gathering, Wanted};
 use crate::parameters::position_of;
 
-/// Records one after another, each looked at cell by cell.
+/// A cursor over a sequence of records, with access to each cell of the current record.
 pub trait Records: Send {
     /// Goes to the next record; false at the end.
     fn advance(&mut self) -> Result<bool, SourceError>;
 
-    /// The value of a column of the current record, of the column's type.
+    /// Returns the current record's value in a column. The value has the column's type.
     fn cell(&self, column: usize) -> Result<Cell<'_>, SourceError>;
 
     /// Adds the value of a column of the current record to a batch; returns the bytes that it takes.
@@ -38,13 +38,14 @@ pub trait Records: Send {
 /// reserves the size of the previous one.
 const FIRST_CAPACITY: usize = 64 << 10;
 
-/// Records that one call may skip. A call must return soon, however few records match the filters.
+/// The maximum number of records that one call may skip. The limit makes a call return soon even if few
+/// records match the filters.
 const MAX_PASSED_OVER: usize = 16_384;
 
 /// Reads a selection of records as batches.
 pub struct Reader<R> {
     records: R,
-    /// The source's columns, of which `selected` holds positions.
+    /// All columns of the source. `selected` holds indexes into this list.
     columns: Vec<ColumnInfo>,
     selected: Vec<usize>,
     filters: Vec<(usize, Wanted)>,
@@ -60,7 +61,7 @@ pub struct Reader<R> {
     begun: Option<Gathered>,
 }
 
-/// A batch that is being made.
+/// A batch under construction.
 struct Gathered {
     columns: Vec<Gathering>,
     rows: usize,
@@ -72,7 +73,7 @@ struct Gathered {
 enum Step {
     Record,
     End,
-    /// Between records, after it has skipped [`MAX_PASSED_OVER`] of them.
+    /// The reader paused between records, after skipping [`MAX_PASSED_OVER`] of them.
     Between,
 }
 
@@ -175,7 +176,7 @@ impl<R: Records> Rows for Reader<R> {
                 Err(error) => Err(error),
             };
             match added {
-                // The rows before the malformed one are good; the error comes with the next call.
+                // Return the valid rows before the malformed record now. The next call returns the error.
                 Err(error) => {
                     self.end = Some(Err(error));
                     break;
@@ -197,7 +198,7 @@ impl<R: Records> Rows for Reader<R> {
             return self.end.clone().unwrap_or(Ok(())).map(|()| None);
         }
         self.capacity = rows;
-        // Remove what a held or a malformed record left in some columns.
+        // Remove the values that were added for a record that is malformed or is held for the next batch.
         for gathering in &mut columns {
             gathering.truncate(rows);
         }

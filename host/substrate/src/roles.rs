@@ -12,7 +12,7 @@ use crate::words::words;
 pub enum Role {
     /// Dates or times of day, whether or not they are the times of the rows.
     Time,
-    /// Values whose unit or name tells their quantity.
+    /// Values whose quantity is known from their unit or column name.
     Measurement,
     /// The minimum, maximum or mean of each interval. The text is the name of the sensor's main column.
     Extreme(String),
@@ -20,7 +20,7 @@ pub enum Role {
     Label,
     /// A limit or a set point.
     Limit,
-    /// A calculated value, or a quantity that loggers record on the side.
+    /// A calculated value, or a secondary quantity that loggers record alongside their readings.
     Other,
     /// Numbers with no hint of what they measure.
     Unknown,
@@ -39,9 +39,11 @@ const OTHER_QUANTITIES: &[&str] = &[
 ];
 
 impl Role {
-    /// The role of numbers under this name. In a table in long form, the name is a sensor's label.
+    /// Returns the role of a numeric column with this name. In a long-format table, the name is a sensor's
+    /// label.
     pub fn of_numbers(name: &str, has_unit: bool) -> Self {
-        // `PM10` is dust, and `PM Max` is the afternoon's maximum.
+        // `pm` means particulate matter only if a size follows, as in `PM10`. `PM Max` is the afternoon's
+        // maximum.
         let has_size = || {
             name.to_lowercase()
                 .split("pm")
@@ -65,11 +67,11 @@ impl Role {
 pub(crate) struct Sampled<'a> {
     pub(crate) info: &'a ColumnInfo,
     pub(crate) role: Role,
-    /// One for each row; NaN where the row has no number.
+    /// One value for each sampled row. NaN if the row has no number.
     pub(crate) values: Vec<f64>,
 }
 
-/// In the order in which they are preferred as the main column of a sensor.
+/// The statistic that a column holds. The variants are in order of preference for a sensor's main column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Statistic {
     Mean,
@@ -77,7 +79,8 @@ enum Statistic {
     Greatest,
 }
 
-/// A name in its parts: `Door temp. max (°C)` is the greatest temperature of the sensor `door`.
+/// The parts of a column name. For example, `Door temp. max (°C)` is the maximum temperature of the sensor
+/// `door`.
 struct Parts {
     statistic: Option<Statistic>,
     quantity: Option<&'static str>,
@@ -127,7 +130,7 @@ pub(crate) fn find_extremes(columns: &mut [Sampled<'_>]) {
         units.is_none_or(|(a, b)| a == b) && quantities.is_none_or(|(a, b)| a == b)
     };
     let mut groups: Vec<Vec<usize>> = Vec::new();
-    // A bare `Min` and `Max` that never change may be limits.
+    // Columns named only `Min` or `Max` whose values never change may be limits and not statistics.
     let may_be_limit = |at: &usize| {
         let values = || columns[*at].values.iter().filter(|value| !value.is_nan());
         parts[*at].quantity.is_none()

@@ -21,7 +21,7 @@ use crate::parameters::{ExplainedProblem, Reader, only, shown};
 
 const MAX_VALUES: usize = 100;
 
-/// How such a table is stored.
+/// The file format of a table that is not text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Format {
@@ -35,10 +35,12 @@ pub enum Format {
     Workbook,
 }
 
-/// The first line of the text that a workbook or a PDF becomes, as JSON.
+/// The result of choosing a sheet. It is written as JSON on the first line of the text that a workbook or a
+/// PDF is converted to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SheetChoice {
-    /// The sheets that fit equally well. If there is only one, its rows follow, one on each line.
+    /// The sheets that are equally good candidates. If there is only one, its rows follow this line, one row
+    /// per line.
     pub chosen: Vec<String>,
     /// The other sheets that may hold numbers.
     pub left_out: Vec<String>,
@@ -53,10 +55,10 @@ impl SheetChoice {
     }
 }
 
-/// What is to be read of a table.
+/// The format of a non-text table, and which part of the table to read.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Table {
-    /// How it is stored.
+    /// The file format.
     pub format: Format,
     /// A statement in SQL; `None` means all rows of the only table.
     pub query: Option<String>,
@@ -69,10 +71,11 @@ pub struct Table {
 }
 
 impl Table {
-    /// What to read of the file with this path; `None` if it is text.
+    /// Returns the settings for reading the file at `path` as a non-text table, or `None` if the file is
+    /// text.
     ///
     /// # Errors
-    /// All that is wrong with the parameters.
+    /// Returns every problem in the parameters.
     pub fn of(path: &str, parameters: &Parameters) -> Result<Option<Self>, Vec<ExplainedProblem>> {
         format(path, parameters).map(|format| Self::new(format, path, parameters)).transpose()
     }
@@ -178,7 +181,7 @@ pub fn unfinished(path: &str, open: impl Fn(&str) -> Option<File>) -> Option<Str
     })
 }
 
-/// The plain values of the parameter `values`.
+/// Reads the `values` parameter, which must be a list of scalar values.
 pub fn values(reader: &mut Reader<'_>) -> Vec<Value> {
     match reader.value("values") {
         None => Vec::new(),
@@ -197,7 +200,7 @@ pub fn values(reader: &mut Reader<'_>) -> Vec<Value> {
     }
 }
 
-/// How the file with this path is stored; `None` if it is text.
+/// Returns the table format of the file at `path`, or `None` if the file is text.
 fn format(path: &str, parameters: &Parameters) -> Option<Format> {
     let ending = || path.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase()).unwrap_or_default();
     let format = parameters.get("format").and_then(Value::as_str).map_or_else(ending, str::to_owned);
@@ -211,7 +214,7 @@ fn format(path: &str, parameters: &Parameters) -> Option<Format> {
 }
 
 impl Format {
-    /// The parameters for reading the text that such a table becomes.
+    /// Returns the parameters for reading the text that a table in this format is converted to.
     pub(crate) fn of_rows(self, parameters: &Parameters) -> Parameters {
         let fixed: &[(&str, &str)] = match self {
             Self::Parquet | Self::Sqlite => return of_rows(parameters),

@@ -1,4 +1,4 @@
-//! Units as people and loggers spell them, and the conversion between two of them.
+//! Recognizes units in the notations that people and loggers use, and converts between units.
 
 use inquisitor_units::{OVERLOAD, Place, code_of, is_temperature};
 
@@ -50,7 +50,8 @@ pub(crate) struct Conversion {
 impl Conversion {
     pub(crate) const NONE: Self = Self { factor: 1.0, offset: 0.0 };
 
-    /// `None` if the units measure different things, or if one is logarithmic.
+    /// Returns the conversion between two units, or `None` if they measure different quantities or one of
+    /// them is logarithmic.
     pub(crate) fn between(from: &str, to: &str) -> Option<Self> {
         const SPAN: f64 = 900.0;
         if from == to {

@@ -1,6 +1,6 @@
 //! Splits the name of a column into its words.
 
-/// The words of a name in lower case. `dateTime`, `date_time` and `Date/Time` have the same two.
+/// Splits a name into lower-case words. `dateTime`, `date_time` and `Date/Time` all give `date` and `time`.
 pub(crate) fn words(name: &str) -> Vec<String> {
     let mut spaced = String::with_capacity(name.len());
     let mut previous = ' ';

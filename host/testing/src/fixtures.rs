@@ -1,4 +1,5 @@
-//! A real component, a plan whose plugin is not installed, a planned instrument, and an observer that keeps all events.
+//! Test fixtures: a real component, a plan whose plugin is not installed, a planned instrument, and an
+//! observer that records all events.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -16,7 +17,7 @@ pub fn component(mark: u8) -> Vec<u8> {
     let path = target.join("test-components/plain.wasm");
     let mut bytes = std::fs::read(&path)
         .unwrap_or_else(|error| panic!("run `cargo xtask plugins` first: {}: {error}", path.display()));
-    // A custom section of one byte whose name is one letter.
+    // Append a WebAssembly custom section that is named `m` and contains the single byte `mark`.
     bytes.extend([0, 3, 1, b'm', mark]);
     bytes
 }

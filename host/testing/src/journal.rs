@@ -13,18 +13,18 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Bounds, Origin};
 use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 
-/// When the tests' inquiries are submitted.
+/// The submission time of inquiries in tests.
 pub const EPOCH: Timestamp = Timestamp::from_secs(1_800_000_000);
 
 #[derive(Default)]
 pub struct MemoryJournal {
     inquiries: Mutex<BTreeMap<InquiryId, Inquiry>>,
     blobs: Mutex<BTreeMap<Digest, Vec<u8>>>,
-    /// The commands that were applied, by name, with step and round.
+    /// A log of the applied commands. Each entry has the command's name, step and round.
     pub log: Mutex<Vec<String>>,
     /// How many of the next proposals fail with "no leader".
     pub unavailable: AtomicUsize,
-    /// A round whose records are applied, and never answered.
+    /// If set, proposals that record this round are applied but never get a reply.
     pub unanswered_round: Mutex<Option<u32>>,
     /// The name of a member that reads only format 2, if there is one.
     pub old_member: Mutex<Option<String>>,

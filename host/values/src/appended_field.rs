@@ -1,6 +1,7 @@
-//! Reads a field that a later data format appended to a value in postcard.
+//! Deserializes a field that a later data format appended to a postcard-encoded value.
 //!
-//! postcard has no field names, so a new field must come last, and the values of earlier formats end before it.
+//! postcard stores no field names, so a new field must come last. A value that was written in an earlier
+//! format ends before that field.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,7 +14,8 @@ use serde::{Deserialize, Deserializer};
 /// `#[serde(deserialize_with = "default_at_end")]`.
 ///
 /// # Errors
-/// If the field is damaged or cut off. A default in its place could lift a restriction, such as that of a key to pushing.
+/// If the field is damaged or truncated. Using the default in that case could remove a restriction, for
+/// example from a key that may only push rows.
 pub fn default_at_end<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
@@ -23,14 +25,15 @@ where
     if deserializer.is_human_readable() {
         return T::deserialize(deserializer);
     }
-    // postcard reads the elements of a tuple one after the other, and does not mind if the visitor stops early.
+    // Read the field as a tuple of unlimited length. postcard reads a tuple's elements one by one, and allows
+    // the visitor to stop early.
     deserializer.deserialize_tuple(usize::MAX, FieldVisitor(PhantomData))
 }
 
 /// A type that [`default_at_end`] can read.
 ///
-/// postcard reports the same error for a missing field as for a field that is cut off, and it cannot peek. So
-/// [`default_at_end`] reads the first byte by itself, and the type reads the rest.
+/// postcard reports the same error for a missing field as for a truncated field, and it cannot peek at its
+/// input. [`default_at_end`] therefore reads the first byte itself, and this trait reads the rest.
 pub trait AppendedField<'de>: Deserialize<'de> + Default {
     /// Reads a value whose first byte has been read already.
     ///
@@ -51,7 +54,8 @@ impl<'de, T: Deserialize<'de>> AppendedField<'de> for Option<T> {
 
 impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> AppendedField<'de> for BTreeMap<K, V> {
     fn read_after<A: SeqAccess<'de>>(first_byte: u8, mut input: A) -> Result<Self, A::Error> {
-        // The length is a varint. Its first byte has the lowest seven bits, and its top bit says that another varint follows.
+        // The map's length is a varint. The first byte holds the lowest seven bits. If its top bit is set,
+        // the higher bits follow as another varint.
         let mut length = u64::from(first_byte & 0x7f);
         if first_byte & 0x80 != 0 {
             let higher_bits: u32 = next(&mut input)?;

@@ -2,10 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A format of everything that members store and send each other: log, snapshots, backups and the data directory.
+/// A version of the format of all data that members store and send to each other: the log, snapshots, backups
+/// and the data directory.
 ///
-/// A program reads every format up to [`DataFormat::NEWEST`]. A cluster keeps its format until a command needs a later one
-/// (see `Command::format` in the journal) and all members read that.
+/// A program reads every format up to [`DataFormat::NEWEST`]. A cluster moves to a later format only when a
+/// command needs that format (see `Command::format` in the journal) and all members can read it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct DataFormat(pub u16);
@@ -13,7 +14,7 @@ pub struct DataFormat(pub u16);
 impl DataFormat {
     /// The format of a new cluster. A member that announces no format is assumed to read this one.
     pub const V2: Self = Self(2);
-    /// Adds a source for each instrument, lists of files, and readings in columns.
+    /// Adds per-instrument sources, lists of files, and readings stored in columns.
     pub const V3: Self = Self(3);
     /// Adds allowances per excursion and in total, requirements on derived quantities, a stated resolution, and PDF.
     pub const V4: Self = Self(4);
@@ -25,7 +26,7 @@ impl DataFormat {
     pub const V7: Self = Self(7);
     /// Adds `recordings` to the policy of a tenant.
     pub const V8: Self = Self(8);
-    /// Adds series, rounds without a lease of their own, keys that only push, and the parameters of files in a `push` source.
+    /// Adds series, rounds without their own lease, push-only keys, and file parameters in a `push` source.
     pub const V9: Self = Self(9);
     /// The newest format that this program reads.
     pub const NEWEST: Self = Self::V9;

@@ -1,4 +1,4 @@
-//! What an instrument asked for and was refused.
+//! Requests of an instrument that the host denied.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::serial_port::is_port_name;
 use crate::text::escape;
 
-/// A request that the host refused. It is stored and sent as it displays, such as `tcp 10.0.0.5:502`.
+/// A request that the host denied. It is stored and sent in its `Display` form, such as `tcp 10.0.0.5:502`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub enum Denial {
@@ -15,27 +15,28 @@ pub enum Denial {
     Tcp(String),
     /// An HTTP request to this `host:port`, which the manifest does not grant.
     Http(String),
-    /// The addresses of this name, which the manifest does not grant.
+    /// A lookup of this host name, which the manifest does not grant.
     Lookup(String),
-    /// Something that no grant would allow, in words.
+    /// A text description of a request that no grant would allow.
     Other(String),
 }
 
 impl Denial {
-    /// The address, the name or the words. They may come from untrusted code.
+    /// Returns the address, host name or description. The text may come from untrusted code.
     pub fn text_mut(&mut self) -> &mut String {
         let (Self::Tcp(text) | Self::Http(text) | Self::Lookup(text) | Self::Other(text)) = self;
         text
     }
 
-    /// Escapes control characters, and cuts the text so that the denial displays in about `max_bytes`.
+    /// Escapes control characters, and truncates the text so that the displayed denial has at most about
+    /// `max_bytes` bytes.
     pub fn escape(&mut self, max_bytes: usize) {
         let room = max_bytes.saturating_sub(self.prefix().len());
         let text = self.text_mut();
         *text = escape(text, room);
     }
 
-    /// The stored form begins with this, so it must not change.
+    /// Returns the prefix of the stored form. Stored data depend on these prefixes, so they must not change.
     fn prefix(&self) -> &'static str {
         match self {
             Self::Tcp(_) => "tcp ",
@@ -45,12 +46,13 @@ impl Denial {
         }
     }
 
-    /// Advice on how to grant in the manifest what was asked for; empty if the manifest cannot.
+    /// Returns advice on how to grant the request in the manifest. Returns an empty string if a manifest
+    /// cannot grant it.
     pub(crate) fn advice(&self) -> String {
         let (field, address) = match self {
             Self::Tcp(address) => ("tcp", address.clone()),
             Self::Http(address) => ("http", address.clone()),
-            // A name with a space is no host, so a grant would not help.
+            // A name that contains a space is not a host name, so a grant would not help.
             Self::Lookup(name) if !name.contains(' ') => ("tcp", format!("{name}:PORT")),
             Self::Lookup(_) | Self::Other(_) => return String::new(),
         };
@@ -83,7 +85,8 @@ impl From<String> for Denial {
     /// Reads the stored form.
     fn from(stored: String) -> Self {
         match stored.split_once(' ') {
-            // With more text behind the address, the manifest does grant it, but the host refuses.
+            // Text after the address means that the manifest grants the request, but the host still refused
+            // it.
             Some((_, rest)) if rest.contains(' ') => Self::Other(stored),
             Some(("tcp", address)) => Self::Tcp(address.to_owned()),
             Some(("http", address)) => Self::Http(address.to_owned()),

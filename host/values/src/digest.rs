@@ -7,7 +7,8 @@ use std::ops::Deref;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-/// The largest blob, in bytes. Reading a blob takes this much memory at once.
+/// The maximum size of a blob, in bytes. A blob is read into memory whole, so reading one can take this much
+/// memory.
 pub const MAX_BLOB_BYTES: usize = 256 << 20;
 
 /// The SHA-256 of a blob, in lower-case hex.
@@ -21,7 +22,7 @@ impl Digest {
         Self(hex::encode(Sha256::digest(bytes)))
     }
 
-    /// Takes a text as a digest. The text is not checked here: the store of blobs refuses a malformed digest.
+    /// Wraps a hex text as a digest without validating it. The blob store rejects malformed digests.
     pub fn from_hex(text: impl Into<String>) -> Self {
         Self(text.into())
     }
@@ -74,7 +75,7 @@ impl fmt::Display for Digest {
 mod tests {
     use super::*;
 
-    /// The first example of FIPS 180.
+    /// Uses the first example of FIPS 180 as its test vector.
     #[test]
     fn a_digest_is_stored_as_its_hex_text() {
         let hex = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";

@@ -22,13 +22,13 @@ pub enum Failure {
     Unavailable {
         /// A description of what is unavailable.
         message: String,
-        /// How long to wait before it is worth another try.
+        /// How long to wait before retrying.
         retry_after: Option<TimeSpan>,
     },
-    /// The instrument gave up.
+    /// The instrument reported that it failed.
     #[error("failed: {message}")]
     Failed {
-        /// Why.
+        /// The reason for the failure.
         message: String,
     },
     /// The code trapped.
@@ -37,7 +37,7 @@ pub enum Failure {
         /// The trap and the top of the guest's stack.
         message: String,
     },
-    /// Linear memory would have grown over the limit.
+    /// The guest tried to grow its linear memory beyond the limit.
     #[error("memory limit: {limit} bytes allowed, {asked} needed")]
     MemoryLimit {
         /// Bytes allowed.
@@ -45,7 +45,7 @@ pub enum Failure {
         /// Bytes asked for.
         asked: u64,
     },
-    /// A table would have grown over the limit.
+    /// The guest tried to grow a WebAssembly table beyond the limit.
     #[error("table limit: {limit} elements allowed, {asked} needed")]
     TableLimit {
         /// Elements allowed.
@@ -53,10 +53,10 @@ pub enum Failure {
         /// Elements asked for.
         asked: u64,
     },
-    /// The component has or would make more instances, memories or tables than allowed.
+    /// The component has, or tried to create, more instances, memories or tables than allowed.
     #[error("instance limit: {message}")]
     InstanceLimit {
-        /// What there were too many of.
+        /// Names the resource whose limit was exceeded.
         message: String,
     },
     /// The call took longer than allowed.
@@ -68,7 +68,7 @@ pub enum Failure {
     /// The fuel was used up.
     #[error("fuel limit of {limit}")]
     FuelLimit {
-        /// Units allowed.
+        /// The units of fuel that were allowed.
         limit: u64,
     },
     /// The guest's stack was used up.
@@ -83,20 +83,20 @@ pub enum Failure {
         /// Calls allowed.
         limit: u64,
     },
-    /// The result, or an argument to the host, is larger than allowed.
+    /// The call's result, or an argument that the guest passed to the host, is larger than allowed.
     #[error("{what} limit: {limit} allowed, {asked} given")]
     ResultLimit {
-        /// What was too large: `readings`, `result bytes`, `log bytes`, …
+        /// The name of the exceeded limit, such as `readings`, `result bytes` or `log bytes`.
         what: String,
-        /// Allowed.
+        /// The amount that was allowed.
         limit: u64,
-        /// Given.
+        /// The amount that the guest gave.
         asked: u64,
     },
     /// The guest requested a capability that was not granted, and could not continue without it.
     #[error("capability denied: {asked}{}", asked.advice())]
     CapabilityDenied {
-        /// What it asked for.
+        /// The request that was denied.
         asked: Denial,
     },
     /// The guest called `exit`.
@@ -105,13 +105,14 @@ pub enum Failure {
         /// The exit code.
         code: i32,
     },
-    /// The instrument broke the contract: a reading that is not finite, an unknown quantity, a unit that is missing.
+    /// The instrument violated the plugin contract, for example with a non-finite reading, an unknown
+    /// quantity or a missing unit.
     #[error("contract violation: {message}")]
     ContractViolation {
         /// The violation, and the reading that it occurred in.
         message: String,
     },
-    /// The inquiry no longer wants the answer.
+    /// The call was cancelled, because the inquiry does not need its result any more.
     #[error("cancelled")]
     Cancelled,
     /// The host crashed repeatedly while running this step.
@@ -119,10 +120,10 @@ pub enum Failure {
         "the host died {times} times while this ran, so it is not tried again; it may take more memory than its limits say"
     )]
     HostDied {
-        /// How often.
+        /// The number of times that the host crashed during the call.
         times: u32,
     },
-    /// The host itself failed. This says nothing about the plugin.
+    /// The host itself failed. This does not indicate a fault in the plugin.
     #[error("host failure: {message}")]
     Host {
         /// What failed.
@@ -131,7 +132,7 @@ pub enum Failure {
 }
 
 impl Failure {
-    /// All texts of the failure. They may come from untrusted code.
+    /// Returns mutable references to all texts in the failure. The texts may come from untrusted code.
     pub fn texts(&mut self) -> Vec<&mut String> {
         match self {
             Self::InvalidParameters { pointer, message } => vec![pointer, message],

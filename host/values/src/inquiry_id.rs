@@ -6,13 +6,14 @@ use std::ops::Deref;
 
 use serde::{Deserialize, Serialize};
 
-/// The id of an inquiry: a UUIDv7 in its usual text form. It is not the `id` of a manifest, which its author chooses.
+/// The id of an inquiry: a UUIDv7 in its usual text form. It differs from a manifest's `id`, which the
+/// manifest's author chooses.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct InquiryId(String);
 
 impl InquiryId {
-    /// Takes a text as an id. The text is not checked: looking up a malformed id finds no inquiry.
+    /// Wraps a text as an id without validating it. A lookup of a malformed id finds no inquiry.
     pub fn new(text: impl Into<String>) -> Self {
         Self(text.into())
     }

@@ -1,6 +1,7 @@
 //! The names by which manifests refer to a host's serial ports.
 
-/// The maximum length of a name. Instruments look the name up like a host name, whose labels have the same limit.
+/// The maximum length of a port name. Instruments look up a port name like a host name, and the labels of a
+/// host name have the same limit.
 const MAX_PORT_NAME: usize = 63;
 
 /// Whether a text can be the name of a serial port.

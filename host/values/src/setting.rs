@@ -1,4 +1,5 @@
-//! A parameter with a value that a user could write. Advice holds settings, so that each reader can get them in their own terms.
+//! Parameter values that advice can suggest to a user. Advice stores them as structured data, so that each
+//! interface can present them in its own terms.
 
 use std::fmt;
 
@@ -14,70 +15,70 @@ use crate::timestamp::Timestamp;
 pub enum Setting {
     /// The accuracy of an instrument.
     Accuracy {
-        /// In the unit of the readings. If it is missing, the user has to look it up.
+        /// The accuracy, in the unit of the readings. If it is missing, the user has to look it up.
         value: Option<f64>,
     },
-    /// The decision rule that takes the readings as they are shown.
+    /// The decision rule that compares the readings directly with the limits, without their uncertainty.
     SimpleAcceptance,
     /// How long each excursion may last.
     PerExcursion {
-        /// In nanoseconds.
+        /// The duration, in nanoseconds.
         length: TimeSpan,
     },
     /// How long all excursions together may last.
     InTotal {
-        /// In nanoseconds.
+        /// The duration, in nanoseconds.
         length: TimeSpan,
     },
-    /// The longest time without a reading that is accepted.
+    /// The longest accepted gap between readings.
     MaxGap {
-        /// In nanoseconds.
+        /// The duration, in nanoseconds.
         length: TimeSpan,
     },
-    /// The longest loss that is accepted.
+    /// The longest accepted loss of data.
     MaxLoss {
-        /// In nanoseconds.
+        /// The duration, in nanoseconds.
         length: TimeSpan,
     },
-    /// The beginning of the period that is judged.
+    /// The start of the period to evaluate.
     From {
-        /// In nanoseconds since the Unix epoch.
+        /// The time, in nanoseconds since the Unix epoch.
         time: Timestamp,
     },
-    /// The end of the period that is judged.
+    /// The end of the period to evaluate.
     Until {
-        /// In nanoseconds since the Unix epoch.
+        /// The time, in nanoseconds since the Unix epoch.
         time: Timestamp,
     },
-    /// A requirement judges each instrument by itself.
+    /// The requirement applies to each instrument separately.
     OfEachInstrument,
-    /// A requirement judges the consensus of the instruments.
+    /// The requirement applies to the consensus of the instruments.
     OfConsensus,
-    /// The instruments that a requirement is meant for.
+    /// The instruments that a requirement applies to.
     Instruments {
-        /// Their ids.
+        /// The ids of the instruments.
         ids: Vec<String>,
     },
-    /// How many instruments may be wrong.
+    /// The maximum number of instruments that may be faulty.
     MaxFaulty {
         /// The number of instruments.
         count: u64,
     },
-    /// The time in an existing axiom about frozen sensors.
+    /// The time limit of an existing axiom that detects frozen sensors.
     Frozen {
         /// How long a value may stay the same, in nanoseconds.
         length: TimeSpan,
     },
-    /// A new axiom about frozen sensors.
+    /// A new axiom that detects frozen sensors.
     FrozenAxiom {
-        /// The quantity that the axiom speaks of.
+        /// The quantity that the axiom applies to.
         quantity: String,
         /// How long a value may stay the same, in nanoseconds.
         length: TimeSpan,
     },
     /// A new axiom with one bound.
     BoundAxiom {
-        /// The quantity that the axiom speaks of.
+        /// The quantity that the axiom applies to.
         quantity: String,
         /// The UCUM code of the bound's unit.
         unit: String,
@@ -93,13 +94,13 @@ pub enum Setting {
     },
     /// The sensor writes a row only when its value changes.
     OnChange,
-    /// The rows of a table are separate things, and have no times.
+    /// The rows of the table are independent items that have no times.
     NoTime,
-    /// A selection of rows by a label, which the user has to name.
+    /// A filter that selects rows by a label. The user has to supply the label.
     Where,
     /// The texts that stand for a missing reading.
     NullValues {
-        /// The texts as the cells have them.
+        /// The texts as they appear in the cells.
         texts: Vec<String>,
     },
     /// A number that stands for a missing reading.
@@ -124,30 +125,30 @@ pub enum Setting {
     },
     /// The moment from which times are counted.
     Since {
-        /// In nanoseconds since the Unix epoch. If it is missing, the user has to name the moment.
+        /// The start time, in nanoseconds since the Unix epoch. If it is missing, the user has to supply it.
         time: Option<Timestamp>,
     },
-    /// The columns that together make the time, which the user has to name.
+    /// The columns that are joined to form the time. The user has to name the columns.
     Join,
     /// The decimal mark is a comma.
     DecimalComma,
     /// The decimal mark is a point.
     DecimalPoint,
-    /// The first line of a table is a row.
+    /// The table has no header, so its first line is a data row.
     NoHeader,
     /// The sheet of a workbook that is read.
     Sheet {
-        /// Its name.
+        /// The name of the sheet.
         name: String,
     },
-    /// A column holds text, and no times.
+    /// Reads a column as text instead of as times.
     TextColumn {
-        /// Its name.
+        /// The name of the column.
         column: String,
     },
-    /// A column holds numbers, and no times.
+    /// Reads a column as numbers instead of as times.
     NumberColumn {
-        /// Its name.
+        /// The name of the column.
         column: String,
     },
 }
@@ -318,7 +319,8 @@ impl fmt::Display for Setting {
     }
 }
 
-/// A name as it is. Any other text gets quotes, because YAML might take it for a number or a directive.
+/// Formats a text as a YAML scalar. A plain name is left unchanged. Any other text is quoted, because YAML
+/// might parse it as a number or a directive.
 fn scalar(text: &str) -> String {
     let is_name = text.starts_with(|first: char| first.is_ascii_alphabetic())
         && text.chars().all(|letter| letter.is_ascii_alphanumeric() || matches!(letter, '_' | '/'));

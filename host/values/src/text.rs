@@ -38,7 +38,7 @@ pub fn escape(text: &str, bytes: usize) -> String {
     out
 }
 
-/// The beginning of a text, with an ellipsis if there is more.
+/// Truncates a text to at most `bytes` bytes, and appends an ellipsis if anything was removed.
 pub fn cut(text: &str, bytes: usize) -> String {
     if text.len() <= bytes {
         text.to_owned()

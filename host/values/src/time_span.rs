@@ -91,7 +91,7 @@ impl TimeSpan {
         self.0 as f64 / 1e9
     }
 
-    /// Whether no time passes.
+    /// Whether the length is zero.
     pub const fn is_zero(self) -> bool {
         self.0 == 0
     }
@@ -108,13 +108,13 @@ impl TimeSpan {
         Self((self.0 as f64 * factor) as u64)
     }
 
-    /// The largest multiple of `step` that is not longer. A step of zero changes nothing.
+    /// Rounds down to a multiple of `step`. A step of zero changes nothing.
     #[must_use]
     pub const fn round_down(self, step: Self) -> Self {
         if step.is_zero() { self } else { Self(self.0 - self.0 % step.0) }
     }
 
-    /// The smallest multiple of `step` that is not shorter. A step of zero changes nothing.
+    /// Rounds up to a multiple of `step`. A step of zero changes nothing.
     #[must_use]
     pub const fn round_up(self, step: Self) -> Self {
         if step.is_zero() { self } else { Self(self.0.div_ceil(step.0).saturating_mul(step.0)) }

@@ -26,7 +26,7 @@ impl Timestamp {
     /// The latest time, in the year 2262.
     pub const MAX: Self = Self(i64::MAX);
 
-    /// The time of the host's calendar. Pure crates take the time as an argument instead.
+    /// Returns the current time of the system clock. Pure crates take the time as an argument instead.
     pub fn now() -> Self {
         Self::from_jiff(jiff::Timestamp::now()).unwrap_or(Self::MAX)
     }
@@ -56,12 +56,13 @@ impl Timestamp {
         self.0.div_euclid(1_000_000_000)
     }
 
-    /// The same time; `None` if it lies before [`Timestamp::MIN`] or after [`Timestamp::MAX`].
+    /// Converts from a `jiff` timestamp. Returns `None` if the time is before [`Timestamp::MIN`] or after
+    /// [`Timestamp::MAX`].
     pub fn from_jiff(time: jiff::Timestamp) -> Option<Self> {
         i64::try_from(time.as_nanosecond()).ok().map(Self)
     }
 
-    /// The same time, for calendars and for RFC 3339.
+    /// Converts to a `jiff` timestamp, for calendar arithmetic and RFC 3339 formatting.
     pub fn to_jiff(self) -> jiff::Timestamp {
         // jiff's range is far wider than ours, so this cannot fail.
         jiff::Timestamp::from_nanosecond(self.0.into()).unwrap_or_default()
@@ -72,7 +73,7 @@ impl Timestamp {
         if self.0 > earlier.0 { self.abs_diff(earlier) } else { TimeSpan::ZERO }
     }
 
-    /// The time between the two, whichever is the earlier.
+    /// Returns the absolute difference between the two times.
     pub const fn abs_diff(self, other: Self) -> TimeSpan {
         TimeSpan::from_nanos(self.0.abs_diff(other.0))
     }
@@ -83,7 +84,7 @@ impl Timestamp {
         Self(self.0.midpoint(other.0))
     }
 
-    /// The latest multiple of `step`, counted from the Unix epoch, that is not later. A step of zero changes nothing.
+    /// Rounds down to a multiple of `step`, counted from the Unix epoch. A step of zero changes nothing.
     #[must_use]
     pub fn round_down(self, step: TimeSpan) -> Self {
         if step.is_zero() {

@@ -18,7 +18,7 @@ use crate::state::App;
 const MAX_REASON: usize = 1000;
 /// The most subjects that a pause lists.
 const MAX_SUBJECTS: usize = 100;
-/// A client's clock may be this far behind.
+/// How far a client's clock may be behind the host's clock.
 const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;
 
 fn sign(app: &App, principal: &Principal, reason: &str) -> Result<Signature> {
@@ -37,7 +37,7 @@ fn sign(app: &App, principal: &Principal, reason: &str) -> Result<Signature> {
     })
 }
 
-/// Records an acknowledgement, and returns the alarm with it.
+/// Records an acknowledgement, and returns the updated alarm.
 pub async fn acknowledge(
     app: &App,
     principal: &Principal,

@@ -18,11 +18,15 @@ use crate::obstacle::{Obstacle, Obstacles};
 use crate::quota;
 use crate::state::App;
 
-/// Decide whether an inquiry may be submitted for `tenant`. Checks the role, then the tenant's policy (kind, plugins,
-/// capabilities, files, secrets, limits, steps), its quota and what the operator allows at all, then the rate of
-/// submissions. The error lists all that is not allowed, and the commands that would allow it.
+/// Decides whether an inquiry may be submitted for `tenant`. The checks run in this order:
+/// 1. the role;
+/// 2. the tenant's policy (kind, plugins, capabilities, files, secrets, limits, steps), its quota, and the
+///    operator's configuration;
+/// 3. the rate of submissions.
 ///
-/// `bytes` is the size of the submission, which counts as stored.
+/// The error lists all violations, and the commands that would resolve them.
+///
+/// `bytes` is the size of the submission, which counts towards the tenant's storage usage.
 pub(super) async fn admit(
     app: &App,
     principal: &Principal,
@@ -44,7 +48,7 @@ pub(super) async fn admit(
     Ok((permit, inquisitor_net::policy::bounds(tenant, &found.policy)))
 }
 
-/// Count `bytes` as stored by a tenant, or refuse if it has reached its quota.
+/// Adds `bytes` to a tenant's storage usage, or returns an error if the tenant has reached its quota.
 pub async fn admit_bytes(
     app: &App,
     principal: &Principal,
@@ -103,7 +107,8 @@ async fn examine(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<(
     Ok((found, Obstacles::of(tenant, all)))
 }
 
-/// Checks that a tenant may connect to these addresses. With `grants`, the missing ones are added to its policy.
+/// Checks that a tenant may connect to these addresses. If `grants` is true, addresses that the tenant's
+/// policy does not allow yet are added to the policy.
 pub async fn admit_addresses(
     app: &App,
     principal: &Principal,

@@ -22,7 +22,7 @@ impl SentFiles {
         self.0.is_empty()
     }
 
-    /// The names of the files in a folder of the manifest.
+    /// Returns the names of the sent files in `folder`, which is a path as written in the manifest.
     pub fn names_in(&self, folder: &str) -> Vec<String> {
         self.0.keys().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
     }

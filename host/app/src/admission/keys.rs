@@ -13,7 +13,7 @@ use crate::saved::Invitation;
 use crate::state::App;
 
 pub(crate) const INVITATION_LASTS: TimeSpan = TimeSpan::from_days(3);
-/// A tenant has at most this many keys, so that some are left for others.
+/// The maximum number of keys for one tenant, so that one tenant cannot use up the keys of all the others.
 const MAX_OF_TENANT: usize = 25_000;
 
 /// The maximum number of characters in `push_to`, which is that of a manifest id.
@@ -57,7 +57,7 @@ async fn permitted(app: &App, principal: &Principal, new: NewKey) -> Result<(Per
     ))
 }
 
-/// Creates a key. Its secret is in the result, and nowhere else.
+/// Creates a key. The returned value holds the only copy of the key's secret.
 pub async fn create(app: &App, principal: &Principal, new: NewKey) -> Result<CreatedKey> {
     let (permit, record) = permitted(app, principal, new).await?;
     let secret = draw_secret();
@@ -106,7 +106,7 @@ fn not_invited() -> AppError {
     )
 }
 
-/// The open invitation with the code of this link.
+/// Returns the open invitation whose link contains `code`.
 pub fn invitation(app: &App, code: &str) -> Result<Saved<Invitation>> {
     let hash = hash_secret(code);
     keys::open_invitations(app)?.into_iter().find(|one| one.name == hash).ok_or_else(not_invited)
@@ -129,7 +129,7 @@ pub async fn accept(app: &App, code: &str) -> Result<String> {
     if applied == Applied::Done { Ok(secret) } else { Err(not_invited()) }
 }
 
-/// A name without the space around it, if it has one line and is not too long.
+/// Returns the trimmed name, or an error if the name is empty, is too long or contains control characters.
 pub fn checked_name(name: &str) -> Result<String> {
     let name = name.trim();
     if name.is_empty() || name.chars().count() > MAX_NAME || name.chars().any(char::is_control) {

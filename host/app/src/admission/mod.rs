@@ -1,8 +1,8 @@
 //! The one path by which a manifest becomes an inquiry, whether a client sends it or a file declares it.
 //!
 //! 1. [`validate`](fn@validate) parses and compiles a [`Draft`], and has plugins check its scripts.
-//! 2. [`submit`](fn@submit) checks the role, the tenant's policy, its quota and its rate, and then commits the inquiry.
-//!    [`report`] lists what it would refuse, and stores nothing.
+//! 2. [`submit`](fn@submit) checks the role, the tenant's policy, its quota and its rate, and then commits
+//!    the inquiry. [`report`] lists everything that `submit` would refuse, and stores nothing.
 
 pub mod alarms;
 mod authorize;

@@ -18,7 +18,8 @@ use crate::gate::{Action, Permit, Principal};
 use crate::queries::{inquiries, receivers};
 use crate::state::App;
 
-/// Adds or replaces a receiver. Running inquiries use it at once. `grants` is as in [`admit_addresses`].
+/// Adds or replaces a receiver. The change applies to running inquiries immediately. See [`admit_addresses`]
+/// for `grants`.
 pub async fn save(
     app: &App,
     principal: &Principal,

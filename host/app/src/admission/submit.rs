@@ -1,4 +1,4 @@
-//! Submits a validated manifest, or reports what would happen to it. Also cancels inquiries.
+//! Submits a validated manifest, or reports what a submission would do. Also cancels inquiries.
 
 use std::path::Path;
 use std::time::Duration;
@@ -25,7 +25,7 @@ use crate::state::App;
 
 /// The result of a submission.
 pub enum Submitted {
-    /// The new inquiry, and the one that it took over from.
+    /// The new inquiry, and its predecessor if it took over from another inquiry.
     Created(Box<InquirySummary>, Option<Predecessor>),
     /// An earlier submission with the same idempotency key created this inquiry.
     Earlier(InquiryId),
@@ -41,7 +41,7 @@ impl Submitted {
     }
 }
 
-/// Waits for the end of an inquiry that was just submitted, at most for `patience`.
+/// Waits until a newly submitted inquiry has ended, or until the timeout `patience` has passed.
 pub async fn until_ended(app: &App, id: &InquiryId, patience: Duration) {
     let mut ledger = app.conductor.subscribe();
     let has_ended = async || matches!(app.conductor.summary(id).await, Ok(Some(one)) if one.stage != SummaryStage::Running);
@@ -51,8 +51,8 @@ pub async fn until_ended(app: &App, id: &InquiryId, patience: Duration) {
     .await;
 }
 
-/// Commit the inquiry. The leader finds it in the ledger and runs it. If the idempotency key was used for the same manifest and
-/// files, nothing is created.
+/// Commits the inquiry. The leader then finds the inquiry in the ledger and runs it. If the idempotency key
+/// was already used for the same manifest and files, no inquiry is created.
 pub fn submit<'a>(
     app: &'a App,
     principal: &'a Principal,
@@ -102,7 +102,7 @@ pub fn submit<'a>(
 
 /// Check that a repeated submission has the same files as the one that created the inquiry `id`.
 async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile]) -> Result<Submitted> {
-    // Another member may know more about the earlier inquiry, so catch up first.
+    // This member's copy of the earlier inquiry may be out of date, so catch up with the cluster first.
     app.conductor.linearize().await?;
     let earlier = from_plan(app, &id, |plan| plan.sent_files()).await?.unwrap_or_default();
     if !earlier.values().map(|sent| &sent.sha256).eq(files.iter().map(|file| &file.sha256)) {

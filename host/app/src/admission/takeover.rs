@@ -15,7 +15,7 @@ pub enum Replaces {
     /// No inquiry. A monitored plan is then refused if an inquiry with its manifest id is running, because
     /// the new inquiry would take that one's pushed rows.
     Nothing,
-    /// The one that runs under the same manifest id.
+    /// The running inquiry with the same manifest id.
     Running,
     /// The given inquiry, whose declared file has changed or whose manifest was edited.
     Inquiry(InquiryId),

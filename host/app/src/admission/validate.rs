@@ -26,7 +26,7 @@ const FILE: &str = "manifest";
 pub struct Draft {
     /// The name of the file that declares the manifest. `None` if a client sent the manifest and waits for the answer.
     pub declared: Option<String>,
-    /// The manifest, which may not be UTF-8.
+    /// The text of the manifest. It is not necessarily valid UTF-8.
     pub text: Bytes,
     /// The data files that came with it.
     pub files: SentFiles,
@@ -44,7 +44,7 @@ pub struct Validation {
 }
 
 impl Validation {
-    /// Bytes that count against the tenant's quota at once.
+    /// Returns the size of the manifest and its files, which counts against the tenant's quota immediately.
     pub(super) fn bytes(&self) -> usize {
         self.validated.parsed.text().len() + self.files.iter().map(|(blob, _)| blob.len()).sum::<usize>()
     }
@@ -102,8 +102,8 @@ pub fn validate<'a>(
     })
 }
 
-/// Whether compiling may block a thread. Regular expressions may take long, also those in the schemas of uploaded plugins,
-/// and a file pattern may have to be looked up on the disk.
+/// Returns whether compiling the manifest may block a thread. Regular expressions can be slow, including
+/// those in the schemas of uploaded plugins. A file pattern may also need a lookup on the disk.
 fn may_be_slow(app: &App, principal: &Principal, text: &[u8]) -> bool {
     let sees = |owner: Option<&str>| owner.is_none_or(|owner| principal.sees_tenant(owner));
     text.len() > LARGE_MANIFEST

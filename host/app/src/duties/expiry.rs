@@ -13,7 +13,7 @@ use crate::queries::inquiries;
 use crate::queries::plan::from_plan;
 use crate::state::App;
 
-/// How long values are kept. A secret is also kept while an inquiry runs with it.
+/// How long each kind of saved value is kept. A secret is also kept for as long as a running inquiry uses it.
 const LIFETIMES: [(SavedKind, TimeSpan); 5] = [
     (SavedKind::Draft, TimeSpan::from_hours(2)),
     (SavedKind::Sample, TimeSpan::from_hours(2)),

@@ -14,7 +14,8 @@ const SLICE: usize = 500;
 /// How long to wait after the ledger could not be read.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Drive inquiries while this member leads, and pause them while it does not. Ends with the host.
+/// Runs inquiries while this member is the leader, and pauses them while it is not. Continues until the host
+/// stops.
 pub(crate) async fn follow(app: Arc<App>) {
     let mut leads = app.conductor.leads();
     let mut leading = false;

@@ -39,7 +39,7 @@ async fn sample(app: &App) {
             gauges.applied_index.set(gauge(status.applied_index.unwrap_or(0)));
             gauges.snapshot_index.set(gauge(status.snapshot_index.unwrap_or(0)));
             gauges.voters.set(gauge(status.members.iter().filter(|member| member.voter).count() as u64));
-            // Reset first, because members come and go, and only a leader knows their lag.
+            // Reset the gauge first, because members can join and leave, and only the leader knows their lag.
             gauges.peer_lag.reset();
             for member in &status.members {
                 app.metrics.member(&member.name);

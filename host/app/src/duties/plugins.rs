@@ -1,4 +1,4 @@
-//! Loads the plugins that ship with the host and the uploaded ones, and tries again with those that fail.
+//! Loads the built-in and the uploaded plugins, and retries the plugins that fail to load.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::state::App;
 
 /// Pause before a plugin that could not be loaded is tried again. Doubles each time, up to [`MAX_PLUGIN_RETRY_PAUSE`].
 const RETRY_PLUGINS: Duration = Duration::from_secs(1);
-/// The longest of these pauses.
+/// The longest pause between two attempts to load a plugin.
 const MAX_PLUGIN_RETRY_PAUSE: Duration = Duration::from_secs(300);
 
 /// Load the plugins that come with the host.
@@ -50,7 +50,7 @@ pub(super) fn lacks_plugins(app: &App) -> bool {
     lacks
 }
 
-/// Load the plugins that ship with the host again and again, until none is missing.
+/// Retries loading the built-in plugins until all of them are loaded.
 pub(super) async fn load_missing(app: Arc<App>, plugins: PluginFiles) {
     let mut pause = RETRY_PLUGINS;
     loop {
@@ -63,8 +63,9 @@ pub(super) async fn load_missing(app: Arc<App>, plugins: PluginFiles) {
     }
 }
 
-/// Load the uploaded plugins of the registry, whichever member accepted them, and drop removed ones. Returns what is wrong
-/// with those that cannot be loaded. Problems in `known` are not logged again.
+/// Loads the uploaded plugins that the registry lists, whichever member accepted them, and unloads removed
+/// plugins. Returns an error message for each plugin that cannot be loaded. Messages in `known` are not
+/// logged again.
 pub(super) async fn sync_plugins(app: &App, known: &[String]) -> Vec<String> {
     let records: Vec<PluginRecord> = app.conductor.registry().plugins().cloned().collect();
     let mut problems = Vec::new();
@@ -83,7 +84,8 @@ pub(super) async fn sync_plugins(app: &App, known: &[String]) -> Vec<String> {
     problems
 }
 
-/// Keeps the uploaded plugins as the registry has them. `broken` has the problems of those that could not be loaded so far.
+/// Keeps the loaded plugins in sync with the uploads in the registry. `broken` holds the error messages of
+/// the plugins that have failed to load so far.
 pub(super) async fn follow_uploads(
     app: Arc<App>,
     mut changes: watch::Receiver<u64>,
@@ -98,7 +100,8 @@ pub(super) async fn follow_uploads(
                 return;
             }
         } else {
-            // The component may be on a member that could not be reached yet.
+            // Retry even if the registry does not change, because the component may be on a member that was
+            // unreachable.
             match tokio::time::timeout(pause, changed).await {
                 Ok(Ok(())) => {}
                 Ok(Err(_)) => return,

@@ -20,7 +20,7 @@ const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(20);
 /// At most this many inquiries of one tenant are removed in one run.
 const AT_ONCE: usize = 10_000;
-/// Commands that are proposed at the same time.
+/// How many commands are proposed at the same time.
 const TOGETHER: usize = 128;
 
 /// The largest jump of the system clock that is trusted.
@@ -79,7 +79,7 @@ pub(crate) async fn follow(app: Arc<App>) {
     }
 }
 
-/// How one run over all tenants went.
+/// The result of one retention run over all tenants.
 #[derive(Default)]
 struct Run {
     searched: Duration,

@@ -1,4 +1,4 @@
-//! Starts all duties, and ends them in good order.
+//! Starts all duties, and shuts them down in an orderly way.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -73,14 +73,15 @@ impl Duties {
         })
     }
 
-    /// Makes the host unready, and ends its streams of events. The future is done when the workers know of it.
+    /// Marks the host as not ready, and closes its event streams. The returned future completes when the
+    /// workers have been notified.
     pub fn announce_stop(&self) -> BoxFuture<'_, ()> {
         self.app.readiness.stopping();
         self.app.hub.close();
         Box::pin(self.app.execution.workers.until_told())
     }
 
-    /// Starts no further steps, and waits at most `patience` for those that run.
+    /// Stops starting new steps, and waits at most `patience` for the running steps to finish.
     pub fn finish_steps(&self, patience: Duration) -> BoxFuture<'_, ()> {
         let execution = &self.app.execution;
         Box::pin(async move {

@@ -5,7 +5,8 @@ use Role::{Admin, Auditor, Author, Operator, Responder, Submitter};
 use inquisitor_policy::Role;
 use strum::VariantArray as _;
 
-/// What a request asks for. The names are in the ledger and in the API's documentation.
+/// The action that a request wants to perform. The names of actions appear in the ledger and in the API's
+/// documentation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::VariantArray)]
 pub enum Action {
     /// Listing and downloading plugins.
@@ -20,7 +21,7 @@ pub enum Action {
     InquiryValidate,
     /// Submitting a manifest.
     InquirySubmit,
-    /// Asking for the end of an inquiry.
+    /// Cancelling an inquiry.
     InquiryCancel,
     /// Removing an inquiry that has ended.
     InquiryRemove,
@@ -48,19 +49,19 @@ pub enum Action {
     KeyRead,
     /// Creating and revoking keys and invitations.
     KeyManage,
-    /// Status of the host and of the cluster.
+    /// Reading the status of the host and of the cluster.
     HostRead,
-    /// Members of the cluster, leadership, snapshots.
+    /// Managing the cluster's members, leadership and snapshots.
     HostManage,
     /// Downloading all of the host's data as one file.
     HostBackup,
 }
 
 impl Action {
-    /// All actions, in the order of the manual.
+    /// All actions, in the order in which the manual lists them.
     pub const ALL: &[Self] = Self::VARIANTS;
 
-    /// Its name in the ledger and in the manual.
+    /// Returns the action's name, as it appears in the ledger and in the manual.
     pub fn name(self) -> &'static str {
         match self {
             PluginRead => "plugin.read",
@@ -89,7 +90,8 @@ impl Action {
         }
     }
 
-    /// The roles that may do this. A key with a tenant may do it only in that tenant; see also [`Action::above_tenants`].
+    /// Returns the roles that may perform this action. A key that belongs to a tenant may perform it only in
+    /// that tenant. See also [`Action::above_tenants`].
     pub fn roles(self) -> &'static [Role] {
         match self {
             PluginRead => &[Admin, Operator, Submitter, Author, Auditor],

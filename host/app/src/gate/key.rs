@@ -46,7 +46,8 @@ pub(crate) fn draw_secret() -> String {
     let mut secret = String::with_capacity(PREFIX.len() + DRAWN);
     secret.push_str(PREFIX);
     while secret.len() < PREFIX.len() + DRAWN {
-        // Take six bits, and throw them away if they are beyond the alphabet, so that all characters are equally likely.
+        // Take six random bits, and discard values that are too large for the alphabet, so that all
+        // characters are equally likely.
         let drawn = (rng.next_u32() >> 26) as usize;
         if let Some(&character) = ALPHABET.get(drawn) {
             secret.push(char::from(character));
@@ -55,7 +56,7 @@ pub(crate) fn draw_secret() -> String {
     secret
 }
 
-/// The hash of a key as it is kept: lower-case hex.
+/// Returns the hash of a key in the form in which it is stored: lower-case hex.
 pub(crate) fn hash_secret(secret: &str) -> String {
     SecretHash::of(secret).hex()
 }
@@ -137,7 +138,7 @@ pub(crate) fn still_good(record: &KeyRecord, now: Timestamp) -> bool {
     record.revoked.is_none() && record.expires.is_none_or(|expires| now < expires)
 }
 
-/// Whether the key of this id still works.
+/// Returns whether the key with this id is still valid.
 pub(super) fn still_holds(id: &str, registry: &Registry, now: Timestamp) -> bool {
     id == BOOTSTRAP || id == LOCAL || registry.key(id).is_some_and(|record| still_good(record, now))
 }

@@ -57,7 +57,7 @@ const ANY_REQUEST: &str = "request";
 const CUT_OFF: &str = "this member has not learned for a minute what its cluster decided, and cannot know whether the key was revoked; ask \
                        another one, or use API_KEY";
 
-/// Keys, rates and refusals of this host.
+/// Authenticates requests, enforces rate limits and records refusals for this host.
 pub struct Gate {
     conductor: Arc<Conductor>,
     metrics: Arc<Metrics>,
@@ -87,7 +87,8 @@ impl Permit {
 }
 
 impl Gate {
-    /// A gate with the keys of the configuration. Without `API_KEY`, it asks for no key.
+    /// Creates a gate that accepts the keys in the configuration. If `API_KEY` is not set, the gate requires
+    /// no key.
     pub(crate) fn new(config: &ServerConfig, conductor: Arc<Conductor>, metrics: Arc<Metrics>) -> Self {
         Self {
             conductor,
@@ -113,7 +114,8 @@ impl Gate {
         }
     }
 
-    /// Record the refusals that were only counted so far. To be called every [`WINDOW`] and before stopping.
+    /// Writes the refusals that have only been counted so far to the ledger. Call this every [`WINDOW`] and
+    /// before the host stops.
     pub async fn flush(&self) {
         self.rates.forget_all_but(&self.conductor.registry());
         for access in self.refusals.flush(Timestamp::now()) {
@@ -121,7 +123,8 @@ impl Gate {
         }
     }
 
-    /// Authenticate a request, and count it against its tenant's rates until the slot is dropped.
+    /// Authenticates a request, and counts it against its tenant's rate limits. The request counts as in
+    /// progress until the returned slot is dropped.
     pub fn enter(
         &self,
         credentials: SentCredentials<'_>,
@@ -144,7 +147,8 @@ impl Gate {
         Ok((principal, slot))
     }
 
-    /// Refuses a key that is limited to a manifest, for a request that pushes no rows. `route` names the request in the ledger.
+    /// Returns an error if the key may only push rows to one manifest. Call this for requests that do not
+    /// push rows. `route` names the request in the ledger.
     pub async fn require_unlimited(&self, principal: &Principal, route: &str) -> Result<()> {
         let Some(own) = principal.push_to.as_deref() else { return Ok(()) };
         Err(self.refuse_limited(principal, own, ANY_REQUEST, route).await)
@@ -205,16 +209,17 @@ impl Gate {
         self.refusals.count_anonymous();
     }
 
-    /// Whether this member heard its leader lately, and so knows which keys are revoked.
+    /// Returns whether this member has heard from the leader recently enough to know which keys are revoked.
     fn knows_keys(&self) -> bool {
         let knew_all = *self.knew_all.lock();
         self.conductor.is_alone() || knew_all.is_some_and(|at| at.elapsed() <= TRUSTS_KEYS_FOR)
     }
 
-    /// The tenant that a request names, else the key's own, else [`DEFAULT_TENANT`].
+    /// Returns the tenant that the request names. The default is the key's own tenant, or [`DEFAULT_TENANT`]
+    /// if the key has none.
     ///
     /// # Errors
-    /// [`AppError::NotFound`] if there is no such tenant, or the key belongs to another one.
+    /// [`AppError::NotFound`] if there is no such tenant, or the key belongs to a different tenant.
     pub fn tenant_of(&self, principal: &Principal, named: Option<&str>) -> Result<String> {
         let tenant = named.or(principal.sees()).unwrap_or(DEFAULT_TENANT);
         Ok(principal.tenant(&self.conductor.registry(), tenant)?.name.clone())
@@ -227,7 +232,7 @@ impl Gate {
             && (registry.key(&principal.key).is_none() || self.knows_keys())
     }
 
-    /// As [`Gate::still_holds`], with an error if not.
+    /// Like [`Gate::still_holds`], but returns an error if the key has become invalid.
     pub fn check_holds(&self, principal: &Principal) -> Result<()> {
         if self.still_holds(principal) {
             Ok(())
@@ -242,11 +247,12 @@ impl Gate {
         Some(expires.since(Timestamp::now()).into())
     }
 
-    /// Decide whether the principal may do `action` to `resource` of `tenant` (`None`: what is above tenants). Uploads count
-    /// against the tenant's rate.
+    /// Decides whether the principal may perform `action` on `resource`. `tenant` owns the resource, and is
+    /// `None` for a resource that belongs to no tenant. Uploads count against the tenant's rate limit.
     ///
-    /// A refusal is recorded in the ledger and is [`AppError::Forbidden`]. That would reveal another tenant's things, so the
-    /// caller must have returned [`AppError::NotFound`] for those before.
+    /// A refusal is recorded in the ledger and returned as [`AppError::Forbidden`]. That error would reveal
+    /// that another tenant's resource exists, so the caller must first return [`AppError::NotFound`] for such
+    /// resources.
     pub async fn permit(
         &self,
         principal: &Principal,
@@ -310,12 +316,14 @@ impl Gate {
         check(&self.rates, tenant).inspect_err(|_| self.metrics.denied(Denied::Rate))
     }
 
-    /// Make a change that was permitted. The decision and the change become one entry of the log.
+    /// Commits a permitted change. The access decision and the change are written as one entry of the Raft
+    /// log.
     pub async fn commit(&self, permit: Permit, change: Command) -> Result<Applied> {
         self.propose(Command::Authorized { access: Box::new(permit.access), change: Box::new(change) }).await
     }
 
-    /// Record a decision alone, before an action that is not a command of the log, such as removing a member.
+    /// Records an access decision without a change. Call this before an action that is not a command in the
+    /// Raft log, such as removing a member.
     pub async fn record(&self, permit: Permit) -> Result<()> {
         self.propose(Command::Decide { access: Box::new(permit.access) }).await.map(drop)
     }

@@ -225,7 +225,7 @@ pub(crate) fn borrowed_names(
 pub struct Address {
     /// `host:port`.
     pub authority: String,
-    /// Whether it needs the capability `http`, and not `tcp`.
+    /// Whether connecting needs the `http` capability instead of the `tcp` capability.
     pub is_of_http: bool,
 }
 
@@ -234,7 +234,7 @@ impl Address {
         Self { authority: receiver.authority().unwrap_or_default(), is_of_http: receiver.is_of_http() }
     }
 
-    /// The servers that a plan asks for, each once.
+    /// Returns the servers that a plan wants to connect to, without duplicates.
     pub fn all(plan: &Plan) -> Vec<Self> {
         let asked = plan.asked();
         let mut seen = BTreeSet::new();
@@ -314,7 +314,7 @@ fn secrets_of_plugins(plan: &Plan) -> Vec<(&PlannedInstrument, String)> {
     let names = |(instrument, parameters)| {
         secret::names_in(parameters).into_iter().map(move |name| (instrument, name))
     };
-    // An instrument may read its source, and the source's parameters may be in the rows.
+    // The source's parameters may appear in its rows, so an instrument that reads the source may see them.
     let of_source = |source: &Substrate| match source {
         // A query, a topic or a pointer can be crafted so that its secrets appear in the rows or in an error.
         Substrate::Api { parameters, .. }
@@ -337,7 +337,8 @@ fn secrets_of_plugins(plan: &Plan) -> Vec<(&PlannedInstrument, String)> {
 /// Parameters with which the host logs in at an API, a database or a broker. No instrument sees them.
 const HOST_ONLY: [&str; 3] = ["headers", "password", "identity"];
 
-/// The secrets that only the host uses for a plan, each with the `host:port` that it is used with, if any. No plugin sees them.
+/// Returns the secrets of a plan that only the host uses and no plugin sees. Each secret comes with the
+/// `host:port` that it is used for, if there is one.
 fn secrets_of_the_host(plan: &Plan) -> BTreeSet<(String, Option<String>)> {
     let mut all = BTreeSet::new();
     let mut add = |names: BTreeSet<String>, to: Option<String>| {

@@ -1,4 +1,4 @@
-//! The sender of a request: the tenants that it sees, and the actions that its role allows.
+//! The sender of a request, with the tenants that it can see and the actions that its role allows.
 
 use inquisitor_conductor::Registry;
 use inquisitor_policy::{Access, Role, Tenant};
@@ -17,21 +17,22 @@ pub struct Principal {
     pub key: String,
     /// The key's role.
     pub role: Role,
-    /// The key's tenant; `None` for a key above tenants.
+    /// The key's tenant; `None` if the key is not limited to one tenant.
     pub tenant: Option<String>,
-    /// The id of a manifest of that tenant, if the key may only push rows to it.
+    /// If the key may only push rows to one manifest of its tenant, the id of that manifest.
     pub push_to: Option<String>,
     /// The id of the request, for the ledger.
     pub request: String,
 }
 
 impl Principal {
-    /// The tenant that this principal sees; `None`: all tenants.
+    /// Returns the only tenant that this principal can see, or `None` if it can see all tenants.
     pub fn sees(&self) -> Option<&str> {
         self.tenant.as_deref()
     }
 
-    /// Whether this principal sees things of this tenant. If not, they must seem not to exist.
+    /// Returns whether this principal can see the resources of this tenant. If it cannot, responses must
+    /// treat those resources as nonexistent.
     pub(crate) fn sees_tenant(&self, tenant: &str) -> bool {
         self.sees_of(Some(tenant))
     }
@@ -42,12 +43,14 @@ impl Principal {
         self.tenant.is_none() || self.tenant.as_deref() == tenant
     }
 
-    /// Whether this principal sees the inquiries of this manifest. If not, they must seem not to exist.
+    /// Returns whether this principal can see the inquiries of this manifest. If it cannot, responses must
+    /// treat those inquiries as nonexistent.
     pub(crate) fn sees_manifest(&self, tenant: &str, manifest_id: &str) -> bool {
         self.sees_tenant(tenant) && self.push_to.as_deref().is_none_or(|own| own == manifest_id)
     }
 
-    /// The tenant of this name. If the principal does not see it, the error is the same as for a missing one.
+    /// Returns the tenant with this name. If the principal cannot see the tenant, the error is the same as
+    /// for a tenant that does not exist.
     pub fn tenant<'r>(&self, registry: &'r Registry, name: &str) -> Result<&'r Tenant> {
         if self.sees_tenant(name) { find_tenant(registry, name) } else { Err(no_tenant(name)) }
     }
@@ -111,7 +114,7 @@ impl Principal {
     }
 }
 
-/// Why a key that is limited to this manifest is refused.
+/// Returns the message for refusing a key that may only push rows to this manifest.
 pub(super) fn only_pushes(manifest: &str) -> String {
     format!("this key may only push rows to the manifest `{manifest}`")
 }
@@ -126,7 +129,7 @@ pub fn no_tenant(name: &str) -> AppError {
     AppError::not_found(format!("there is no tenant `{}`", cut(name)))
 }
 
-/// At most [`MAX_TEXT`] bytes of a text, on a character's boundary.
+/// Truncates a text to at most [`MAX_TEXT`] bytes, at a character boundary.
 fn cut(text: &str) -> String {
     text[..text.floor_char_boundary(MAX_TEXT)].to_owned()
 }

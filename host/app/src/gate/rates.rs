@@ -1,4 +1,5 @@
-//! Rate limits of tenants. Each member counts for itself, so a cluster of three lets three times as much through.
+//! Rate limits of tenants. Each member counts requests separately, so a cluster of three allows three times
+//! the limit.
 
 use std::collections::HashMap;
 use std::num::NonZeroU32;
@@ -28,7 +29,8 @@ struct Limiters {
     under_way: Arc<AtomicU32>,
 }
 
-/// A request that is being answered; counts until it is dropped.
+/// A guard for a request in progress. The request counts against the tenant's limit on concurrent requests
+/// until the guard is dropped.
 #[derive(Default)]
 pub struct Slot {
     under_way: Option<Arc<AtomicU32>>,
@@ -43,7 +45,8 @@ impl Drop for Slot {
 }
 
 impl RateLimits {
-    /// Count a request of the tenant. It is under way until the slot is dropped.
+    /// Counts a request against the tenant's limits. The request counts as in progress until the returned
+    /// slot is dropped.
     pub(super) fn request(&self, tenant: &Tenant) -> Result<Slot> {
         let limiters = self.of(tenant);
         check(limiters.requests.as_ref(), "requests", "second", limiters.rates.requests_per_second)?;
@@ -84,7 +87,7 @@ impl RateLimits {
         {
             return known.clone();
         }
-        // The policy has changed. Requests under way still count; all rates start from zero.
+        // The policy has changed. Keep the count of requests in progress, and reset all rate limiters.
         let under_way = tenants.get(&tenant.name).map(|known| known.under_way.clone()).unwrap_or_default();
         let limiters = Arc::new(Limiters::new(rates, under_way));
         tenants.insert(tenant.name.clone(), limiters.clone());
@@ -173,7 +176,7 @@ mod tests {
             "{error:?}"
         );
         limits.upload(&slow).unwrap();
-        // Under a changed policy the rates start from zero.
+        // Changing the policy resets the rate limiters.
         limits.submission(&tenant(Rates { submissions_per_minute: Some(4), ..Rates::default() })).unwrap();
     }
 

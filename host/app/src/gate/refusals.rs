@@ -12,7 +12,8 @@ use parking_lot::{Mutex, MutexGuard};
 
 /// The length of the window over which refusals are aggregated.
 pub(crate) const WINDOW: Duration = Duration::from_secs(60);
-/// At most this many refusals of one key are recorded one by one in a window. The rest are only counted.
+/// The maximum number of refusals that are recorded individually for one key in one window. Further refusals
+/// are only counted.
 const EACH: u32 = 10;
 /// How long a refused request waits for its refusal to be recorded.
 const RECORD_TIMEOUT: Duration = Duration::from_secs(2);
@@ -36,7 +37,7 @@ struct Counted {
 }
 
 impl Refusals {
-    /// Count a request without a good key.
+    /// Counts a request that has no valid key.
     pub(super) fn count_anonymous(&self) {
         let mut window = self.lock();
         window.anonymous = window.anonymous.saturating_add(1);

@@ -1,19 +1,20 @@
-//! What a client has sent to prove who it is.
+//! The credentials that a client has sent.
 
 use crate::error::AppError;
 use crate::obstacle::Obstacles;
 
-/// What a client has sent to prove who it is.
+/// The credentials that a client has sent.
 pub enum SentCredentials<'a> {
-    /// A key, which may not be a good one.
+    /// A key, which has not been verified yet.
     Key(String),
-    /// Something that cannot be taken for one key.
+    /// Credentials that cannot be interpreted as a single key.
     Unusable(AuthError),
     /// No key.
     NoKey {
-        /// The value of the cookie of a browser that has signed in.
+        /// The value of the session cookie, if a signed-in browser sent one.
         session: Option<&'a str>,
-        /// Whether the client addresses the host by a loopback name, and is no page of another site.
+        /// Whether the client addresses the host by a loopback name, and the request does not come from a
+        /// page of another site.
         is_of_this_machine: bool,
     },
 }
@@ -26,7 +27,7 @@ pub const NO_GOOD_KEY: &str =
 const FOREIGN_SITE: &str = "this host asks for no key and so answers only what is addressed to it by a loopback name and not sent by \
                             another site's page; set API_KEY to open it to others";
 
-/// Why a request is not let in.
+/// Why authentication failed.
 #[derive(Debug, PartialEq, Eq)]
 pub enum AuthError {
     /// The key is missing or invalid.

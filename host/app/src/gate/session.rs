@@ -1,7 +1,8 @@
-//! The cookie of a browser that has signed in.
+//! The session cookie of a browser that has signed in.
 //!
-//! The cookie holds the id of a key, a time of expiry and an HMAC of both. The host stores nothing, so every member accepts it. The
-//! HMAC's key is the hash of `API_KEY`, which is in no log and no backup.
+//! The cookie holds the id of a key, an expiry time and an HMAC of both. The host stores no session state, so
+//! every member accepts the cookie. The HMAC's key is the hash of `API_KEY`, which never appears in a log or
+//! a backup.
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use inquisitor_values::Timestamp;
@@ -10,7 +11,7 @@ use sha2::Sha256;
 /// The name of the cookie.
 pub const SESSION_COOKIE: &str = "inquisitor-session";
 
-/// What a cookie claims.
+/// The contents of a session cookie.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Session<'a> {
     /// The id of the key.

@@ -1,4 +1,4 @@
-//! Applies the `signers` of policies to plugins. Pure.
+//! Checks plugins against the `signers` of policies. This module does no I/O.
 
 use std::collections::BTreeSet;
 

@@ -28,7 +28,7 @@ pub struct Gauges {
     pub calls: IntGauge,
     /// Circuit breakers that are open.
     pub open_breakers: IntGauge,
-    /// Steps that run here for the leader.
+    /// Number of steps that run on this host under a lease from the leader.
     pub leased: IntGauge,
     pub(crate) inquiries: IntGauge,
     pub(crate) unfinished: IntGauge,

@@ -7,7 +7,7 @@ use prometheus::{HistogramVec, IntCounterVec, IntGauge};
 
 use super::families::Families;
 
-/// The label of requests whose client left before there was an answer.
+/// The status label for requests whose client disconnected before the response.
 const CLIENT_GONE: u16 = 499;
 
 /// Histogram buckets for request durations, in seconds. They range from a simple read to a submission that
@@ -43,7 +43,8 @@ impl Http {
     }
 }
 
-/// A request under way; counted when it is dropped, so that one whose client goes away is counted too.
+/// A request in progress. The request is counted when this value is dropped, so it is counted even if the
+/// client disconnects.
 pub struct PendingRequest {
     metrics: Arc<Http>,
     route: String,

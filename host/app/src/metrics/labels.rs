@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
 
-/// Plugins that have series of their own; the rest are counted together as [`OTHER`].
+/// The maximum number of plugins that get their own time series. Further plugins are counted together under
+/// the label [`OTHER`].
 pub(crate) const MAX_PLUGINS: usize = 200;
 
 /// The label of the plugins beyond [`MAX_PLUGINS`].
 pub(super) const OTHER: &str = "other";
 
-/// The outcome of an attempt that brought readings.
+/// The outcome label of an attempt that returned readings.
 pub(super) const COMPLETED: &str = "completed";
 
 /// The plugins that have their own series: the first plugins since the host's start that all tenants share. A
@@ -36,7 +37,8 @@ impl PluginLabels {
             .collect()
     }
 
-    /// Give a plugin a label. `None` if it has one already, or there is no room.
+    /// Assigns a label to a plugin and returns it. Returns `None` if the plugin already has a label, or if
+    /// the limit on labels is reached.
     pub(super) fn add(&self, name: &str, version: &str) -> Option<String> {
         let label = format!("{name}@{version}");
         let mut known = self.0.lock();

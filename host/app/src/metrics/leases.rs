@@ -13,7 +13,7 @@ use super::labels::OTHER;
 /// maximum length of a member list.
 const MAX_MEMBERS: usize = inquisitor_conductor::MAX_PEERS;
 
-/// The label of all workers together, because their names change with every pod.
+/// The label that all workers share, because their names change with every new pod.
 const WORKERS: &str = "workers";
 
 pub(super) struct Leases {
@@ -47,7 +47,7 @@ impl Leases {
         self.lost.with_label_values(&[self.label(member)]).inc();
     }
 
-    /// Create the series of a member, at 0.
+    /// Creates the time series of a member, with the value 0.
     pub(super) fn appear(&self, member: &str) {
         let label = self.label(member);
         self.given.with_label_values(&[label]);

@@ -46,13 +46,13 @@ const DECLARED_STATES: [&str; 4] = ["running", "ended", "pending", "broken"];
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "snake_case")]
 pub enum PushOutcome {
-    /// All rows were taken.
+    /// All rows were accepted.
     Read,
-    /// Some rows were taken, and others could not be read.
+    /// Some rows were accepted, and others could not be read.
     PartlyRead,
-    /// No row was taken, and some could not be read.
+    /// No row was accepted, and some rows could not be read.
     Unreadable,
-    /// No row had a declared value.
+    /// No row had a value for any declared column.
     NoReading,
     /// The body could not be unpacked, or its rows are too large.
     Refused,
@@ -62,7 +62,7 @@ pub enum PushOutcome {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "snake_case")]
 pub(crate) enum Denied {
-    /// No key, or not a good one.
+    /// The request has no key, or its key is not valid.
     Unauthenticated,
     /// The key's role does not allow the action.
     Role,
@@ -91,7 +91,7 @@ pub struct Metrics {
     missed: IntCounter,
     instruments: Instruments,
     leases: Leases,
-    /// Those of requests.
+    /// The metrics of HTTP requests.
     pub http: Arc<Http>,
     denied: IntCounterVec,
     pushes: IntCounterVec,
@@ -99,7 +99,7 @@ pub struct Metrics {
     tls_reload_failures: IntCounter,
     declared: IntGaugeVec,
     drift: IntGauge,
-    /// Those that are set when Prometheus scrapes.
+    /// The gauges that are set when Prometheus scrapes.
     pub gauges: Gauges,
 }
 
@@ -123,10 +123,10 @@ pub(crate) struct Call<'a> {
 }
 
 impl Metrics {
-    /// All metrics, at 0.
+    /// Creates all metrics, with the value 0.
     ///
     /// # Errors
-    /// When a name is not valid or given twice, which a test would have found.
+    /// Fails if a metric's name is invalid or duplicated. The tests would catch such a mistake.
     pub fn new() -> Result<Arc<Self>, prometheus::Error> {
         let registry = Registry::new();
         let add = Families { registry: &registry };
@@ -214,12 +214,12 @@ impl Metrics {
         self.denied.with_label_values(&[<&str>::from(reason)]).inc();
     }
 
-    /// Counts a request with rows.
+    /// Counts a request that pushed rows.
     pub fn pushed(&self, outcome: PushOutcome) {
         self.pushes.with_label_values(&[<&str>::from(outcome)]).inc();
     }
 
-    /// Counts a request that a defect has ended.
+    /// Counts a request that ended in a panic.
     pub fn panicked(&self) {
         self.panics.inc();
     }
@@ -229,7 +229,7 @@ impl Metrics {
         self.tls_reload_failures.inc();
     }
 
-    /// Create the series of a member of the cluster, at 0.
+    /// Creates the time series of a cluster member, with the value 0.
     pub fn member(&self, name: &str) {
         self.leases.appear(name);
     }
@@ -239,7 +239,8 @@ impl Metrics {
         TextEncoder::new().encode_to_string(&self.registry.gather())
     }
 
-    /// Set the number of declared manifests in each state, and the number of differences between them and what runs.
+    /// Sets the number of declared manifests in each state. Also sets `drift`, the number of differences
+    /// between the declared manifests and the running inquiries.
     pub(crate) fn declared(&self, count: impl Fn(&str) -> usize, drift: usize) {
         for state in DECLARED_STATES {
             self.declared.with_label_values(&[state]).set(gauge(count(state) as u64));
@@ -247,14 +248,15 @@ impl Metrics {
         self.drift.set(gauge(drift as u64));
     }
 
-    /// An inquiry has ended, with a verdict or a reason of [`ENDS`].
+    /// Counts an inquiry that has ended. `outcome` is its verdict or the reason why it was aborted, as listed
+    /// in [`ENDS`].
     fn ended(&self, outcome: &str, took: Duration) {
         let outcome = ENDS.into_iter().find(|end| *end == outcome).unwrap_or("other");
         self.executions.with_label_values(&[outcome]).inc();
         self.durations.observe(took.as_secs_f64());
     }
 
-    /// Name and version of the plugins that have series of their own.
+    /// Returns the name and version of each plugin that has its own time series.
     pub(crate) fn labelled_plugins(&self) -> Vec<(String, String)> {
         self.instruments.labels.all()
     }
@@ -322,7 +324,7 @@ impl Instruments {
         Ok(instruments)
     }
 
-    /// Create the series of a plugin, at 0.
+    /// Creates the time series of a plugin, with the value 0.
     fn appear(&self, plugin: &str) {
         self.executions.with_label_values(&[plugin, labels::COMPLETED]);
         self.durations.with_label_values(&[plugin]);
@@ -340,7 +342,7 @@ impl Instruments {
         self.memory.with_label_values(&[plugin.as_str()]).set(gauge(call.usage.peak_memory));
     }
 
-    /// Give a plugin series of its own, if there is room.
+    /// Creates separate time series for a plugin, unless the limit on plugin labels is reached.
     fn know(&self, name: &str, version: &str) {
         if let Some(plugin) = self.labels.add(name, version) {
             self.appear(&plugin);

@@ -24,7 +24,7 @@ const EXPORTED: [&str; 8] = [
 pub struct WorkerMetrics {
     /// The metrics that members have too.
     pub common: Arc<Metrics>,
-    /// The members that it reaches and that are ready.
+    /// Number of members that the worker can reach and that are ready.
     pub members_ready: IntGauge,
     /// The requests that a member has answered.
     pub forwarded: IntCounter,
@@ -54,7 +54,7 @@ impl WorkerMetrics {
         })
     }
 
-    /// Gives plugins the same series as they have on the members.
+    /// Creates time series for these plugins, so that the worker has the same plugin labels as the members.
     pub fn label_plugins(&self, plugins: &[(String, String)]) {
         plugins.iter().for_each(|(name, version)| self.common.instruments.know(name, version));
     }

@@ -42,11 +42,11 @@ impl Plugins {
         Self { catalogue, runtime, uploads, readiness, large_loaded: watch::Sender::new(()) }
     }
 
-    /// The catalogue.
+    /// Returns the catalogue.
     ///
     /// # Errors
-    /// [`AppError::Loading`] while the host starts and still loads plugins.
-    /// Otherwise a manifest would be told that a plugin does not exist.
+    /// [`AppError::Loading`] while the host is starting and still loading plugins. Without this error,
+    /// validation would wrongly report that a plugin does not exist.
     pub(crate) fn loaded(&self) -> Result<&Catalogue> {
         match self.readiness.loading() {
             None => Ok(&self.catalogue),
@@ -54,10 +54,11 @@ impl Plugins {
         }
     }
 
-    /// Load the large plugins that ship with the host, unless that is done. Loading continues after the timeout.
+    /// Loads the large built-in plugins, unless they are already loaded. If the timeout expires, loading
+    /// continues in the background.
     ///
     /// # Errors
-    /// [`AppError::Loading`] while one is being compiled, which takes a minute or two the first time.
+    /// [`AppError::Loading`] while a plugin is being compiled, which takes a minute or two the first time.
     pub async fn load_large(&self, timeout: Duration) -> Result<()> {
         self.loaded()?.find_large();
         let unloaded = self.catalogue.unloaded();
@@ -79,7 +80,7 @@ impl Plugins {
         Err(AppError::loading(detail, 2))
     }
 
-    /// Changes when [`Plugins::load_large`] has finished.
+    /// Returns a receiver that is notified when [`Plugins::load_large`] has finished.
     pub(crate) fn large_loaded(&self) -> watch::Receiver<()> {
         self.large_loaded.subscribe()
     }

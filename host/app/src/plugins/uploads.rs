@@ -1,7 +1,7 @@
-//! Limits the uploads of plugins that are under way, and remembers how the latest ones ended.
+//! Limits the number of concurrent plugin uploads, and remembers the results of the latest uploads.
 //!
-//! The results are kept in memory only, for clients that did not wait for them. The list of plugins and the ledger are the
-//! lasting record.
+//! The results are kept in memory only, for clients that did not wait for them. The permanent record is the
+//! list of plugins and the ledger.
 
 use std::collections::{HashMap, VecDeque};
 use std::io;
@@ -20,23 +20,23 @@ use crate::error::{AppError, Result};
 const MAX_AT_ONCE: usize = 32;
 /// The maximum number of uploads that are compiled concurrently.
 const MAX_COMPILING: usize = 2;
-/// Seconds after which it makes sense to try again: about as long as a compilation takes.
+/// Seconds that a client should wait before retrying. A compilation takes about this long.
 const RETRY_AFTER: u64 = 5;
 /// The number of uploads whose status is remembered.
 const KEPT: usize = 1000;
 
-/// An upload that its client did not wait for.
+/// An asynchronous upload, whose client did not wait for the result.
 #[derive(Debug, Clone)]
 pub struct UploadRecord {
     /// Its id.
     pub id: String,
-    /// The tenant that it is for; `None` for all tenants.
+    /// The tenant that gets the plugin, or `None` for all tenants.
     pub tenant: Option<String>,
     /// SHA-256 of the component.
     pub digest: String,
     /// Bytes of the component.
     pub size: u64,
-    /// `None` while it is being installed.
+    /// The result of the upload; `None` while the plugin is being installed.
     pub result: Option<Result<Plugin>>,
 }
 
@@ -45,11 +45,11 @@ pub struct Uploads {
     /// Components are written to this folder while they arrive. It is on the file system of the data directory.
     pub incoming: PathBuf,
     slots: Shares,
-    /// Tenants take turns to compile.
+    /// The compilation slots, which tenants share fairly.
     pub compiling: Shares,
     /// A lock for each digest that is being installed.
     digests: Mutex<HashMap<String, Weak<tokio::sync::Mutex<()>>>>,
-    /// Oldest first.
+    /// The remembered uploads, oldest first.
     kept: Mutex<VecDeque<UploadRecord>>,
 }
 
@@ -65,16 +65,17 @@ impl Uploads {
         Ok(Self { incoming, slots, compiling, digests: Mutex::default(), kept: Mutex::default() })
     }
 
-    /// Begin an upload. `tenant` is that of the key, `None` for a key above tenants.
+    /// Reserves a slot for an upload. `tenant` is the tenant of the client's key, or `None` if the key has no
+    /// tenant.
     ///
     /// # Errors
-    /// [`AppError::LimitReached`] if too many uploads are under way.
+    /// [`AppError::LimitReached`] if too many uploads are in progress.
     pub fn slot(&self, tenant: Option<&str>) -> Result<Share> {
         let slot = self.slots.take(tenant, 1, "uploads under way");
         slot.map_err(|full| AppError::limit_reached(full.to_string(), RETRY_AFTER))
     }
 
-    /// Wait until no other upload installs these bytes.
+    /// Waits until no other upload is installing the component with this digest, and locks the digest.
     pub(crate) async fn alone(&self, digest: &str) -> OwnedMutexGuard<()> {
         let lock = {
             let mut digests = self.digests.lock();

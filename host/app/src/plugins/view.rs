@@ -8,8 +8,9 @@ use inquisitor_runtime::{Capability, Quantity};
 
 use crate::gate::signers;
 
-/// Describe an installed plugin. For one that ships with the host this reads its file's size, so do not call it on async
-/// threads. `sees` is the tenant whose policy names the signers.
+/// Describes an installed plugin. For a plugin that ships with the host, this function may read the file's
+/// size from disk, so do not call it on an async thread. `sees` is the tenant whose policy provides the names
+/// of the signers.
 pub fn describe(installed: &Installed, registry: &Registry, sees: Option<&str>) -> Plugin {
     let description = installed.plugin.description();
     let (source, tenant, size, uploaded, by) = match &installed.source {

@@ -86,7 +86,8 @@ pub async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) 
     Ok(all)
 }
 
-/// Finds an alarm that the principal sees, and checks that it may do `action` to it.
+/// Finds an alarm that the principal can see, and checks that the principal may perform `action` on the
+/// alarm.
 pub async fn look_up(
     app: &App,
     principal: &Principal,

@@ -9,7 +9,7 @@ const ABORTED: &str = "inquiry-aborted";
 pub const RECORDED: &str = "step-recorded";
 /// The kind of the entry that summarizes the results of many rounds.
 pub const ROUNDS: &str = "rounds-recorded";
-/// Kind of the entry that keeps an interim finding.
+/// Kind of the entry that records an interim finding.
 pub(crate) const UPDATED: &str = "finding-updated";
 
 /// The fields of a ledger entry that queries and event streams use.
@@ -32,7 +32,7 @@ impl Entry {
     }
 }
 
-/// The fields of all kinds of entries. Each kind has only some of them.
+/// The union of the fields of all kinds of entries. Each kind sets only some of the fields.
 #[derive(Debug, Deserialize)]
 pub struct Body {
     /// The position of the step in the plan.

@@ -15,10 +15,10 @@ use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal};
 use crate::state::App;
 
-/// The name of the ledger of a member, and the keys that verify it.
+/// Returns the name of a member's ledger, and the keys that verify the ledger.
 ///
 /// # Errors
-/// If its cluster has not formed yet.
+/// Fails if the member's cluster has not formed yet.
 pub fn keys_of(conductor: &Conductor) -> Result<LedgerKeys, JournalError> {
     Ok(LedgerKeys {
         origin: conductor.origin()?,
@@ -26,13 +26,13 @@ pub fn keys_of(conductor: &Conductor) -> Result<LedgerKeys, JournalError> {
     })
 }
 
-/// The same as [`keys_of`], for a principal that may read this host's ledger.
+/// Like [`keys_of`], but first checks that the principal may read this host's ledger.
 pub async fn keys(app: &App, principal: &Principal) -> Result<LedgerKeys> {
     app.gate.require(principal, Action::LedgerRead).await?;
     Ok(keys_of(&app.conductor)?)
 }
 
-/// The checkpoint of this size, or the current one.
+/// Returns the checkpoint of the ledger at `size` entries, or the current checkpoint if `size` is `None`.
 pub async fn checkpoint(app: &App, principal: &Principal, size: Option<u64>) -> Result<Checkpoint> {
     app.gate.require(principal, Action::LedgerRead).await?;
     at(app, size).await
@@ -71,7 +71,7 @@ pub async fn entries(app: &App, principal: &Principal, query: EntriesQuery) -> R
 /// Determines which entries a principal may see.
 struct Owners<'a> {
     app: &'a App,
-    /// The tenant whose entries are seen; `None`: all tenants.
+    /// The tenant whose entries are visible, or `None` if the entries of all tenants are visible.
     sees: Option<&'a str>,
     /// A cache of whether each inquiry belongs to the principal's tenant. Most entries of a page belong to
     /// only a few inquiries.
@@ -128,7 +128,8 @@ impl<'a> Owners<'a> {
     }
 }
 
-/// Proof that an entry is in the ledger of this size, or in the current one. `rounds` is left empty.
+/// Returns a proof that an entry is in the ledger of `size` entries, or in the current ledger if `size` is
+/// `None`. The proof's `rounds` field is left empty.
 pub async fn inclusion(
     app: &App,
     principal: &Principal,
@@ -160,7 +161,7 @@ pub async fn tlog_proof(
 
 struct Proved {
     checkpoint: Checkpoint,
-    /// What the principal may see of the entry.
+    /// The parts of the entry that the principal may see.
     item: LedgerItem,
     bytes: Vec<u8>,
     path: Vec<Hash>,

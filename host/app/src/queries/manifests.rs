@@ -43,7 +43,8 @@ fn after(cursor: &str) -> Result<String> {
 /// The declared manifest with this file name.
 pub async fn show(app: &App, principal: &Principal, file: &str) -> Result<DeclaredManifest> {
     app.gate.permit(principal, Action::ManifestRead, file, principal.sees()).await.map(drop)?;
-    // The name is only looked up among the files that were read. It never becomes a path.
+    // The name is only looked up among the files that were already read. It is never used as a file system
+    // path.
     let directory = app.declared.get();
     match directory.files.get(file).filter(|declaration| principal.sees_of(declaration.tenant.as_deref())) {
         Some(declaration) => Ok(declaration.clone()),

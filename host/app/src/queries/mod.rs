@@ -1,7 +1,7 @@
 //! Reads the state of the host on behalf of a principal.
 //!
-//! Each query asks the gate first, and returns a view or an `AppError`. Queries know no routes, headers or bodies, so the API and
-//! any other front end get the same answers under the same rules.
+//! Each query checks access with the gate first, and returns a view or an `AppError`. Queries know no routes,
+//! headers or bodies, so the API and any other front end get the same answers under the same rules.
 
 pub mod alarms;
 pub mod board;

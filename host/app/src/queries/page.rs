@@ -7,10 +7,10 @@ use crate::error::{AppError, Result};
 /// The default number of items on a page.
 pub(crate) const DEFAULT_LIMIT: usize = 50;
 
-/// The number of items asked for.
+/// Returns the requested page size, or the default size.
 ///
 /// # Errors
-/// [`AppError::Invalid`] if it is not within 1 to [`MAX_LIMIT`].
+/// [`AppError::Invalid`] if the size is not between 1 and [`MAX_LIMIT`].
 pub(crate) fn limit(asked: Option<usize>) -> Result<usize> {
     match asked {
         None => Ok(DEFAULT_LIMIT),

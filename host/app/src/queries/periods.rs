@@ -42,7 +42,7 @@ pub async fn list(
 
 enum Found {
     Closed(lineage::Period),
-    /// The running period, or a range.
+    /// The running period or a range, with its finding computed on demand.
     Drawn(Box<Answer>),
 }
 
@@ -186,7 +186,7 @@ pub(super) async fn charted(
     Ok((finding(app, id, &period).await?, question.plan, observed))
 }
 
-/// All readings of a period or a range, and its name.
+/// Returns the name of a period or a range, and all its readings.
 pub async fn readings(
     app: &App,
     principal: &Principal,

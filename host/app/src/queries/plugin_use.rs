@@ -1,4 +1,4 @@
-//! Which inquiries use each plugin, and how its latest calls went.
+//! Reports which inquiries use each plugin, and the results of the plugin's latest calls.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,14 +23,14 @@ const CALLS_OF_A_STEP: usize = 20;
 /// A result is reused for this multiple of the time that it took to read.
 const FRESH_SHARE: u32 = 20;
 
-/// The use of one version of a plugin.
+/// Usage statistics for one version of a plugin.
 #[derive(Default)]
 pub struct PluginUse {
-    /// The inquiries that name it, newest first.
+    /// The inquiries that use the plugin, newest first.
     inquiries: Vec<Arc<Summary>>,
     /// How many of its latest calls had each outcome.
     pub outcomes: BTreeMap<&'static str, usize>,
-    /// The duration of each of those calls, in ascending order.
+    /// The durations of the plugin's latest calls, in ascending order.
     durations: Vec<TimeSpan>,
 }
 
@@ -45,13 +45,14 @@ impl PluginUse {
         self.inquiries.iter().filter(|inquiry| inquiry.stage == SummaryStage::Running).count()
     }
 
-    /// The time within which this percentage of the calls ended.
+    /// Returns the given percentile of the call durations.
     pub fn percentile(&self, percent: usize) -> Option<TimeSpan> {
         self.durations.get((self.durations.len() * percent).div_ceil(100).checked_sub(1)?).copied()
     }
 }
 
-/// The use of plugins by the inquiries of the principal's tenant, by the digest of the plugin.
+/// Returns usage statistics for the plugins that the inquiries of the principal's tenant use, keyed by plugin
+/// digest.
 pub async fn all(app: &App, principal: &Principal) -> Result<Arc<BTreeMap<String, PluginUse>>> {
     app.gate.require(principal, Action::PluginRead).await?;
     app.caches
@@ -88,7 +89,7 @@ async fn read(app: &App, principal: &Principal) -> Result<BTreeMap<String, Plugi
     Ok(uses)
 }
 
-/// The positions of the steps that observe, by the digest of their plugin.
+/// Returns the positions of the observation steps, grouped by the digest of their plugin.
 fn steps_by_plugin(Plan { instruments, steps, .. }: Plan) -> BTreeMap<String, Vec<usize>> {
     let mut by_plugin: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     for (position, step) in steps.iter().enumerate() {

@@ -17,7 +17,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     app.gate.require(principal, Action::PluginRead).await?;
     let limit = page::limit(query.limit)?;
     let after = query.cursor.as_deref().map(position_of).transpose()?;
-    // An error does not matter: `loading` lists what is still being compiled.
+    // Ignore errors, because `loading` lists the plugins that are still being compiled.
     let _ = app.plugins.load_large(LOAD_TIMEOUT).await;
     let installed = app.plugins.loaded()?.installed();
     let loading = app.plugins.loaded()?.unloaded();
@@ -41,7 +41,8 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     page.await
 }
 
-/// All plugins that the principal sees, and the names of those that are still being compiled. This does not wait for them.
+/// Returns all plugins that the principal can see, and the names of the plugins that are still being
+/// compiled. Does not wait for compilation.
 pub async fn all(app: &App, principal: &Principal) -> Result<(Vec<Plugin>, Vec<String>)> {
     app.gate.require(principal, Action::PluginRead).await?;
     let _ = app.plugins.load_large(std::time::Duration::ZERO).await;
@@ -77,7 +78,8 @@ fn is_named(installed: &Installed, name: Option<&str>) -> bool {
     name.is_none_or(|name| description.name == name || description.aliases.iter().any(|alias| alias == name))
 }
 
-/// Sort key of the list: name, version, digest and tenant. Two tenants may have the same bytes.
+/// The sort key of the list: name, version, digest and tenant. The tenant is needed because two tenants may
+/// upload the same component.
 type Position = (String, String, String, Option<String>);
 
 fn position(installed: &Installed) -> Position {
@@ -123,7 +125,7 @@ pub async fn details(
     details.await
 }
 
-/// The plugin that a path names, if this principal may look at it.
+/// Returns the plugin that `reference` names, if this principal may read it.
 pub async fn readable(
     app: &App,
     principal: &Principal,
@@ -165,7 +167,7 @@ pub fn find(app: &App, reference: &str, sees: Option<&str>) -> Result<Installed>
         .ok_or_else(|| missing(format!("there is no plugin {digest}")))
 }
 
-/// The digest in a reference to a plugin, if the reference is one, with or without `sha256:`.
+/// Returns the digest if the plugin reference is a digest, with or without the prefix `sha256:`.
 pub fn digest_of(reference: &str) -> Option<&str> {
     let digest = reference.strip_prefix("sha256:").unwrap_or(reference);
     let is_digest =

@@ -16,7 +16,8 @@ pub fn is_range(name: &str) -> bool {
     name.contains("..")
 }
 
-/// The range, and the inquiries of the lineage that cover it.
+/// Parses the name of a range. Returns the inquiries of the lineage that cover the range, and the range
+/// itself.
 pub async fn find(app: &App, id: &InquiryId, name: &str) -> Result<(Revisions, SeriesRange)> {
     let newest = app.conductor.lineage(id).await?.1.newest;
     let plan = recent::plan(app, &newest).await?;

@@ -17,7 +17,7 @@ pub(crate) fn summary(name: String, receiver: &Receiver) -> ReceiverSummary {
     ReceiverSummary { name, kind: receiver.kind, summary: in_words(receiver) }
 }
 
-/// The receivers that a tenant keeps, and those that fail.
+/// Returns a tenant's stored receivers, and the receivers that are failing.
 pub async fn list(app: &App, principal: &Principal, tenant: &str) -> Result<Receivers> {
     let _permit = app.gate.permit(principal, Action::ReceiverRead, "", Some(tenant)).await?;
     let named = app.conductor.all_saved::<NamedReceiver>(Some(tenant))?.into_iter();
@@ -45,7 +45,7 @@ pub fn find(app: &App, tenant: &str, name: &str) -> Result<NamedReceiver> {
         .ok_or_else(|| AppError::not_found(format!("there is no receiver `{}`", shortened(name))))
 }
 
-/// The names of watches, by the name of a receiver that they use.
+/// Maps the name of each receiver to the names of the watches that use it.
 pub type Users = BTreeMap<String, Vec<String>>;
 
 /// Returns, for each named receiver in use, the names of the watches that notify it.

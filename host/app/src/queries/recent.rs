@@ -1,4 +1,4 @@
-//! Reads the latest readings of an inquiry, and passes them on as its finding uses them.
+//! Reads the latest readings of an inquiry, and applies the same calibrations and axioms as its finding does.
 
 use std::sync::atomic::AtomicBool;
 
@@ -23,13 +23,13 @@ const READINGS_IN_A_MIB: usize = 8000;
 /// Limits on how much is read. The last round of each step is always read completely.
 #[derive(Clone, Copy)]
 pub(super) struct Depth {
-    /// The rounds of all steps together.
+    /// The number of rounds to read, summed over all steps.
     pub(super) rounds: usize,
-    /// The readings of all steps together.
+    /// The number of readings to read, summed over all steps.
     pub(super) readings: usize,
 }
 
-/// Calls `take` with the latest numbers of the wanted instruments.
+/// Calls `take` with the latest numeric readings of the instruments that `is_wanted` selects.
 pub(super) async fn latest<T: Send + 'static>(
     app: &App,
     principal: &Principal,

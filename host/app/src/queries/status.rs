@@ -13,7 +13,7 @@ use crate::gate::{Action, Principal};
 use crate::ready::Checked;
 use crate::state::{App, NO_SLOTS};
 
-/// The answer to a readiness probe. Anybody may ask.
+/// Answers a readiness probe. The probe needs no authentication.
 pub async fn probe(app: &App) -> Ready {
     let reasons = app.readiness.reasons(&app.conductor).await;
     if !reasons.is_empty() && app.readiness.checked() == Checked::LacksPeers {
@@ -69,7 +69,7 @@ pub struct Storage {
     pub last_backup: Option<u64>,
 }
 
-/// The host at a glance, for keys above tenants.
+/// Returns an overview of the host's status. Only keys that are not limited to one tenant may read it.
 pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Storage)> {
     let _permit = app.gate.permit(principal, Action::HostRead, "", None).await?;
     let checkpoint = app.conductor.checkpoint().await?;

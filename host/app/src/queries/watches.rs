@@ -14,7 +14,7 @@ use crate::error::Result;
 use crate::gate::Principal;
 use crate::state::App;
 
-/// Whether an inquiry is continuous and runs, and nobody has asked for its end.
+/// Returns whether an inquiry is continuous, is running, and has no pending request for cancellation.
 pub fn is_watching(inquiry: &Summary) -> bool {
     inquiry.continuous && inquiry.stage == SummaryStage::Running && inquiry.cancel_requested.is_none()
 }
@@ -30,7 +30,7 @@ pub async fn newest(app: &App, principal: &Principal, id: &InquiryId) -> Result<
     inquiries::readable(app, principal, &app.conductor.lineage(id).await?.1.newest).await
 }
 
-/// The instruments that edits have removed, as they last were.
+/// Returns the instruments that edits have removed from a watch, each with its last definition.
 pub async fn retired(app: &App, watch: &Summary) -> Result<BTreeMap<String, PlannedInstrument>> {
     let all = Revisions::of(app.conductor.as_ref(), &watch.id, &(Timestamp::MIN..Timestamp::MAX)).await?;
     let earlier = all.earlier.iter().flat_map(|one| &one.plan.instruments);

@@ -68,7 +68,7 @@ impl Sample {
         self.text(name).is_some_and(|text| text.replace(',', ".").parse().is_ok_and(f64::is_finite))
     }
 
-    /// The cell that names the device of the cell `value`.
+    /// Returns the cell that identifies the device to which the cell named `value` belongs.
     pub fn device(&self, value: &str) -> Option<&Cell> {
         let rank = |name: &str| DEVICE_NAMES.iter().position(|known| *known == leaf(name));
         let named = self.cells.iter().filter(|(name, _)| name != value && rank(name).is_some());
@@ -100,7 +100,8 @@ impl Sample {
             .min_by_key(|cell| (distance(&cell.0, value), clock_error(cell)))
     }
 
-    /// The name of the cell `value`, or the end of the topic if the message is only a value.
+    /// Returns a name for what the cell `value` measures. This is the last part of the cell's name, or the
+    /// last part of the topic if the message is a bare value.
     pub fn meaning(&self, value: &str) -> String {
         match &self.topic {
             Some(topic) if value == "value" => leaf(topic),

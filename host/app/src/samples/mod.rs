@@ -1,4 +1,5 @@
-//! Keeps the first message of each device while somebody adds a sensor. They are saved, so that every member can show them.
+//! Keeps the first message of each device while a user adds a sensor. The messages are saved in the
+//! replicated state, so that every member can show them.
 
 mod cells;
 
@@ -26,7 +27,8 @@ const MAX_OF_TENANT: usize = 300;
 /// a value nor the name of a device.
 const MAX_CELL: usize = 200;
 
-/// The channel of the rows that are pushed to a manifest. The latest draft that waits for them is also saved under this name.
+/// Returns the name of the channel for the rows that are pushed to a manifest. The latest sensor draft that
+/// waits for these rows is saved under the same name.
 pub fn pushed_channel(manifest_id: &str) -> String {
     digest(manifest_id.as_bytes())[..32].to_owned()
 }
@@ -64,7 +66,8 @@ pub async fn keep_message(
     .await
 }
 
-/// Saves those that are of a new device, or have other fields than before.
+/// Saves the samples that come from a new device, or whose numeric fields differ from those of the samples
+/// that are already saved.
 pub async fn keep(conductor: &Conductor, tenant: &str, channel: &str, samples: Vec<Sample>) -> Result<()> {
     let mut new = BTreeMap::new();
     for mut sample in samples {

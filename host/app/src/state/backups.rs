@@ -1,4 +1,4 @@
-//! Lets one backup run at a time, and remembers when the last one finished.
+//! Allows only one backup at a time, and remembers when the last backup finished.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -1,6 +1,7 @@
 //! The memory and the slots that requests may use, shared fairly between tenants.
 //!
-//! This memory is in addition to that of instruments, so that requests are answered even if instruments use all of theirs.
+//! This memory is separate from the memory for instruments, so the host can answer requests even when
+//! instruments have used up their memory.
 
 use std::time::Duration;
 
@@ -11,12 +12,13 @@ use crate::error::{AppError, Result};
 /// Request bodies get one eighth as much memory as instruments. Responses get a separate budget of the same
 /// size.
 const BODIES: usize = 8;
-/// A complete body reserves this many times its size, because parsing a manifest takes much more than its text. An
-/// incomplete one reserves only what has arrived, so that a body that never ends keeps nobody else out.
+/// A complete request body reserves this multiple of its size, because parsing a manifest needs much more
+/// memory than its text. An incomplete body reserves only the bytes that have arrived, so that a body that
+/// never ends cannot block other requests.
 pub const BODY_WEIGHT: usize = 8;
-/// Responses to clients without a key have a fourth as much memory as other responses.
+/// Divides the memory budget for responses to give the budget for responses to clients without a key.
 const ANONYMOUS: usize = 4;
-/// Large records that are being read have a fourth as much memory as instruments.
+/// Divides the memory budget for instruments to give the budget for reading large records.
 const READING: usize = 4;
 /// The maximum number of large responses that are sent concurrently. The largest such response is a
 /// component, which has at most 64 MiB unless the host allows more.
@@ -58,12 +60,13 @@ impl Budgets {
         }
     }
 
-    /// Bytes of the largest body that one tenant can send.
+    /// Returns the size in bytes of the largest body that one tenant can send.
     pub(crate) fn largest_body(&self) -> u64 {
         (share(self.bodies.whole()) * 1024 / BODY_WEIGHT) as u64
     }
 
-    /// Wait for a slot to send a component, a report or an export. `tenant` is that of the key, `None` for a key above tenants.
+    /// Waits for a slot to send a component, a report or an export. `tenant` is the tenant of the client's
+    /// key, or `None` if the key has no tenant.
     ///
     /// # Errors
     /// [`AppError::LimitReached`] if no slot becomes free in time.

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 
 use crate::error::Result;
 
-/// All cached answers together have at most this many bytes.
+/// The maximum total size of the cached responses, in bytes.
 const MAX_KEPT: usize = 8 << 20;
 /// The size in bytes of the largest answer that is cached. Sending a larger answer takes long anyway.
 const MAX_ANSWER: usize = 64 << 10;
@@ -29,11 +29,11 @@ const MAX_FRESH: Duration = Duration::from_secs(30);
 pub struct Caches {
     /// The details of ended inquiries.
     pub ended: EndedInquiries,
-    /// Answers that take long to make, and may be a little old.
+    /// Responses that are slow to compute and may be slightly out of date.
     pub(crate) recent: Recent,
-    /// The names of steps, for streams of events.
+    /// The names of steps, for use in event streams.
     pub step_names: StepNames,
-    /// The latest pushes that gave no reading.
+    /// The latest pushes that contained no reading.
     pub empty_pushes: EmptyPushes,
     /// The last text of `/metrics`, and when it was written.
     pub metrics: tokio::sync::Mutex<Option<(Instant, Bytes)>>,
@@ -77,11 +77,12 @@ impl EndedInquiries {
     }
 }
 
-/// The last answer of each type and key, while it is fresh.
+/// Caches the latest response for each type and key, until that response expires.
 #[derive(Default)]
 pub(crate) struct Recent(Mutex<HashMap<(TypeId, String), Slot>>);
 
-/// Locked while an answer is made, so that other requests wait for that answer instead of making their own.
+/// A cache entry. It is locked while its response is computed, so that other requests wait for that response
+/// instead of computing their own.
 type Slot = Arc<tokio::sync::Mutex<Option<CachedValue>>>;
 
 struct CachedValue {
@@ -111,7 +112,7 @@ impl Recent {
         Ok(value)
     }
 
-    /// The slot for an answer. Old answers that no request waits for are dropped.
+    /// Returns the cache entry for `key`. Also drops expired entries that no request is waiting for.
     fn slot(&self, key: (TypeId, String)) -> Slot {
         let now = Instant::now();
         let mut slots = self.0.lock();
@@ -124,15 +125,16 @@ impl Recent {
     }
 }
 
-/// Names of steps with their instruments, by position.
+/// The name and the instrument of each step, indexed by the step's position.
 pub type Names = [(String, Option<String>)];
 
-/// Step names of the inquiries that are followed, shared by all their followers.
+/// The step names of each inquiry that has an open event stream. All streams of one inquiry share the names.
 #[derive(Default)]
 pub struct StepNames(tokio::sync::Mutex<HashMap<String, Weak<Names>>>);
 
 impl StepNames {
-    /// The names that another follower of this inquiry holds, or else the result of `read`.
+    /// Returns the step names of this inquiry. Reuses the names if another stream holds them, and otherwise
+    /// awaits `read`.
     pub async fn get_or_read(
         &self,
         id: &str,
@@ -144,14 +146,14 @@ impl StepNames {
         let read = read.await?.unwrap_or_default();
         let mut known = self.0.lock().await;
         known.retain(|_, names| names.strong_count() > 0);
-        // Another follower may have read them meanwhile.
+        // Another stream may have read the names in the meantime.
         let names: Arc<Names> = known.get(id).and_then(Weak::upgrade).unwrap_or(read);
         known.insert(id.to_owned(), Arc::downgrade(&names));
         Ok(names)
     }
 }
 
-/// For each inquiry whose latest push to this host gave no reading: when that was, and why.
+/// Records the time and the reason for each inquiry whose latest push to this host contained no reading.
 pub struct EmptyPushes(Mutex<LruCache<InquiryId, (Timestamp, String)>>);
 
 impl Default for EmptyPushes {
@@ -170,7 +172,7 @@ impl EmptyPushes {
         };
     }
 
-    /// When the latest push to this inquiry came and why it gave no reading, if it gave none.
+    /// Returns the time and the reason if the latest push to this inquiry contained no reading.
     pub fn of(&self, inquiry: &InquiryId) -> Option<(Timestamp, String)> {
         self.0.lock().peek(inquiry).cloned()
     }

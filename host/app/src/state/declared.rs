@@ -12,11 +12,11 @@ use parking_lot::RwLock;
 pub(crate) struct Directory {
     /// Whether this member leads, and so submits and ends inquiries.
     pub(crate) leads: bool,
-    /// What is wrong with the directory as a whole.
+    /// An error that affects the whole directory.
     pub(crate) problem: Option<String>,
     /// When the directory was last read.
     pub(crate) read_at: Option<Timestamp>,
-    /// By file name.
+    /// The declared manifests, by file name.
     pub(crate) files: BTreeMap<String, DeclaredManifest>,
 }
 

@@ -1,7 +1,7 @@
 //! The state of a running host, which requests and background duties share.
 //!
-//! Each part owns its state, and none of them knows [`App`]. The modules that combine parts (`queries`, `admission`, `duties`)
-//! are functions over it.
+//! Each part owns its state, and no part depends on [`App`]. The modules that combine several parts
+//! (`queries`, `admission`, `duties`) consist of functions that take the [`App`].
 
 mod backups;
 mod budgets;
@@ -51,28 +51,29 @@ pub struct App {
     pub execution: Execution,
     /// Feeds the streams of events.
     pub hub: Arc<Hub>,
-    /// What Prometheus reads.
+    /// The metrics for Prometheus.
     pub metrics: Arc<Metrics>,
     pub(crate) readiness: Arc<Readiness>,
-    /// The memory and the slots of requests.
+    /// The budgets of memory and slots for requests.
     pub budgets: Budgets,
     /// Responses that are reused.
     pub caches: Caches,
     pub(crate) declared: Declared,
     /// Lets one backup run at a time.
     pub backups: Backups,
-    /// The tasks that listen to brokers for sensors that are being added, the newest first.
+    /// The tasks that listen to brokers for the first messages of sensors that users are adding. The newest
+    /// task comes first.
     pub listeners: parking_lot::Mutex<VecDeque<AbortOnDropHandle<()>>>,
 }
 
 /// The parts that run inquiries.
 pub struct Execution {
-    /// Decides what runs when, and draws findings.
+    /// Schedules steps and computes findings.
     pub engine: Arc<Engine>,
     /// Runs attempts on this host.
     pub executor: Arc<LocalExecutor>,
     pub(crate) dispatcher: Dispatcher,
-    /// Attempts that run here for the leader.
+    /// Runs the attempts that the leader has leased to this host.
     pub leased: Arc<LeaseWorker>,
     /// The workers that are connected to this member.
     pub workers: Workers,
@@ -82,7 +83,7 @@ pub struct Execution {
 pub(crate) const NO_SLOTS: &str = "no host takes steps; start a worker, or raise MAX_STEPS on the members";
 
 impl App {
-    /// A sender of notices that link to this host's pages.
+    /// Creates a sender whose notices link to this host's pages.
     pub(crate) fn notice_sender(&self) -> Sender {
         let pages = PagesAddress { url: self.config.link(""), is_stated: self.config.external_url.is_some() };
         Sender::new(self.conductor.clone(), &self.execution.engine, pages)

@@ -25,10 +25,10 @@ pub(crate) enum ClientError {
         text_of(body)
     )]
     NotAHost {
-        /// The address that was asked.
+        /// The URL of the request.
         url: String,
         status: u16,
-        /// The beginning of the answer.
+        /// The beginning of the response body.
         body: String,
     },
     #[error("cannot reach {server}: {}; {}", printable(reason), cause.hint())]
@@ -48,10 +48,10 @@ pub(crate) enum ClientError {
     /// A name that would change the request's path if it were put into the URL.
     #[error("`{0}` cannot be a name or an id")]
     BadName(String),
-    /// This version does not understand the answer.
+    /// This version of the client cannot interpret the response.
     #[error("the answer of {url} is not what this version of the command understands: {}", printable(reason))]
     NotUnderstood {
-        /// The address that was asked.
+        /// The URL of the request.
         url: String,
         /// Which part is not understood.
         reason: String,
@@ -59,7 +59,7 @@ pub(crate) enum ClientError {
 }
 
 impl ClientError {
-    /// The error behind a request that failed without an answer.
+    /// Converts the error of a request that failed without a response.
     pub(crate) fn of_transport(server: &str, error: &reqwest::Error) -> Self {
         let reason = root_cause(error);
         if !error.is_connect() {
@@ -86,11 +86,11 @@ fn root_cause(error: &reqwest::Error) -> String {
 /// Why no connection was made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ConnectFailure {
-    /// The host's certificate is that of a certificate authority.
+    /// The host presented a CA certificate as its own certificate.
     AuthorityCertificate,
     /// The host's certificate is not trusted for another reason.
     UntrustedCertificate,
-    /// The answer to the handshake is no TLS.
+    /// The server's reply to the handshake is not TLS.
     NoTls,
     Other,
 }
@@ -98,7 +98,7 @@ pub(crate) enum ConnectFailure {
 impl ConnectFailure {
     fn of(error: &(dyn Error + 'static)) -> Self {
         match tls_error(error) {
-            // rustls passes this error of its verifier on without a type that we could name.
+            // rustls wraps this error of its verifier in a type that we cannot name, so match its debug text.
             Some(rustls::Error::InvalidCertificate(CertificateError::Other(other)))
                 if format!("{other:?}").contains("CaUsedAsEndEntity") =>
             {
@@ -112,12 +112,12 @@ impl ConnectFailure {
         }
     }
 
-    /// Whether the host's certificate was refused, which no retry changes.
+    /// Returns whether the host's certificate was rejected. Retrying cannot fix that failure.
     pub(super) fn is_of_certificate(self) -> bool {
         matches!(self, Self::AuthorityCertificate | Self::UntrustedCertificate)
     }
 
-    /// What to try.
+    /// Returns advice for the user on what to try next.
     fn hint(self) -> &'static str {
         match self {
             Self::AuthorityCertificate => {
@@ -132,13 +132,13 @@ impl ConnectFailure {
     }
 }
 
-/// The error of TLS among the causes of an error.
+/// Finds a TLS error in the chain of causes of `error`.
 fn tls_error<'a>(mut error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> {
     loop {
         if let Some(found) = error.downcast_ref() {
             return Some(found);
         }
-        // The `source` of an I/O error skips the error that it wraps.
+        // `io::Error::source` skips the wrapped error, so use `get_ref` instead.
         error = match error.downcast_ref::<std::io::Error>() {
             Some(io_error) => io_error.get_ref()?,
             None => error.source()?,
@@ -199,8 +199,8 @@ pub(crate) fn explained(violations: &[Violation], remedies: &[Remedy]) -> String
     text + &allowed_with(remedies)
 }
 
-/// One entry of `errors` in a line: a diagnostic of a manifest, a finding from checking a component, or anything else
-/// that has a message.
+/// Formats one entry of a problem's `errors` as a line. The entry can be a diagnostic of a manifest, a
+/// finding from checking a component, or any other value with a message.
 fn mistake(error: &Value) -> String {
     let text =
         |name: &str| error.get(name).and_then(Value::as_str).filter(|text| !text.is_empty()).map(printable);
@@ -285,7 +285,7 @@ mod tests {
 
     #[test]
     fn a_private_authority_is_hinted_at() {
-        // The connector wraps the I/O error of the handshake in another one.
+        // The connector wraps the handshake's I/O error in a second I/O error.
         let hint = |error: std::io::Error| ConnectFailure::of(&std::io::Error::other(error)).hint();
         let unknown = rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer);
         assert!(hint(std::io::Error::other(unknown)).starts_with("--ca-file"));

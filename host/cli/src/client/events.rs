@@ -16,7 +16,8 @@ use crate::print;
 
 /// Name of the last event of an inquiry.
 const END: &str = "end";
-/// How long a stream may be silent. A host sends a comment every 15 seconds.
+/// How long the client waits for data on a stream before timing out. A host sends a keep-alive comment every
+/// 15 seconds.
 const SILENCE: Duration = Duration::from_secs(45);
 
 /// A stream that stays open this long counts as working, because the host has had time to send a keep-alive
@@ -39,7 +40,8 @@ pub(crate) struct HostEvent {
 type Events =
     Pin<Box<dyn Stream<Item = Result<eventsource_stream::Event, EventStreamError<ClientError>>> + Send>>;
 
-/// The events of an inquiry, from one entry of the ledger to the inquiry's end.
+/// A stream of an inquiry's events, which starts at a given ledger entry and continues until the inquiry
+/// ends.
 pub(crate) struct Following<'a> {
     client: &'a Client,
     inquiry: String,
@@ -53,7 +55,7 @@ pub(crate) struct Following<'a> {
     alive: Instant,
     /// When the stream was opened.
     opened: Instant,
-    /// Bytes that came since the last event.
+    /// Number of bytes received since the last complete event.
     unread: Arc<AtomicUsize>,
 }
 
@@ -75,10 +77,10 @@ impl<'a> Following<'a> {
         }
     }
 
-    /// The next event; `None` after the last one.
+    /// Returns the next event, or `None` after the last event.
     ///
     /// # Errors
-    /// If the host refuses, or cannot be reached for too long.
+    /// Fails if the host refuses the request, or stays unreachable for too long.
     pub(crate) async fn next(&mut self) -> Result<Option<HostEvent>, ClientError> {
         loop {
             let events = match &mut self.events {
@@ -98,7 +100,7 @@ impl<'a> Following<'a> {
                         return Ok(None);
                     }
                     let index = event.id.parse().ok();
-                    // Events that are not recorded have the id of the entry before them.
+                    // An event that is not recorded in the ledger repeats the id of the preceding entry.
                     let is_new = index.is_some() && index != self.last;
                     if is_new {
                         self.last = index;
@@ -129,7 +131,7 @@ impl<'a> Following<'a> {
         }
         self.failures += 1;
         match patience::wait(self.failures, self.alive.elapsed(), self.client.retry_for, None) {
-            // Silence alone is no reason to give up: a stream may be silent for long.
+            // Do not give up because of a timeout alone, because a stream may be silent for a long time.
             None if !matches!(error, ClientError::TimedOut { .. }) => Err(error),
             wait => {
                 tracing::debug!(%error, "the stream of events is taken up again");
@@ -159,7 +161,7 @@ impl<'a> Following<'a> {
 #[derive(Clone)]
 struct Source {
     server: String,
-    /// Bytes that came since the last event.
+    /// Number of bytes received since the last complete event.
     unread: Arc<AtomicUsize>,
 }
 

@@ -1,7 +1,7 @@
-//! Requests to a host: one connection, one key, one kind of error.
+//! The HTTP client for a host's API. A client uses one connection and one key, and has one error type.
 //!
-//! Answers stay as they came ([`JsonResponse`]): `--output json` prints the host's document member by member. Text is made
-//! from the types that the server's crate declares.
+//! Responses are kept as they were received ([`JsonResponse`]), so `--output json` prints every field of the
+//! host's document. Text output is built from the API types that the server uses.
 
 mod error;
 mod events;
@@ -25,8 +25,8 @@ pub(crate) use error::{ClientError, explained};
 pub(crate) use events::{Following, HostEvent};
 pub(crate) use target::address;
 
-/// Largest answer that is read into memory, in bytes. Pages of readings are the largest. Once parsed, a hostile
-/// answer may take fifty times its size.
+/// The maximum size of a response that is read into memory, in bytes. Pages of readings are the largest
+/// responses. A malicious response may take fifty times its size once it is parsed.
 const MAX_ANSWER: usize = 32 << 20;
 /// The most bytes that all pages of a list may have together.
 const MAX_LIST: usize = 128 << 20;
@@ -36,7 +36,8 @@ const MAX_STRANGE: usize = 200;
 const PAGE: u64 = 500;
 /// The most items of a list that is read to its end. For a longer list, the user must give a limit.
 const MAX_ITEMS: usize = 250_000;
-/// Empty pages in a row after which reading stops. Pages with filters may be empty.
+/// The client stops paging after this many consecutive empty pages. A filtered list can legitimately have
+/// empty pages.
 const MAX_EMPTY: u32 = 10_000;
 /// How long connecting may take, name resolution and TLS included.
 const CONNECT: Duration = Duration::from_secs(10);
@@ -58,7 +59,7 @@ pub(crate) struct Request {
     url: Url,
     headers: HeaderMap,
     body: Vec<u8>,
-    /// Whether sending it twice has the same effect as sending it once.
+    /// Whether the request is idempotent, so that sending it twice has the same effect as sending it once.
     again: bool,
 }
 
@@ -90,7 +91,7 @@ impl Request {
 pub(crate) struct JsonResponse {
     pub(crate) status: StatusCode,
     pub(crate) headers: HeaderMap,
-    /// The document; null if there is none.
+    /// The JSON body, or null if the body is empty.
     pub(crate) value: Value,
     /// Size of the document in bytes, as received.
     bytes: usize,
@@ -137,7 +138,7 @@ impl Client {
             .user_agent(concat!("inquisitor/", env!("CARGO_PKG_VERSION")))
             .default_headers(headers)
             .connect_timeout(CONNECT)
-            // No redirects: the key is only for the host that was named.
+            // Do not follow redirects, because the key must be sent only to the host that the user named.
             .redirect(reqwest::redirect::Policy::none())
             .no_proxy();
         if let Some(file) = &target.ca_file {
@@ -162,7 +163,7 @@ impl Client {
         })
     }
 
-    /// The host's address, for people.
+    /// Returns the host's address in the form that messages show.
     pub(crate) fn server(&self) -> &str {
         &self.shown
     }
@@ -356,7 +357,8 @@ impl Client {
         self.checked(response).await
     }
 
-    /// The response if it is a success; otherwise the error that it reports.
+    /// Returns the response if its status is a success. Otherwise returns the error that the response
+    /// reports.
     async fn checked(&self, response: Response) -> Result<Response, Failed> {
         let status = response.status();
         let url = response.url().clone();
@@ -490,7 +492,8 @@ mod tests {
     use super::*;
 
     fn client(server: &str) -> Client {
-        // Building a TLS client needs a process-wide provider. The first test installs it; later calls fail, which is fine.
+        // Building a TLS client needs a process-wide crypto provider. The first test installs the provider.
+        // Later calls fail, which is harmless.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let remote = Remote { server: Some(server.to_owned()), ..Remote::default() };
         Client::new(&remote, &Settings::default()).unwrap()

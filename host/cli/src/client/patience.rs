@@ -1,8 +1,9 @@
-//! How long to wait before a retry, and when to give up. Pure: time is an argument.
+//! Decides how long to wait before a retry, and when to give up. This module reads no clock: callers pass in
+//! the elapsed time.
 
 use std::time::Duration;
 
-/// The first wait; each one after it is twice as long.
+/// The delay before the first retry. The delay doubles with each further retry.
 const FIRST: Duration = Duration::from_millis(250);
 /// The longest wait, unless the host asks for a longer one.
 const LONGEST: Duration = Duration::from_secs(5);
@@ -17,7 +18,7 @@ pub(crate) fn wait(
 ) -> Option<Duration> {
     let doubled = FIRST.saturating_mul(1 << failures.saturating_sub(1).min(16)).min(LONGEST);
     let wait = asked.map_or(doubled, |asked| asked.max(FIRST));
-    // Saturating, because the host may ask for any wait.
+    // Use saturating addition, because the host may ask for an arbitrarily long wait.
     (elapsed.saturating_add(wait) <= budget).then_some(wait)
 }
 

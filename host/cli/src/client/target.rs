@@ -9,7 +9,7 @@ use crate::args::remote::Remote;
 use crate::secret::Secret;
 use crate::settings::{Context, Settings};
 
-/// The host that is asked by default.
+/// The default address of the host.
 const DEFAULT_SERVER: &str = "http://127.0.0.1:8000";
 
 /// A host's address, with the key and the CA file for requests to it.
@@ -44,10 +44,10 @@ pub(crate) fn resolve(remote: &Remote, settings: &Settings) -> anyhow::Result<Ta
     Ok(Target { server: address(server)?, key, ca_file })
 }
 
-/// Check the address of a host.
+/// Parses and validates the address of a host.
 ///
 /// # Errors
-/// If it is not an HTTP address, or has parts that the address of a host cannot have.
+/// Fails if the text is not an HTTP or HTTPS URL, or if it has credentials, a query or a fragment.
 pub(crate) fn address(text: &str) -> anyhow::Result<Url> {
     const EXAMPLE: &str = "write it as `https://inquisitor.example:8000`";
     let url = Url::parse(text).with_context(|| format!("`{text}` is no address of a host; {EXAMPLE}"))?;

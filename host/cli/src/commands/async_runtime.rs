@@ -11,7 +11,8 @@ pub(super) fn block_on<F: Future>(future: F) -> anyhow::Result<F::Output> {
         .enable_all()
         .build()
         .context("cannot start the threads of this program")?;
-    // The process-wide provider of cryptography. A second call fails, which is fine.
+    // Install the process-wide crypto provider. The call fails if a provider is already installed, which is
+    // harmless.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let output = runtime.block_on(future);
     // Background work must not keep the program alive.

@@ -16,7 +16,7 @@ use crate::settings::{self, Settings};
 use crate::table::Table;
 use crate::{client, print};
 
-/// Most bytes that are read of a key on standard input.
+/// The maximum number of bytes to read when a key comes from standard input.
 const MAX_KEY: u64 = 4096;
 
 pub(crate) fn run(
@@ -137,7 +137,7 @@ fn key_from_stdin() -> anyhow::Result<Secret> {
     }
 }
 
-/// The table of a context. Creates it if it is missing.
+/// Returns the TOML table of a context, and creates the table if it is missing.
 fn context_table<'a>(document: &'a mut DocumentMut, name: &str) -> anyhow::Result<&'a mut TomlTable> {
     let contexts = document.entry("contexts").or_insert_with(|| {
         let mut table = TomlTable::new();
@@ -158,7 +158,8 @@ fn remove(document: &mut DocumentMut, name: &str) {
     }
 }
 
-/// Change the configuration file atomically. It may hold keys, so only its owner can read the result.
+/// Changes the configuration file atomically. The file may contain keys, so the new file is readable only by
+/// its owner.
 fn edit(global: &Global, change: impl FnOnce(&mut DocumentMut) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let path = settings::file(global.config.as_deref())?;
     let named = || format!("the configuration {}", path.display());

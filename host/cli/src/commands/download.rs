@@ -22,7 +22,7 @@ fn is_plain_name(name: &str) -> bool {
         && printable(name) == name
 }
 
-/// The path of a file in a folder, under a name that a host chose.
+/// Joins `dir` and a file name that came from a host. Fails if `name` is not a plain file name.
 pub(super) fn within(dir: &Path, name: &str) -> anyhow::Result<PathBuf> {
     if !is_plain_name(name) {
         bail!("the host has an artifact `{}`, which is no name of a file", printable(name));

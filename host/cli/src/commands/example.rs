@@ -20,7 +20,7 @@ struct Example {
     summary: &'static str,
     /// The command that runs the example from its folder.
     command: &'static str,
-    /// Names and contents.
+    /// The name and the content of each file.
     #[serde(skip)]
     files: &'static [(&'static str, &'static str)],
 }
@@ -41,7 +41,7 @@ macro_rules! example {
 
 const RUN: &str = "inquisitor run inquiry.yaml";
 
-/// The simplest comes first.
+/// The examples, with the simplest first.
 const EXAMPLES: &[Example] = &[
     example!("hello-world", "The smallest inquiry", RUN, []),
     example!(
@@ -125,7 +125,7 @@ fn write(example: &Example, folder: &Path) -> anyhow::Result<()> {
         .with_context(|| format!("cannot make the folder {}", folder.display()))?;
     for (name, text) in example.files {
         let path = folder.join(name);
-        // Links that leave the example's folder point into the repository.
+        // Rewrite links that leave the example's folder, so that they point to the repository.
         let text = text.replace("](../../", concat!("](", env!("CARGO_PKG_REPOSITORY"), "/blob/main/"));
         let mode = if text.starts_with("#!") { 0o777 } else { 0o666 };
         let file = File::options().write(true).create_new(true).mode(mode).open(&path);

@@ -1,4 +1,4 @@
-//! `inquisitor export`: the bundle of a finding, from a host or from a data directory.
+//! `inquisitor export`: exports a finding as a bundle, from a host or from a data directory.
 
 use std::io::BufWriter;
 use std::process::ExitCode;

@@ -1,4 +1,4 @@
-//! `inquisitor inquiry`: inquiries of a host, and what they found.
+//! `inquisitor inquiry`: commands for the inquiries of a host and their results.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -28,9 +28,9 @@ use crate::settings::Settings;
 use crate::table::{Table, fields, time};
 use crate::{exit, input, print};
 
-/// Readings that are printed by default.
+/// The default number of readings to print.
 const READINGS: u64 = 50;
-/// Alarms that `show` prints.
+/// The maximum number of alarms that `show` prints.
 const ALARMS: u64 = 20;
 
 pub(crate) async fn run(
@@ -96,7 +96,7 @@ fn table(inquiries: &[InquirySummary]) -> String {
     table.text("no inquiries")
 }
 
-/// The state of an inquiry in a word: its verdict, if it has one.
+/// Returns a short label for the state of an inquiry. For a concluded inquiry, the label is its verdict.
 fn status(inquiry: &InquirySummary) -> String {
     match (inquiry.status, &inquiry.verdict, &inquiry.reason) {
         (InquiryStatus::Running, ..) if inquiry.cancel_requested => "ending".to_owned(),
@@ -349,7 +349,7 @@ async fn push(global: &Global, client: &Client, id: &str, file: &Path) -> anyhow
         Some("lp") => "text/plain",
         _ => "application/jsonl",
     };
-    // No automatic retry: after a failure we cannot tell whether the host took the rows.
+    // Do not retry automatically, because after a failure we cannot tell whether the host accepted the rows.
     let request = client.request(Method::POST, &["v1", "inquiries", id, "rows"], &[])?;
     let answer = client.answer(&request.body(content_type, rows.text.into_bytes())).await?;
     let Pushed { rows, ignored, unreadable, errors, detail } = answer.typed()?;

@@ -1,4 +1,4 @@
-//! `inquisitor policy`: why a host refuses an inquiry, and what allows it.
+//! `inquisitor policy`: explains why a host refuses an inquiry, and how to allow the inquiry.
 
 use std::process::ExitCode;
 

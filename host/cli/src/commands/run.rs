@@ -1,4 +1,4 @@
-//! `inquisitor run`: one inquiry, from its manifest to its finding, on an engine in this process.
+//! `inquisitor run`: runs one inquiry from its manifest to its finding, on an engine in this process.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -67,7 +67,7 @@ pub(super) async fn execute(
     if let Some(note) = observed_once(&plan) {
         print::note(&note);
     }
-    // Create the folder first: it is better to fail before the first reading than after the last.
+    // Create the folder first, so that a failure occurs before any readings are taken.
     let artifact_dir = args.artifact_dir.as_ref().or(settings.artifact_dir.as_ref());
     if let Some(folder) = artifact_dir {
         std::fs::create_dir_all(folder)
@@ -188,7 +188,8 @@ async fn drive(
     });
     let result = tokio::select! {
         result = work => result.map(Some),
-        // Stopping here is safe: every record so far is on the disk, and the next run does the rest.
+        // Stopping here is safe. All records so far are on disk, and the next run finishes the remaining
+        // work.
         () = interrupt.cancelled() => Ok(None),
     };
     listener.abort();
@@ -244,7 +245,7 @@ fn is_of(interrupted: &Plan, submitted: &Plan) -> bool {
     interrupted.manifest_digest == submitted.manifest_digest
 }
 
-/// The output for programs.
+/// The machine-readable output of a run.
 #[derive(Serialize)]
 struct Document<'a> {
     inquiry: &'a InquiryId,

@@ -9,10 +9,10 @@ pub(crate) struct Signals {
 }
 
 impl Signals {
-    /// Catch the signals from here on, so that they no longer end the process.
+    /// Installs the signal handlers. After this call, the signals do not terminate the process.
     ///
     /// # Errors
-    /// If the system refuses.
+    /// Fails if the operating system cannot install a handler.
     pub(crate) fn new() -> std::io::Result<Self> {
         Ok(Self { interrupt: signal(SignalKind::interrupt())?, terminate: signal(SignalKind::terminate())? })
     }

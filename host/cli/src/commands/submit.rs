@@ -67,8 +67,8 @@ pub(super) struct Sent {
     answer: Value,
 }
 
-/// Submit a manifest with its files. If the host refuses it for its mistakes, they are printed, and the inner error is the
-/// exit code.
+/// Submits a manifest with its files. If the host rejects the manifest because of mistakes, this function
+/// prints the mistakes and returns the exit code as the inner error.
 pub(super) async fn send(
     global: &Global,
     client: &Client,
@@ -87,7 +87,7 @@ pub(super) async fn send(
     };
     let submitted: SubmittedInquiry = answer.typed()?;
     let id = submitted.inquiry.id;
-    // An older host answers only with `file`.
+    // The response of an older host has only `file`, and not `files`.
     let arrived = if submitted.files.is_empty() { Vec::from_iter(submitted.file) } else { submitted.files };
     for ((path, content), arrived) in files.iter().zip(&arrived) {
         if inquisitor_manifest::digest(content) != arrived.sha256 {
@@ -132,7 +132,7 @@ pub(super) fn request(
 /// The most bytes of all files that are sent with a manifest. A host may have a lower limit.
 const MAX_FILES_BYTES: u64 = 256 << 20;
 
-/// The content of each file that is sent along, by its path in the manifest.
+/// The content of each file that is sent with the manifest, keyed by its path in the manifest.
 pub(super) type Files = BTreeMap<String, Vec<u8>>;
 
 /// Reads the data files that the manifest names or matches, if they are in or below the manifest's folder.
@@ -161,7 +161,7 @@ fn named_files(manifest: &input::Text) -> anyhow::Result<Files> {
     Ok(files)
 }
 
-/// Add a file to those that are sent along.
+/// Adds a file to the files that are sent with the manifest.
 pub(super) fn attach(files: &mut Files, path: String, file: File) -> anyhow::Result<()> {
     let room = MAX_FILES_BYTES - files.values().map(|content| content.len() as u64).sum::<u64>();
     let mut content = Vec::new();
@@ -176,12 +176,13 @@ pub(super) fn attach(files: &mut Files, path: String, file: File) -> anyhow::Res
     Ok(())
 }
 
-/// The manifest and its files as a form (RFC 7578). Without files, the request stays as it is.
+/// Sets the request's body to a multipart form (RFC 7578) with the manifest and its files. Returns the
+/// request unchanged if there are no files.
 fn with_files(request: Request, manifest: &input::Text, files: &Files) -> anyhow::Result<Request> {
     if files.is_empty() {
         return Ok(request);
     }
-    // Random, so that it occurs neither in the manifest nor in a file.
+    // The boundary is random, so that it does not occur in the manifest or in a file.
     let boundary = uuid::Uuid::new_v4().simple().to_string();
     let mut body = Vec::new();
     let mut part = |name: &str, content: &[u8]| {
@@ -191,7 +192,7 @@ fn with_files(request: Request, manifest: &input::Text, files: &Files) -> anyhow
     };
     part("\"manifest\"", manifest.text.as_bytes());
     for (path, content) in files {
-        // Escaped in the same way as browsers do.
+        // Escape the file name in the same way as browsers do.
         let name = path.replace('"', "%22").replace('\r', "%0D").replace('\n', "%0A");
         part(&format!("\"file\"; filename=\"{name}\""), content);
     }
@@ -201,7 +202,8 @@ fn with_files(request: Request, manifest: &input::Text, files: &Files) -> anyhow
         .header(CONTENT_TYPE, &format!("multipart/form-data; boundary={boundary}"))
 }
 
-/// Report a refusal. Mistakes in the manifest are shown like those of `validate`; anything else is an error.
+/// Reports that the host refused a manifest. Mistakes in the manifest are printed in the same way as by
+/// `validate`. Any other refusal is returned as an error.
 pub(super) fn refused(
     global: &Global,
     manifest: &input::Text,

@@ -73,7 +73,7 @@ async fn set(global: &Global, client: &Client, change: &Change) -> anyhow::Resul
     print::result(global.output, &answer.value, || shown(&answer.typed()?))
 }
 
-/// The policy in a file, if one is named.
+/// Reads a policy from the file at `path`, if a path is given.
 fn file(path: Option<&Path>) -> anyhow::Result<Option<Policy>> {
     let Some(path) = path else { return Ok(None) };
     let file = input::text(path)?;
@@ -89,7 +89,7 @@ fn changed(mut policy: Policy, options: &PolicyOptions) -> Policy {
         kept.into_iter().filter(|_| add).chain(given.iter().cloned()).collect()
     };
     for (kept, given) in [(&mut policy.kinds, &options.kinds), (&mut policy.plugins, &options.plugins)] {
-        // `None` allows everything, so there is nothing to add.
+        // `None` already allows everything, so `--add` leaves it unchanged.
         if let Some(given) = given
             && !(add && kept.is_none())
         {
@@ -177,7 +177,7 @@ fn shown(tenant: &Tenant) -> anyhow::Result<String> {
     Ok(format!("{head}policy\n{policy}"))
 }
 
-/// The document without empty members: nulls, empty lists and empty objects.
+/// Recursively removes the fields that are null, empty lists or empty objects from a JSON value.
 fn what_is_said(value: Value) -> Value {
     match value {
         Value::Object(members) => members

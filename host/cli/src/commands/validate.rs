@@ -14,14 +14,14 @@ use crate::args::{Global, Output, Validate};
 use crate::settings::Settings;
 use crate::{exit, host, input, print};
 
-/// The output for programs, for each file.
+/// The machine-readable result for one file.
 #[derive(Serialize)]
 pub(crate) struct Report<'a> {
     file: &'a str,
     valid: bool,
     errors: usize,
     warnings: usize,
-    /// Diagnostics above the limit, which are only counted.
+    /// The number of diagnostics that were left out because they exceeded the limit.
     omitted: usize,
     diagnostics: &'a [Diagnostic],
 }
@@ -87,7 +87,7 @@ pub(crate) async fn checked(runtime: &Runtime, catalogue: &Catalogue, manifest: 
     catalogue.check_scripts(runtime, DEFAULT_TENANT, validated).await
 }
 
-/// The diagnostics in text for people, with the source underlined.
+/// Renders the diagnostics as readable text, with the relevant source underlined.
 pub(crate) fn rendered(validated: &Validated, color: bool) -> String {
     let style = if color { Style::Coloured } else { Style::Plain };
     render(&validated.parsed, &validated.diagnostics, style)
@@ -101,7 +101,7 @@ const UNAVAILABLE: &str = "unavailable";
 pub(crate) fn failed_scripts(parsed: &Parsed, steps: &[StepOutcome], color: bool) -> Option<String> {
     let found = steps
         .iter()
-        // A device that is off is no mistake in the manifest.
+        // Skip steps whose device was unavailable, because that is not a mistake in the manifest.
         .filter(|step| step.outcome.name() != UNAVAILABLE)
         .filter_map(|step| parsed.script_failure(step.instrument.as_deref()?, step.message.as_deref()?))
         .fold(Diagnostics::default(), Diagnostics::with);

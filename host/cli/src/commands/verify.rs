@@ -1,4 +1,4 @@
-//! `inquisitor verify`: checks a bundle, and says what was proved.
+//! `inquisitor verify`: verifies a bundle, and reports what was proved.
 
 use std::fs::File;
 use std::io::{BufReader, Read as _};

@@ -16,7 +16,7 @@ use crate::client::{Client, Following, HostEvent, JsonResponse};
 use crate::progress::{self, Progress};
 use crate::{exit, print};
 
-/// How an inquiry that was followed has ended.
+/// The result of following an inquiry until it ended.
 pub(crate) struct Ended {
     /// The exit code of its verdict.
     pub(crate) code: ExitCode,

@@ -1,8 +1,9 @@
 //! Formats an event as one line of JSON. The fields of the enclosing spans are merged into the same object, so that a
 //! search for `inquiry`, `step`, `tenant` or `request` finds the lines of every part of the host.
 //!
-//! No library writes these lines. tracing-subscriber nests the fields of spans, json-subscriber repeats a key that both
-//! a span and the event have, and both leave out the causes of an error.
+//! The available libraries cannot write this format. tracing-subscriber nests the fields of spans,
+//! json-subscriber repeats a key that both a span and the event have, and both leave out the causes of an
+//! error.
 
 use std::error::Error;
 use std::fmt;
@@ -18,7 +19,7 @@ use tracing_subscriber::registry::{LookupSpan, Scope};
 /// Keys that the fields of an event or a span cannot replace.
 const RESERVED: [&str; 6] = ["timestamp", "level", "message", "target", "member", "namespace"];
 
-/// The formatter. Its own fields appear on every line.
+/// The formatter for JSON lines. The fields of this struct appear on every line.
 #[derive(Serialize)]
 pub(super) struct JsonLines {
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,8 +1,9 @@
-//! Traces for a collector: OTLP over HTTP, one tree of spans for each inquiry.
+//! Sends traces to a collector with OTLP over HTTP. Each inquiry has one tree of spans.
 //!
-//! Only spans of inquiries are sent. Requests are counted in the metrics, and health probes alone would make up most
-//! traces. Events are not sent either: they are in the log under the same ids, and would pile up in the span of a
-//! continuous inquiry, which may be open for months.
+//! Only the spans of inquiries are sent. Spans of requests are left out, because the metrics already count
+//! requests, and health probes alone would make up most traces. Events are not sent either. They are in the
+//! log under the same ids, and they would pile up in the span of a continuous inquiry, which may stay open
+//! for months.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -24,11 +25,11 @@ use tracing_subscriber::registry::LookupSpan;
 
 use crate::secret::Secret;
 
-/// The path of traces below a collector's address.
+/// The URL path for traces, which is appended to the collector's address.
 const PATH: &str = "/v1/traces";
-/// How long one delivery may take.
+/// The timeout for one export of spans to the collector.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Time limit of the last delivery, when the program ends.
+/// The timeout for the final export of spans, when the program ends.
 const LAST: Duration = Duration::from_secs(5);
 
 /// The span exporter, which runs on its own thread and sends the remaining spans when it is dropped. If the
@@ -48,8 +49,8 @@ impl Traces {
         headers: Option<&Secret>,
     ) -> anyhow::Result<Self> {
         let url = url(endpoint)?;
-        // The HTTP client uses the process-wide provider of cryptography. The call fails if it is already installed,
-        // which is fine.
+        // The HTTP client uses the process-wide crypto provider. This call fails if a provider is already
+        // installed, which is harmless.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let exporter = SpanExporter::builder()
             .with_http()
@@ -104,7 +105,8 @@ fn parsed(headers: &Secret) -> HashMap<String, String> {
 /// The header of W3C Trace Context that names a span.
 const PARENT: &str = "traceparent";
 
-/// Passes the trace of an inquiry to the members that run its steps. Does nothing if no traces are sent.
+/// Propagates the trace context of an inquiry to the members that run its steps. Does nothing if tracing is
+/// off.
 #[derive(Default)]
 pub(crate) struct Across(TraceContextPropagator);
 
@@ -122,13 +124,13 @@ impl Propagation for Across {
     }
 }
 
-/// The address for traces: the path for traces is appended to the collector's address.
+/// Returns the URL to send traces to, which is the collector's address followed by the path for traces.
 fn url(endpoint: &str) -> anyhow::Result<String> {
     let endpoint = endpoint.trim().trim_end_matches('/');
     let rest = endpoint.strip_prefix("http://").or_else(|| endpoint.strip_prefix("https://"));
     match rest {
         Some(rest) if !rest.is_empty() && !rest.starts_with(['/', ':']) => {}
-        // Do not repeat the address: it may hold a password.
+        // Leave the address out of the message, because it may contain a password.
         _ => anyhow::bail!("the address for traces is no URL; write it as http://collector:4318"),
     }
     Ok(if endpoint.ends_with(PATH) { endpoint.to_owned() } else { format!("{endpoint}{PATH}") })
@@ -157,7 +159,7 @@ mod tests {
         }
     }
 
-    /// A collector that accepts one connection after the other.
+    /// Starts a mock collector that serves one connection at a time.
     fn collector() -> (String, mpsc::Receiver<(String, ExportTraceServiceRequest)>) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = format!("http://{}", listener.local_addr().unwrap());

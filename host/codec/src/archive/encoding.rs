@@ -29,10 +29,10 @@ pub enum ArchiveError {
     /// The bytes are not a Zstandard frame.
     #[error(transparent)]
     Compression(#[from] std::io::Error),
-    /// The frame holds no list of columns.
+    /// The compressed frame does not contain a valid list of columns.
     #[error(transparent)]
     Columns(#[from] postcard::Error),
-    /// A column has more or fewer values than times.
+    /// A column's number of values differs from its number of times.
     #[error("the lists of a column differ in length")]
     Lengths,
 }
@@ -42,7 +42,7 @@ struct Packed {
     shape: Shape,
     /// All times are multiples of this many nanoseconds.
     tick: i64,
-    /// Second differences of the times, in ticks.
+    /// The times in ticks, encoded as second differences (delta of delta).
     times: Vec<i64>,
     numbers: Numbers,
     others: Vec<Value>,
@@ -51,7 +51,7 @@ struct Packed {
 
 #[derive(Serialize, Deserialize)]
 enum Numbers {
-    /// Differences of the numbers, in units of the last decimal place.
+    /// The differences between consecutive numbers, as integers in units of the last decimal place.
     Decimal {
         places: u8,
         steps: Vec<i64>,

@@ -18,7 +18,7 @@ const OF_THE_ROUND: [&str; 2] = ["record_from", "record_until"];
 /// The largest integer that a float holds exactly.
 const MAX_EXACT: u64 = 1 << 53;
 
-/// What the entries of a column have in common.
+/// The properties that all entries of a column share.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Shape {
     /// Id of the instrument.
@@ -29,7 +29,7 @@ pub struct Shape {
     pub quantity: String,
     /// UCUM code.
     pub unit: String,
-    /// 0 to 1.
+    /// How much the instrument trusts the readings, from 0 to 1.
     pub confidence: f64,
     /// Further values that describe the readings.
     pub attributes: BTreeMap<String, Value>,
@@ -61,7 +61,8 @@ pub struct Provenance {
     pub batch: u32,
 }
 
-/// Entries of one shape. Depending on its kind, either `numbers` or `others` is empty.
+/// The entries that share one shape. The shape's kind decides whether the values are in `numbers` or in
+/// `others`. The other list is empty.
 #[derive(Debug, Clone, PartialEq)]
 struct Column {
     shape: Shape,
@@ -69,7 +70,7 @@ struct Column {
     provenances: Vec<Provenance>,
     numbers: Vec<f64>,
     others: Vec<Value>,
-    /// Empty, or one for each entry.
+    /// The uncertainty of each entry. Empty if the entries have no uncertainties.
     uncertainties: Vec<f64>,
 }
 
@@ -187,7 +188,7 @@ impl Archive {
         }
     }
 
-    /// Adds a round that brought no readings.
+    /// Records a failed round, which produced no readings.
     pub fn add_failure(&mut self, instrument: &str, step: &str, time: Timestamp, message: String) {
         let shape = Shape {
             instrument: instrument.to_owned(),
@@ -338,7 +339,8 @@ impl Archive {
         })
     }
 
-    /// For each step with failed rounds: its name, their number, and the message of the last one.
+    /// Returns an item for each step that has failed rounds. The item holds the step's name, the number of
+    /// failed rounds, and the message of the last failure.
     pub fn failures(&self) -> impl Iterator<Item = (&str, usize, &str)> {
         self.columns.iter().filter_map(|column| match (column.shape.kind, column.others.last()?) {
             (Kind::Failures, Value::Text(last)) => {

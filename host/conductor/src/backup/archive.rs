@@ -10,11 +10,11 @@ use tar::{EntryType, Header};
 
 use crate::error::{ConductorError, Result};
 
-/// Size of a tar block. Headers, padded files and the end are whole blocks.
+/// The size of a tar block. Headers, padded files and the end-of-archive marker each fill whole blocks.
 const BLOCK: u64 = 512;
 /// Two blocks of zeros end an archive.
 pub(crate) const END_BYTES: u64 = 2 * BLOCK;
-/// Bytes that are read at once.
+/// The size of the read buffer, in bytes.
 const PIECE: usize = 64 << 10;
 
 pub(crate) fn header(name: &str, size: u64, modified: u64) -> Result<Header> {
@@ -30,12 +30,12 @@ pub(crate) fn header(name: &str, size: u64, modified: u64) -> Result<Header> {
     Ok(header)
 }
 
-/// Zero bytes that pad a file of this size.
+/// Returns the number of zero bytes that pad a file of this size to whole blocks.
 fn padding(size: u64) -> u64 {
     size.next_multiple_of(BLOCK) - size
 }
 
-/// Bytes of a file of this size with its header and padding.
+/// Returns the bytes that a file of this size takes in the archive, including its header and padding.
 pub(crate) fn entry_bytes(size: u64) -> u64 {
     BLOCK + size + padding(size)
 }

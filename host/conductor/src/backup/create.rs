@@ -41,7 +41,7 @@ use crate::storage::pieces::{PIECE_BYTES, Pieces};
 /// fetched.
 const ATTEMPTS: u32 = 3;
 
-/// Where blobs are read from.
+/// The place from which a backup reads its blobs.
 pub(super) enum Source {
     /// A running member; it fetches missing blobs from the others.
     Member(Arc<Node>),
@@ -94,7 +94,8 @@ pub struct Backup {
 type Guard = Box<dyn Send + Sync>;
 
 impl Backup {
-    /// Copies the state of a running member and makes sure that its blobs are here.
+    /// Begins a backup of a running member. Copies the state, and makes sure that every blob that the state
+    /// refers to is stored on this member.
     pub(crate) async fn of_member(node: &Arc<Node>, scratch: &Path, at: Timestamp) -> Result<Self> {
         let no_sweeping = node.sweeping.clone().read_owned().await;
         let name = node.identity().name.clone();
@@ -229,7 +230,7 @@ fn copy(store: &StateStore, scratch: &Path) -> Result<Copied> {
     })
 }
 
-/// The sizes of these blobs. Fetches those that are not here.
+/// Returns the size of each of these blobs. Fetches any blob that is not stored locally.
 async fn sizes(source: &Source, named: &[RawDigest]) -> Result<Vec<(RawDigest, u64)>> {
     let blobs = source.blobs().clone();
     let digests = named.to_vec();

@@ -1,8 +1,9 @@
-//! Backups: the whole state with all blobs that it names, of one moment, in one file.
+//! Backups. A backup is one file that holds the whole state at one moment, and all blobs that this state
+//! refers to.
 //!
 //! # Format
 //! A tar file, read as strictly as it is written ([`archive`]). In this order:
-//! 1. `inquisitor-backup.json`: what it is a backup of ([`BackupManifest`]).
+//! 1. `inquisitor-backup.json`: a description of the backup ([`BackupManifest`]).
 //! 2. `state.snap`: the applied state, in the format of snapshots.
 //! 3. `blobs/ab/cdef…` for each blob that the state names, by digest, ascending.
 //! 4. `SHA256SUMS`: the SHA-256 of each file before it, as `sha256sum --check` takes it once all is unpacked.
@@ -45,23 +46,23 @@ pub struct BackupManifest {
     /// The backup file's format version. It is 1 for data formats up to 2, and rises by one with each later
     /// data format.
     pub format: u32,
-    /// Version of the program that made it.
+    /// The version of the program that made the backup.
     pub program: String,
     /// When the backup was started, in RFC 3339 format.
     pub created: String,
     /// Id of the cluster.
     pub cluster: Uuid,
-    /// Name of the member that made it.
+    /// The name of the member that made the backup.
     pub member: String,
-    /// The last log entry that is in it.
+    /// The last log entry that was applied to the state in the backup.
     pub applied: AppliedId,
     /// Hash of the state after this entry, as `/raft/status` shows it.
     pub state_hash: Hash,
     /// Number of ledger entries, and the hash over all of them.
     pub ledger: Checkpoint,
-    /// Inquiries that were ever submitted.
+    /// The total number of inquiries that were ever submitted.
     pub inquiries: u64,
-    /// Inquiries that have not ended; they continue on the restored host.
+    /// The number of inquiries that have not ended. They continue on the restored host.
     pub unfinished: u64,
     /// The state's file.
     pub state: StatePart,
@@ -73,9 +74,9 @@ pub struct BackupManifest {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AppliedId {
-    /// Term of the leader that made it.
+    /// The term of the leader that created the entry.
     pub term: u64,
-    /// Its index.
+    /// The entry's index in the log.
     pub index: u64,
 }
 
@@ -83,9 +84,9 @@ pub struct AppliedId {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StatePart {
-    /// Its size.
+    /// The file's size in bytes.
     pub bytes: u64,
-    /// Its SHA-256.
+    /// The file's SHA-256 digest.
     pub sha256: Hash,
 }
 
@@ -93,9 +94,9 @@ pub struct StatePart {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BlobPart {
-    /// How many there are.
+    /// The number of blobs.
     pub count: u64,
-    /// Bytes of all of them.
+    /// The total size of the blobs in bytes.
     pub bytes: u64,
     /// SHA-256 over `SHA-256 ‖ size` of each, in their order; the size is 8 bytes, big-endian.
     pub sha256: Hash,

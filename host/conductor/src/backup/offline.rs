@@ -1,4 +1,4 @@
-//! A backup of the data directory of a host that does not run.
+//! Backs up the data directory of a stopped host.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -20,7 +20,7 @@ use crate::state::store::StateStore;
 use crate::storage::blobs::Blobs;
 use crate::storage::blocking::blocking;
 
-/// Log entries that are applied at a time.
+/// The number of log entries that are applied in one batch.
 const SLICE: u64 = 256;
 
 /// The open Raft log. It prevents a host from starting on the directory until it is dropped.
@@ -53,7 +53,7 @@ impl Backup {
             let layout = Layout::existing(dir)?;
             let opening = layout.clone();
             let (mut log, store) = blocking(move || {
-                // The log first: while it is open, no host can start on the directory.
+                // Open the log first. While the log is open, no host can start on the directory.
                 let log = RaftLog::open(&opening.log)?;
                 let store = StateStore::open(&opening.state)?;
                 // The log may have been purged up to a snapshot that the state does not have yet.
@@ -97,7 +97,8 @@ impl Backup {
     }
 }
 
-/// Applies what is in the log and returns how many entries are left out.
+/// Applies the committed log entries to the state. Also applies uncommitted entries if `uncommitted` is set
+/// or this member is the only voter. Returns the number of entries that were not applied.
 async fn catch_up(
     log: &mut RaftLog,
     machine: &mut StateMachine,

@@ -1,4 +1,4 @@
-//! Reading a backup once, from its beginning to its end, and checking all of it on the way.
+//! Reads a backup in one pass, and checks every part as it is read.
 
 use std::collections::HashSet;
 use std::io::{Read, Write};
@@ -28,7 +28,7 @@ use crate::storage::encoding::decode;
 pub struct Verified {
     /// The backup's manifest.
     pub manifest: BackupManifest,
-    /// Its size.
+    /// The size of the backup file in bytes.
     pub bytes: u64,
 }
 
@@ -54,7 +54,7 @@ pub(super) struct Reading<'a, R> {
     manifest_digest: Hash,
     /// The last log entry that is in the state.
     pub(super) applied: Option<LogId>,
-    /// The blobs that the state names, ascending.
+    /// The digests of the blobs that the state refers to, in ascending order.
     named: Vec<RawDigest>,
 }
 
@@ -131,7 +131,7 @@ impl<'a, R: Read> Reading<'a, R> {
         Ok(())
     }
 
-    /// Reads the sums and the end.
+    /// Reads and checks `SHA256SUMS` and the end of the archive.
     pub(super) fn end(mut self) -> Result<Verified> {
         let size = self.archive.next(SUMS)?;
         if size != sums_bytes(self.named.len() as u64) {

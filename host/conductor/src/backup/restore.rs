@@ -28,14 +28,14 @@ use crate::state::table::Table;
 use crate::storage::blobs::{Blobs, sync_dir};
 use crate::storage::encoding::encode;
 
-/// What was restored.
+/// The result of a restore.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Restored {
     /// The backup's manifest.
     pub manifest: BackupManifest,
     /// Id of the new cluster.
     pub cluster: Uuid,
-    /// Id of its first member, 16 hexadecimal digits.
+    /// The id of the new cluster's first member, as 16 hexadecimal digits.
     pub node_id: String,
 }
 

@@ -21,7 +21,7 @@ use crate::command::logged;
 
 type Result<T, E = JournalError> = std::result::Result<T, E>;
 
-/// How long a command waits for a leader, in all.
+/// The total time that a command waits for a leader.
 pub const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 /// The total time that a command may take in a cluster. The limit is needed because a leader without a
 /// majority would never answer.
@@ -134,7 +134,8 @@ impl Node {
     }
 }
 
-/// Returns once this leader has not heard a majority for [`LEADER_TIMEOUT`], or at the deadline.
+/// Returns when this leader has had no acknowledgement from a majority for [`LEADER_TIMEOUT`], or at the
+/// deadline.
 async fn without_majority(running: &Running, deadline: Instant) {
     let mut looks = interval(LOOK);
     while Instant::now() < deadline {

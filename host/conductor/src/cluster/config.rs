@@ -1,4 +1,4 @@
-//! How a conductor is opened.
+//! The configuration of a conductor.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -22,7 +22,8 @@ pub(crate) const CAUGHT_UP: u64 = 1_000;
 /// How to open a conductor.
 #[derive(Clone)]
 pub struct ConductorConfig {
-    /// The directory that holds the log, the state, snapshots and blobs. It is the conductor's alone.
+    /// The directory that holds the log, the state, snapshots and blobs. Only the conductor may use this
+    /// directory.
     pub data_dir: PathBuf,
     /// The member's name. In a cluster it must be one of the listed names; a single member may have any.
     pub node_name: String,
@@ -41,9 +42,10 @@ pub struct ClusterConfig {
     /// All members that form the cluster, including this one. The members' lists must be equal only while the
     /// cluster forms. A member that joins later finds the cluster through any member on its list.
     pub peers: PeerList,
-    /// Where to listen for other members. Port 0 takes any that is free ([`crate::Conductor::peer_address`]).
+    /// The address on which to listen for other members. Port 0 selects a free port, which
+    /// [`crate::Conductor::peer_address`] returns.
     pub listen: SocketAddr,
-    /// What members authenticate themselves with.
+    /// The credentials with which members authenticate to each other.
     pub credentials: Credentials,
     /// Interval of the leader's heartbeats.
     pub heartbeat: Duration,
@@ -55,7 +57,7 @@ pub struct ClusterConfig {
     /// Whether a host that starts on the disk of a removed member clears that disk and joins under a new
     /// identity.
     pub rejoins: bool,
-    /// Resolves the host names in the list.
+    /// Resolves the host names in `peers`.
     pub resolver: Arc<dyn Resolver>,
     /// The newest data format that this member announces. Tests lower it, so that the member stands in for an older release.
     pub newest_format: DataFormat,
@@ -80,7 +82,7 @@ impl ClusterConfig {
 }
 
 impl ConductorConfig {
-    /// The usual settings of a member that is alone.
+    /// Returns the default settings for a single member without a cluster.
     pub fn new(data_dir: impl Into<PathBuf>, node_name: impl Into<String>) -> Self {
         Self {
             data_dir: data_dir.into(),

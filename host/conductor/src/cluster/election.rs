@@ -32,7 +32,8 @@ pub(crate) fn answer(running: &Running, links: &Links, from: u64, asked: &PreVot
         running.leads() || links.contacts.leader().is_some_and(|heard| heard.elapsed() < timeout);
     let is_ahead = running.raft.data_metrics().borrow().last_log > asked.last_log;
     let is_member = running.membership().membership().get_node(&from).is_some();
-    // Only a member that has a leader may say "you were removed": without one, its own membership may be out of date.
+    // Only a member that has a leader may report that the asking member was removed. Without a leader, this
+    // member's view of the membership may be out of date.
     PreVoteReply { granted: !has_leader && !is_ahead, is_member: is_member || !has_leader }
 }
 
@@ -69,7 +70,7 @@ pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {
         let due = heard.unwrap_or(tried) + pause;
         if Instant::now() < due {
             if node.stage() == MemberStage::Removed && heard.is_some() {
-                // The leader was heard again, so the member that said "removed" was wrong.
+                // The leader has made contact again, so the report that this member was removed was wrong.
                 node.set_stage(MemberStage::Member);
             }
             tokio::select! {
@@ -79,7 +80,7 @@ pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {
             continue;
         }
         tried = Instant::now();
-        // Asking the others does not raise the term, so it may be repeated soon.
+        // A pre-vote does not raise the term, so it may be repeated soon.
         spread = after_timeout();
         pause = short + jitter(short);
         match would_win(running, &links).await {
@@ -91,7 +92,7 @@ pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {
                 pause = election + jitter(election);
                 election = (2 * election).min(timeout);
             }
-            // This member is behind or cut off, or another one is about to lead.
+            // This member is behind or cut off, or another member is about to become the leader.
             Some(false) => {}
             None => node.set_stage(MemberStage::Removed),
         }
@@ -106,7 +107,7 @@ pub(crate) async fn stand_soon(node: Arc<Node>, links: Arc<Links>) {
     let begun = Instant::now();
     while begun.elapsed() < 2 * timeout && !running.leads() {
         if would_win(running, &links).await == Some(true) {
-            // An error says that Raft has stopped.
+            // An error means that Raft has stopped.
             let _ = running.raft.trigger().elect().await;
             return;
         }

@@ -32,7 +32,7 @@ type Result<T, E = JournalError> = std::result::Result<T, E>;
 
 /// Up to this size a blob is hashed on the calling task, in a fraction of a millisecond; larger ones on a blocking thread.
 const SMALL_BLOB: usize = 256 << 10;
-/// How long a piece, or a member's answer to a question about a blob, may take.
+/// The timeout for transferring one piece of a blob, and for any other request to a member about a blob.
 const PIECE_DEADLINE: Duration = Duration::from_secs(10);
 /// How long a member may take to fetch a whole blob.
 const PULL_DEADLINE: Duration = Duration::from_secs(120);
@@ -43,7 +43,7 @@ fn failed(digest: &Hash, message: impl Into<String>) -> JournalError {
     JournalError::Blob { digest: Digest::from_hex(digest.to_string()), message: message.into() }
 }
 
-/// Runs work on files on a thread that may block.
+/// Runs file operations on a thread that may block.
 async fn on_disk<T: Send + 'static>(
     blobs: &Blobs,
     work: impl FnOnce(&Blobs) -> Result<T> + Send + 'static,
@@ -54,7 +54,8 @@ async fn on_disk<T: Send + 'static>(
 }
 
 impl Node {
-    /// Keeps a blob here and, in a cluster, on a majority of the voters. The others get it too, in the background.
+    /// Stores a blob on this member and, in a cluster, on a majority of the voters. The remaining members
+    /// receive the blob in the background.
     pub(crate) async fn put_blob(self: &Arc<Self>, bytes: Vec<u8>) -> Result<Hash> {
         let bytes = Bytes::from(bytes);
         let small = (bytes.len() <= SMALL_BLOB).then(|| Hash::digest(&bytes));
@@ -86,7 +87,7 @@ impl Node {
             return on_disk(&self.blobs, move |blobs| blobs.put_as(digest, &here)).await;
         }
         if bytes.len() > BLOB_CHUNK_BYTES {
-            // The others fetch it from here, so it must be here first.
+            // The other members fetch the blob from this member, so store it here first.
             on_disk(&self.blobs, move |blobs| blobs.put_as(digest, &here)).await?;
             self.spread(&links, digest, None).await?;
         } else {
@@ -102,7 +103,8 @@ impl Node {
         Ok(digest)
     }
 
-    /// Makes sure that a majority of the voters holds the blob, and spreads it if necessary. Fails if no member has it.
+    /// Makes sure that a majority of the voters holds the blob, and copies it to them if necessary. Fails if
+    /// no member has the blob.
     pub(crate) async fn check_blob(self: &Arc<Self>, digest: &Digest) -> Result<()> {
         let wrong = |message: String| JournalError::Blob { digest: shortened(digest), message };
         let hash: Hash = digest.parse().map_err(|error| wrong(chain(&error)))?;
@@ -121,7 +123,7 @@ impl Node {
             return Ok(());
         }
         if !is_here {
-            // It was put on another member. Fetch it, so that it can be spread from here.
+            // The blob was stored on another member. Fetch it, so that this member can copy it to the others.
             self.fetch(&links, &hash).await?;
         }
         self.spread(&links, hash, None).await
@@ -200,7 +202,7 @@ impl Node {
         Ok(())
     }
 
-    /// Returns once the other member holds the blob.
+    /// Transfers the blob to the other member, and returns once that member holds it.
     async fn give(
         &self,
         links: &Links,
@@ -376,7 +378,8 @@ pub(crate) fn split(path: &str) -> Option<(&'static str, &str)> {
 }
 
 impl Node {
-    /// Fetches all blobs that the state names and that are not here. Returns how many could not be fetched.
+    /// Fetches every blob that the state refers to and that this member lacks. Returns how many could not be
+    /// fetched.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -399,7 +402,7 @@ impl Node {
         .await?;
         let mut lost = 0;
         let fetches = missing.into_iter().map(|digest| async move { self.fetch(links, &digest).await });
-        // Several at a time, since each fetch mostly waits for the network and the disk.
+        // Run several fetches at a time, since each mostly waits for the network and the disk.
         let mut fetched = stream::iter(fetches).buffer_unordered(MAX_TRANSFERS);
         while let Some(fetched) = fetched.next().await {
             if let Err(error) = fetched {

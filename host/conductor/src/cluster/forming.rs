@@ -44,14 +44,14 @@ const HELLO_DEADLINE: Duration = Duration::from_secs(2);
 /// The pause between two rounds of hellos. Random jitter makes it up to twice as long.
 const PAUSE: Duration = Duration::from_millis(150);
 
-/// How a new disk starts Raft.
+/// The way in which a member with a new disk starts Raft.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Beginning {
-    /// Under the genesis id, with the first membership.
+    /// The member starts under its genesis id, with the cluster's initial membership.
     Genesis,
-    /// Under the genesis id, in a cluster that has begun.
+    /// The member starts under its genesis id, in a cluster that has already formed.
     Late(Uuid),
-    /// Under the disk's own id, in a cluster that it has joined.
+    /// The member starts under the disk's own id, in a cluster that it has joined.
     Joined(Uuid),
 }
 
@@ -72,7 +72,7 @@ struct Situation<'a> {
     list: String,
     /// The names of all listed members.
     listed: Vec<&'a MemberName>,
-    /// The last answers of the others.
+    /// The latest reply of each other member.
     heard: BTreeMap<MemberName, HelloReply>,
     /// Whether the grace period is over, so that replies from a majority are enough.
     is_grace_over: bool,
@@ -129,7 +129,8 @@ impl Situation<'_> {
         }
     }
 
-    /// Whether a majority of the list has recorded this disk as the owner of its name.
+    /// Returns whether a majority of the listed members has recorded this disk as the owner of this member's
+    /// name.
     fn owns_name(&self) -> bool {
         let recorded = self.heard.values().filter(|reply| reply.owner == Some(self.incarnation)).count();
         2 * (recorded + 1) > self.listed.len()
@@ -149,8 +150,8 @@ impl Situation<'_> {
     }
 }
 
-/// Finds out how this new disk becomes a member, and returns once it may start Raft. Until then the member's stage says what
-/// it waits for.
+/// Determines how a member with a new disk enters the cluster, and returns once the member may start Raft.
+/// Until then, the member's stage shows what it is waiting for.
 ///
 /// # Errors
 /// When claims cannot be recorded.
@@ -226,7 +227,7 @@ pub(crate) async fn form(node: &Node, links: &Arc<Links>) -> Result<Beginning> {
     }
 }
 
-/// Answers a new disk.
+/// Answers the [`Hello`] of a member with a new disk.
 pub(crate) async fn answer(
     node: &Node,
     links: &Links,
@@ -241,7 +242,8 @@ pub(crate) async fn answer(
         let cluster = *node.published.cluster.borrow();
         (!members.is_empty() || cluster.is_some()).then_some(Established { cluster, members })
     });
-    // Members whose lists differ do not record each other while they form a cluster.
+    // While a cluster is forming, members with different peer lists do not record each other's claim to a
+    // name.
     let owner = match established.is_some() || hello.list == list {
         true => Some(links.claims.hear(&peer.name, peer.incarnation).await?),
         false => links.claims.owner(&peer.name),

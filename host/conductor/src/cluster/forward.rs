@@ -18,7 +18,7 @@ use crate::cluster::network::wire::{self, MAX_PROPOSE_BYTES, ProposeReply, Targe
 /// The most requests in flight. The leader commits one batch at a time, while the other requests or their
 /// replies are in transit.
 const MAX_UNDER_WAY: usize = 4;
-/// Commands in the queue. When it is full, callers wait.
+/// The capacity of the command queue. When the queue is full, callers wait.
 const MAX_WAITING: usize = 1024;
 
 /// The leader's answer to a command.
@@ -31,7 +31,8 @@ struct Forwarded {
     answer: oneshot::Sender<ForwardResult>,
 }
 
-/// Takes commands for the leader. Those in the queue are sent even after this is dropped.
+/// A handle that queues commands for forwarding to the leader. Queued commands are sent even after the handle
+/// is dropped.
 pub(crate) struct Forwarder(mpsc::Sender<Forwarded>);
 
 impl Forwarder {
@@ -88,7 +89,7 @@ async fn run(id: u64, links: Arc<Links>, mut waiting: mpsc::Receiver<Forwarded>)
 }
 
 async fn send(id: u64, links: &Links, mut together: Vec<Forwarded>) {
-    // Drops commands whose callers have gone.
+    // Drop commands whose callers have stopped waiting.
     together.retain(|one| !one.answer.is_closed());
     let Some(last) = together.iter().map(|one| one.deadline).max() else { return };
     let commands: Vec<Bytes> = together.iter().map(|one| one.command.clone()).collect();

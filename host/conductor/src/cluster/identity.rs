@@ -26,13 +26,13 @@ use crate::storage::volume::Volume;
 
 const IDENTITY: TableDefinition<'static, &'static str, &'static [u8]> = TableDefinition::new("identity");
 const MEMBER: &str = "member";
-/// Format of the identity.
+/// The version of the format in which the identity is stored.
 const FORMAT: u32 = 1;
 
 /// The member that a data directory belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
-    /// Name for people; survives a change of disk.
+    /// The member's human-readable name. It stays the same when the disk is replaced.
     pub name: String,
     /// A random id, generated when the disk was first written.
     pub incarnation: Uuid,
@@ -63,7 +63,7 @@ fn hash_id(parts: &[&[u8]]) -> u64 {
     id.max(1)
 }
 
-/// An id as people see it.
+/// Formats a member id for display, as 16 hexadecimal digits.
 pub(crate) fn show_id(id: u64) -> String {
     format!("{id:016x}")
 }
@@ -103,7 +103,7 @@ impl Identity {
         Ok(identity)
     }
 
-    /// Makes the disk act under this id, also after a restart.
+    /// Sets this disk's member id to `node_id`, and stores the id so that it survives a restart.
     pub(crate) fn act_as(&mut self, store: &Store, node_id: u64) -> Result<()> {
         if self.node_id != node_id {
             Self { node_id, ..self.clone() }.write(store)?;
@@ -147,12 +147,13 @@ pub(crate) struct Layout {
     pub(crate) state: PathBuf,
     pub(crate) snapshots: PathBuf,
     pub(crate) blobs: PathBuf,
-    /// Exists while the data of a removed member are being cleared.
+    /// A marker file that exists while the data of a removed member are being cleared.
     pub(crate) rejoin: PathBuf,
 }
 
 impl Layout {
-    /// Makes sure that the directory is ours, or creates it. Only its owner can read it, since it holds plans and readings.
+    /// Checks that `dir` is an Inquisitor data directory, or creates one. Only the directory's owner can read
+    /// it, since it holds plans and readings.
     pub(crate) fn prepare(dir: &Path) -> Result<Self> {
         let new = !dir.exists();
         directories().create(dir).map_err(ConductorError::io("create the data directory", dir))?;
@@ -201,8 +202,8 @@ impl Layout {
         Err(ConductorError::NotOurs { dir: dir.to_owned(), problem })
     }
 
-    /// Creates the folders in an empty directory, which may not exist yet, but not the marker. [`Self::finish`] writes it
-    /// once everything else is on the disk.
+    /// Creates the folders of a data directory in `dir`, which must be empty or not exist yet. Does not write
+    /// the marker file. [`Self::finish`] writes the marker once everything else is on the disk.
     pub(crate) fn begin(dir: &Path) -> Result<Self> {
         directories().create(dir).map_err(ConductorError::io("create the data directory", dir))?;
         if dir.join(MARKER).exists() {
@@ -216,7 +217,7 @@ impl Layout {
         Ok(layout)
     }
 
-    /// Writes the marker, which makes it a data directory.
+    /// Writes the marker file, which identifies `dir` as a data directory.
     pub(crate) fn finish(dir: &Path, format: DataFormat) -> Result<()> {
         sync_dir(dir).map_err(ConductorError::io("sync", dir))?;
         mark(dir, format)
@@ -244,7 +245,7 @@ impl Layout {
     }
 }
 
-/// Makes directories that their owner alone can read.
+/// Returns a builder for directories that only their owner can read.
 fn directories() -> std::fs::DirBuilder {
     let mut builder = std::fs::DirBuilder::new();
     builder.recursive(true).mode(0o700);

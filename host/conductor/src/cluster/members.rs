@@ -47,7 +47,8 @@ fn request(node: &Node, links: &Links, is_ready: bool) -> Join {
     Join { id, member, is_ready }
 }
 
-/// Asks members of a cluster, one after the other, to take this one in. Returns the cluster's id, or the reason why not.
+/// Asks the members of a cluster, one after the other, to admit this member. Returns the cluster's id, or the
+/// reason why joining failed.
 pub(crate) async fn ask_to_join(
     node: &Node,
     links: &Links,
@@ -130,9 +131,9 @@ pub(crate) async fn settle(node: Arc<Node>, links: Arc<Links>) {
 enum Standing {
     /// No membership is known yet.
     Unknown,
-    /// A voter at the right address.
+    /// This member is a voter, and the membership has its current address.
     Settled,
-    /// A learner, or at another address.
+    /// This member is a learner, or the membership has a different address for it.
     Unsettled,
     /// The member is not in the membership.
     Stranger,
@@ -157,7 +158,8 @@ async fn hold_all(node: &Node, links: &Links) -> bool {
     fetch_missing(node, links).await == Some(0)
 }
 
-/// As [`hold_all`], and returns how many blobs are still missing. `None` if that is not known.
+/// Fetches missing blobs like [`hold_all`]. Returns the number of blobs that are still missing, or `None` if
+/// the number is unknown.
 pub(crate) async fn fetch_missing(node: &Node, links: &Links) -> Option<usize> {
     node.linearize().await.ok()?;
     let missing = node.backfill(links).await;
@@ -220,7 +222,7 @@ async fn advance(node: &Node, running: &Running, join: &Join) -> Result<(), Stri
     let mut voters: BTreeSet<u64> = membership.voter_ids().filter(|id| !replaced.contains(id)).collect();
     voters.insert(join.id);
     tracing::info!(member = join.member.name, id = show_id(join.id), "the new disk becomes a voter");
-    // Voters that are left out are removed from the cluster.
+    // Voters that are not in `voters` are removed from the cluster.
     change(running, ChangeMembers::ReplaceAllVoters(voters)).await?;
     // Learners with this name are disks that were lost before they became voters.
     let learners: BTreeSet<u64> =
@@ -231,7 +233,7 @@ async fn advance(node: &Node, running: &Running, join: &Join) -> Result<(), Stri
     Ok(())
 }
 
-/// The other disks of the same name.
+/// Returns the ids of other members (disks) that have the same name as the joining member.
 fn namesakes(membership: &Membership, join: &Join) -> BTreeSet<u64> {
     let mut others = named(membership, &join.member.name);
     others.remove(&join.id);
@@ -276,7 +278,7 @@ async fn refuse_live(
     }
 }
 
-/// Makes a change of the membership on this member, if it leads.
+/// Carries out a membership change if this member is the leader.
 pub(crate) async fn change_here(node: &Node, change: &MemberChange) -> ChangeReply {
     let Some(running) = node.running().filter(|running| running.leads()) else {
         return ChangeReply::NotLeader;
@@ -354,10 +356,10 @@ fn named(membership: &Membership, name: &str) -> BTreeSet<u64> {
 }
 
 impl Node {
-    /// Has the leader make a change of the membership.
+    /// Asks the leader to carry out a membership change.
     ///
     /// # Errors
-    /// When there is no leader, or it refuses.
+    /// When there is no leader, or the leader refuses.
     pub(crate) async fn change_members(&self, change: MemberChange) -> Result<()> {
         let deadline = Instant::now() + JOIN_DEADLINE;
         let running = self.running_by(deadline).await?;

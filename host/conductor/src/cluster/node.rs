@@ -25,16 +25,16 @@ use crate::state::machine::Published;
 use crate::state::store::StateStore;
 use crate::storage::blobs::Blobs;
 
-/// How far this host is on its way to becoming a member.
+/// This host's progress towards membership of a cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum MemberStage {
-    /// A new disk that looks for the others.
+    /// The host has a new disk and is looking for the other members.
     Forming(String),
-    /// Asks a cluster to take it in.
+    /// The host is asking an existing cluster to admit it.
     Joining(String),
-    /// Takes part in its cluster, or is a single member.
+    /// The host takes part in its cluster, or runs as a single member.
     Member,
-    /// The cluster has removed it.
+    /// The cluster has removed this host.
     Removed,
 }
 
@@ -76,13 +76,14 @@ pub(crate) struct Node {
     pub(crate) blobs: Blobs,
     pub(crate) transfers: Transfers,
     pub(crate) published: Published,
-    /// `None` for a single member.
+    /// The links to the other members, or `None` for a single member.
     pub(crate) links: Option<Arc<Links>>,
     /// Runs the attempts that the leader leases to this member.
     pub(crate) worker: Slot,
     /// Answers the workers that connect to this member.
     pub(crate) worker_handler: OnceLock<Weak<dyn WorkerHandler>>,
-    /// Set when the member has to be opened again, to join its cluster as a new disk.
+    /// Set when the conductor must be reopened, so that the member can rejoin its cluster with a cleared
+    /// disk.
     pub(crate) must_rejoin: SetOnce<()>,
     /// Held during every change of the membership, so that changes do not overlap.
     pub(crate) changing_members: tokio::sync::Mutex<()>,
@@ -121,7 +122,7 @@ impl Node {
         self.identity.lock()
     }
 
-    /// Raft, once it has started.
+    /// Returns the running Raft instance, or `None` if Raft has not started.
     pub(crate) fn running(&self) -> Option<&Running> {
         self.running.get()
     }
@@ -161,10 +162,10 @@ impl Node {
         self.joined()
     }
 
-    /// Raft, if it has started.
+    /// Returns the running Raft instance.
     ///
     /// # Errors
-    /// When it has not started; says why.
+    /// When Raft has not started. The error gives the reason.
     pub(crate) fn joined(&self) -> Result<&Running> {
         self.running().ok_or_else(|| {
             let obstacle = self.stage.borrow().obstacle();
@@ -172,7 +173,7 @@ impl Node {
         })
     }
 
-    /// Waits for Raft for as long as it takes.
+    /// Waits until Raft has started, without a timeout.
     pub(crate) async fn started(&self) -> &Running {
         self.running.wait().await
     }
@@ -242,7 +243,8 @@ impl Running {
         Target::leader(&self.raft)
     }
 
-    /// Sends commands to the leader. An error for a single member.
+    /// Returns the forwarder that sends commands to the leader. Fails for a single member, which has no
+    /// forwarder.
     pub(crate) fn forwarder(&self) -> Result<&Forwarder, String> {
         self.forwarder.as_ref().ok_or_else(|| "this member is alone and does not lead".to_owned())
     }
@@ -268,7 +270,7 @@ impl Running {
         others.filter_map(|id| Some(Target { id, member: membership.get_node(&id)?.clone() })).collect()
     }
 
-    /// Waits until the log is applied up to an index. False at the deadline.
+    /// Waits until the log is applied up to `index`. Returns false if the deadline passes first.
     pub(crate) async fn applied_by(
         &self,
         published: &Published,
@@ -282,7 +284,7 @@ impl Running {
 
 /// Returns a random duration up to `upto`, so that members do not act at the same moment.
 pub(crate) fn jitter(upto: Duration) -> Duration {
-    // A random UUID's first half is as random as is needed here.
+    // The first 32 bits of a random UUID are random enough for jitter.
     let random = uuid::Uuid::new_v4().as_u64_pair().0 >> 32;
     upto.mul_f64(random as f64 / 2_f64.powi(32))
 }

@@ -22,13 +22,13 @@ impl PeerList {
         self.0.get(name)
     }
 
-    /// Names and addresses, by name.
+    /// Iterates over the names and addresses, sorted by name.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&MemberName, &Address)> {
         self.0.iter()
     }
 }
 
-/// The normal form, by which two lists can be compared.
+/// Writes the list in a canonical form, so that two lists can be compared as text.
 impl fmt::Display for PeerList {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (position, (name, address)) in self.0.iter().enumerate() {

@@ -18,8 +18,8 @@ use crate::raft::{Batch, COMMAND_FORMAT, Member, Raft, TypeConfig};
 const MAX_WAITING: usize = 4096;
 /// The most commands in one batch. They are all committed in one transaction.
 const MAX_BATCH: usize = 512;
-/// Bytes from which a batch is full; the command that reaches this size still goes in. Keeps log entries small enough to
-/// send quickly.
+/// The size in bytes at which a batch is full. The command that reaches this size is still included. The
+/// limit keeps log entries small enough to send quickly.
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
 /// How long a batch waits for more commands if it begins with a round. Drivers propose the rounds of all
@@ -30,14 +30,14 @@ const LINGER: std::time::Duration = std::time::Duration::from_millis(2);
 /// The result of a committed command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Committed {
-    /// Index of its log entry.
+    /// The index of the log entry that holds the command.
     pub(crate) index: u64,
     pub(crate) applied: Applied,
 }
 
 /// The reason why a command got no answer. The command may still be committed.
 type NotNow = String;
-/// Where the answer of one command goes.
+/// The channel that returns a command's result to its caller.
 type ReplySender = oneshot::Sender<Result<Committed, NotNow>>;
 
 struct Command {
@@ -72,7 +72,7 @@ impl Proposer {
         answered.await.map_err(|_| closed())?
     }
 
-    /// Commits a change for another member.
+    /// Commits a change that another member has forwarded.
     pub(crate) async fn propose_for(&self, change: Bytes) -> ProposeReply {
         match self.propose(change).await {
             Ok(committed) => ProposeReply::committed(committed.index, &committed.applied),
@@ -80,12 +80,13 @@ impl Proposer {
         }
     }
 
-    /// Waits until no batch is under way, and lets no other begin until the guard is dropped. Commands wait meanwhile.
+    /// Waits until no batch is being committed, and prevents new batches until the guard is dropped. Commands
+    /// wait in the meantime.
     pub(crate) async fn hold(&self) -> MutexGuard<'_, ()> {
         self.gate.lock().await
     }
 
-    /// Takes no more commands, and waits until all that were taken are answered.
+    /// Stops accepting commands, and waits until every accepted command is answered.
     pub(crate) async fn stop(&self) {
         drop(self.queue.lock().take());
         let task = self.task.lock().take();
@@ -163,7 +164,7 @@ pub(crate) async fn commit(raft: &Raft, batch: Batch) -> Result<ClientWriteRespo
     }
 }
 
-/// The error in words, with what to do.
+/// Describes the error and says what to do about it.
 fn describe(error: &ClientWriteError<u64, Member>) -> String {
     match error {
         ClientWriteError::ForwardToLeader(to) => match (&to.leader_id, &to.leader_node) {

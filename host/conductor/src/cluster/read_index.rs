@@ -18,11 +18,12 @@ use crate::raft::Raft;
 
 /// The most readers that are queued for the next round. Further readers wait for room in the queue.
 const MAX_WAITING: usize = 4096;
-/// How long the leader may take to answer, in election timeouts. Other readers wait for the end of the round, so a leader
-/// that is cut off must not hold it up until their deadlines.
+/// The time that the leader has to answer, in election timeouts. Other readers wait until the current request
+/// ends. The limit keeps an unreachable leader from blocking them until their own deadlines.
 const ANSWER_WITHIN: u32 = 2;
 
-/// Finds the index for many readers at once.
+/// Finds the log index that a linearizable read must wait for. One lookup serves all readers that are
+/// waiting.
 pub(crate) struct ReadIndex {
     waiting: mpsc::Sender<oneshot::Sender<ReadIndexReply>>,
     /// Held while this member asks a majority to confirm its leadership.
@@ -30,7 +31,7 @@ pub(crate) struct ReadIndex {
 }
 
 impl ReadIndex {
-    /// Starts the task, which ends when this is dropped.
+    /// Starts the background task, which ends when the returned value is dropped.
     pub(crate) fn start(id: u64, raft: Raft, links: Option<Arc<Links>>) -> Self {
         let (waiting, mut queue) = mpsc::channel::<oneshot::Sender<ReadIndexReply>>(MAX_WAITING);
         let gate = Arc::<Mutex<()>>::default();
@@ -48,7 +49,8 @@ impl ReadIndex {
         Self { waiting, gate }
     }
 
-    /// Keeps the leader from asking the others until the guard is dropped. Readers wait meanwhile.
+    /// Prevents the leader from contacting the other members for reads until the guard is dropped. Readers
+    /// wait in the meantime.
     pub(crate) async fn hold(&self) -> MutexGuard<'_, ()> {
         self.gate.lock().await
     }
@@ -72,7 +74,7 @@ async fn round(id: u64, raft: &Raft, links: Option<&Links>, gate: &Mutex<()>) ->
     Ok(index.index())
 }
 
-/// Asks the leader, and gives up once the leader has changed.
+/// Asks the leader for the read index. Gives up if the leader changes.
 async fn ask(id: u64, raft: &Raft, links: &Links, leader: &Target) -> ReadIndexReply {
     let question = Question::new(wire::READ_INDEX, &(), ANSWER_WITHIN * links.config.election_timeout);
     let mut metrics = raft.server_metrics();

@@ -13,10 +13,10 @@ const DEADLINE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(25);
 
 impl Node {
-    /// Waits until all that was committed before the call is applied here.
+    /// Waits until this member has applied every entry that was committed before the call.
     ///
     /// # Errors
-    /// When no leader and majority answered in time.
+    /// When no leader with a majority answered in time.
     pub(crate) async fn linearize(&self) -> Result<()> {
         let deadline = Instant::now() + DEADLINE;
         let running = self.running_by(deadline).await?;

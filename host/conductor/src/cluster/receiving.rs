@@ -29,7 +29,7 @@ pub(crate) struct Receiver {
 }
 
 impl Receiver {
-    /// `snapshots` is the directory in which they are received.
+    /// Creates a receiver that writes incoming snapshots to the directory `snapshots`.
     pub(crate) fn new(snapshots: PathBuf) -> Self {
         Self { snapshots, under_way: Mutex::new(None) }
     }
@@ -47,8 +47,8 @@ impl Receiver {
         }
     }
 
-    /// Takes a piece; with the last one, installs the snapshot. Returns this member's vote, which is later than the sender's
-    /// if the sender no longer leads.
+    /// Accepts one piece of a snapshot, and installs the snapshot after the last piece. Returns this member's
+    /// vote, which is later than the sender's vote if the sender is no longer the leader.
     pub(crate) async fn take(&self, raft: &Raft, piece: SnapshotPiece, data: Vec<u8>) -> Result<Vote> {
         let stopped = |error| ConductorError::Consensus(format!("this member has stopped: {error}"));
         let mut under_way = self.under_way.lock().await;

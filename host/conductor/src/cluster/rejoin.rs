@@ -22,7 +22,7 @@ use crate::storage::blocking::blocking;
 
 /// How long a member may take to answer.
 const DEADLINE: Duration = Duration::from_secs(2);
-/// The pause between two rounds of questions.
+/// The pause between two rounds of requests to the other members.
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Polls the cluster until it is known whether this member still belongs to it. If the member was removed,
@@ -81,7 +81,8 @@ async fn members_of_leader(running: &Running, links: &Links, other: Member) -> O
     members().await
 }
 
-/// Deletes the log, the state and the snapshots if the disk is marked. It can be repeated after an interruption. Blocking.
+/// Deletes the log, the state and the snapshots if the `rejoin` marker file exists. This is safe to repeat
+/// after an interruption. Blocking.
 pub(crate) fn clear_if_marked(dir: &std::path::Path, layout: &Layout) -> Result<()> {
     if !layout.rejoin.exists() {
         return Ok(());

@@ -28,11 +28,11 @@ use crate::cluster::propose;
 use crate::raft::Batch;
 use crate::storage::format::{LOG_ENTRY, PROTOCOL};
 
-/// How long a member may take to show which format it reads.
+/// The time that a member has to report which data format it reads.
 const ANSWER_DEADLINE: Duration = Duration::from_secs(3);
 
 impl Node {
-    /// The cluster's format, as far as this member has applied the log.
+    /// Returns the cluster's data format according to the log entries that this member has applied.
     pub(crate) fn format(&self) -> DataFormat {
         *self.published.format.borrow()
     }
@@ -42,10 +42,12 @@ impl Node {
         self.links.as_ref().map_or(DataFormat::NEWEST, |links| links.config.newest_format)
     }
 
-    /// Has the leader switch the cluster to a format, unless the cluster has that or a later one.
+    /// Asks the leader to switch the cluster to `format`, unless the cluster already uses that format or a
+    /// later one.
     ///
     /// # Errors
-    /// [`JournalError::TooEarly`] if a member is not known to read it, [`JournalError::Unavailable`] if no leader answered.
+    /// [`JournalError::TooEarly`] if a member is not known to read the format, [`JournalError::Unavailable`]
+    /// if no leader answered.
     pub(crate) async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
         if self.format() >= format {
             return Ok(());
@@ -122,7 +124,8 @@ pub(crate) async fn switch(node: &Node, running: &Running, format: DataFormat) -
     committed.unwrap_or_else(|_| Err(not_now("a majority of the members does not answer")))
 }
 
-/// Why a member keeps the cluster from switching, and what to do; `None` if it reads the format.
+/// Returns why this member prevents the switch to `format`, and what to do about it. Returns `None` if the
+/// member reads the format.
 async fn obstacle(node: &Node, running: &Running, member: Target, format: DataFormat) -> Option<String> {
     let newest = match &node.links {
         Some(links) if member.id != running.id => {
@@ -149,7 +152,7 @@ pub(crate) fn announced(peer: &PeerIdentity) -> DataFormat {
     PROTOCOL.format(peer.newest_protocol)
 }
 
-/// Why a peer's requests are refused, if it does not read the cluster's format.
+/// Returns the reason for refusing a peer's requests if the peer cannot read the cluster's data format.
 pub(crate) fn refusal(node: &Node, peer: &PeerIdentity) -> Option<String> {
     let format = node.format();
     let newest = announced(peer);

@@ -20,23 +20,24 @@ use crate::cluster::network::wire::{self, Target};
 use crate::cluster::node::{Node, Running};
 use crate::raft::Raft;
 
-/// How long a hand-over may take.
+/// The timeout for a transfer of leadership.
 const DEADLINE: Duration = Duration::from_secs(5);
 /// Added to the election timeout, so that the leader certainly votes for the successor.
 const MARGIN: Duration = Duration::from_millis(20);
 /// The most voters for which the leader and its successor together are a majority.
 const SMALL_CLUSTER: usize = 3;
 
-/// Where leadership went.
+/// The outcome of a transfer of leadership.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Handed {
-    /// To the successor.
+    /// The chosen successor became the leader.
     Over,
-    /// To another member that stood for election at the same moment.
+    /// Another member, which stood for election at the same moment, became the leader.
     Elsewhere,
 }
 
-/// Hands over to the voter of this name, or to the one with the longest log. Waits until another member leads.
+/// Transfers leadership to the voter named `to`, or to the voter with the longest log if `to` is `None`.
+/// Waits until another member is the leader.
 pub(crate) async fn transfer(node: &Node, running: &Running, to: Option<&str>) -> Result<Handed, String> {
     let links = node.links().map_err(|error| error.to_string())?;
     if to == Some(links.local.name().as_str()) {

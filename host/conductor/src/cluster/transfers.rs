@@ -8,14 +8,16 @@ use inquisitor_resources::recent::RecentDigests;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Semaphore;
 
-/// Blobs that this member fetches at a time; others wait. Bounds the memory that they take.
+/// The maximum number of blobs that this member fetches at a time. Further fetches wait. This bounds the
+/// memory that fetches use.
 pub(crate) const MAX_TRANSFERS: usize = 8;
-/// Blobs that are sent to one member at a time, so that a slow one does not keep many waiting in memory.
+/// The maximum number of blobs that are sent to one member at a time, so that a slow member does not keep
+/// many blobs waiting in memory.
 const MAX_GIVEN: usize = 64;
 /// The transfers in progress, and the results of finished ones.
 pub(crate) struct Transfers {
     pub(crate) places: Semaphore,
-    /// A lock for each blob that is being fetched, on which others wait.
+    /// A lock for each blob that is being fetched. Other tasks that need the same blob wait on this lock.
     pub(crate) fetching: Mutex<HashMap<Hash, Arc<tokio::sync::Mutex<()>>>>,
     /// Blobs that a majority holds.
     pub(crate) confirmed: RecentDigests<Hash>,

@@ -5,7 +5,8 @@ use std::sync::{Arc, Weak};
 use inquisitor_journal::execution::Worker;
 use parking_lot::Mutex;
 
-/// The worker of this member, once it is set and until it is dropped.
+/// Holds a weak reference to this member's worker. No worker is available before one is set, or after it is
+/// dropped.
 #[derive(Default)]
 pub(crate) struct Slot(Mutex<Option<Weak<dyn Worker>>>);
 

@@ -43,7 +43,8 @@ pub(crate) enum Proposal {
     Authorized(Access, Change),
     /// An access decision without a change.
     Decided(Access),
-    /// Gives the cluster this id, unless it has one. Not in the ledger, which is about inquiries and not about hosts.
+    /// Sets the cluster's id, unless the cluster already has one. This gets no ledger entry, because the
+    /// ledger is about inquiries and not about hosts.
     SetClusterId(Uuid),
     /// A [`Change::Record`] that renews its own lease.
     Round { executor: String, started: Timestamp, record: Change },
@@ -110,7 +111,7 @@ pub(crate) enum Change {
         inquiry: InquiryId,
         /// JSON of the reason.
         reason: Bytes,
-        /// The reason in a word.
+        /// A one-word name for the reason.
         name: String,
         at: Timestamp,
     },
@@ -139,7 +140,7 @@ pub(crate) enum Change {
     InstallPlugin {
         plugin: PluginRecord,
         at: Timestamp,
-        /// Since data format 9.
+        /// This field exists since data format 9.
         #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         pulled: Option<Pulled>,
     },
@@ -337,7 +338,7 @@ impl Change {
         })
     }
 
-    /// Returns the time of the change according to its proposer.
+    /// Returns the time of the change, as stated by the member that proposed it.
     pub(crate) fn at(&self) -> Timestamp {
         match self {
             Self::Record { facts, .. } => facts.ended,
@@ -363,7 +364,7 @@ impl Change {
         }
     }
 
-    /// The inquiry that it is about, if it is about one.
+    /// Returns the inquiry that the change concerns, if any.
     pub(crate) fn inquiry(&self) -> Option<&InquiryId> {
         match self {
             Self::Submit { inquiry, .. }
@@ -390,7 +391,8 @@ impl Change {
     }
 }
 
-/// Takes the manifest's text out of a submission, and returns it with its digest. `None` if there is no text in it.
+/// Takes the manifest's text out of a submission, and returns the text with its digest. Returns `None` if the
+/// command carries no manifest text.
 pub(crate) fn take_text(command: &mut Command) -> Option<(Digest, String)> {
     match command {
         Command::Submit { manifest, text, .. } => Some((manifest.clone(), text.take()?)),
@@ -399,7 +401,7 @@ pub(crate) fn take_text(command: &mut Command) -> Option<(Digest, String)> {
     }
 }
 
-/// The blobs that a command names. They must be stored before it is proposed.
+/// Returns the blobs that a command refers to. These blobs must be stored before the command is proposed.
 pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
     match command {
         Command::Submit { manifest, text, plan, .. } => {
@@ -602,7 +604,8 @@ mod tests {
         proposals
     }
 
-    /// Logs contain these bytes. They must not change: a later data format may only add to them.
+    /// Existing Raft logs contain these bytes, so the encoding must not change. A later data format may only
+    /// add to it.
     #[test]
     fn the_encoding_is_that_of_format_1() {
         let encoded: Vec<String> = proposals().iter().map(|one| hex::encode(one.encode().unwrap())).collect();

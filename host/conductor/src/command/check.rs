@@ -17,7 +17,7 @@ pub const MAX_INQUIRY_ID_BYTES: usize = 64;
 pub const MAX_ARTIFACTS: usize = inquisitor_manifest::MAX_REPORTS + 1;
 /// The most bytes of rows in one push. The rows become part of the log and are sent to every member.
 pub const MAX_PUSH_BYTES: usize = 1 << 20;
-/// Bytes of a tenant's name.
+/// The maximum length of a tenant's name in bytes.
 const MAX_TENANT_BYTES: usize = 63;
 /// The most bytes of a name that is part of a storage key: a plugin's name or version, or an API key's id.
 const MAX_NAME_BYTES: usize = 255;
@@ -48,7 +48,7 @@ impl Proposal {
         if (size - change.map_or(0, Change::opaque_bytes)) * 6 <= MAX_ENTRY_BYTES - LEDGER_ENTRY_FRAME_BYTES {
             return Ok(());
         }
-        // The longest number that an entry could have.
+        // The number with the most digits that a ledger entry could contain.
         const LONGEST: u64 = MAX_SAFE_INTEGER;
         if let Some(change) = change {
             fits(change.ledger_entry(LONGEST, LONGEST, &Note::Pruned(u32::MAX)).to_bytes())?;
@@ -160,7 +160,8 @@ fn check_name(what: &str, name: &str) -> Result<()> {
 fn check_digest(what: &str, text: &str) -> Result<()> {
     match text.parse::<Hash>() {
         Ok(_) => Ok(()),
-        // The error does not show the text: it may be the secret instead of its hash.
+        // The error does not show the text, because the caller may have passed the secret instead of its
+        // hash.
         Err(_) => refuse(format!("{what} is not 64 lower-case hexadecimal digits")),
     }
 }

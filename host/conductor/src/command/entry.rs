@@ -14,21 +14,21 @@ use crate::command::facts::TenantFacts;
 /// Additional facts for a ledger entry that are not part of the change itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Note {
-    /// Nothing more.
+    /// The ledger entry needs no extra information.
     None,
     /// The records of this round were removed to make room.
     Pruned(u32),
     /// A summary of an inquiry's later rounds since the previous such entry.
     Gathered {
-        /// Number of the first.
+        /// The number of the first gathered entry.
         first: u64,
         count: u64,
-        /// Root of the tree over their entries.
+        /// The root of the Merkle tree over the gathered entries.
         root: Hash,
     },
     /// The id of the alarm that was opened or closed.
     Alarm(u64),
-    /// What was removed together with a tenant.
+    /// The numbers of keys and plugins that were removed together with a tenant.
     Removed { keys: u64, plugins: u64 },
 }
 
@@ -51,7 +51,7 @@ pub(crate) fn access_entry(access: &Access, inquiry: Option<&InquiryId>, index: 
 fn entry(kind: &str, at: Timestamp, inquiry: Option<&InquiryId>, index: u64, body: Value) -> Entry {
     let body = match body {
         Value::Object(body) => body,
-        // Every body here is made as an object.
+        // Unreachable, because every body in this module is built as a JSON object.
         _ => Map::new(),
     };
     let inquiry = inquiry.map(InquiryId::to_string).unwrap_or_default();
@@ -59,7 +59,8 @@ fn entry(kind: &str, at: Timestamp, inquiry: Option<&InquiryId>, index: u64, bod
 }
 
 impl Change {
-    /// The ledger entry of this change. `term` is that of the log entry, the first half of a lease's token.
+    /// Builds the ledger entry for this change. `term` is the term of the Raft log entry, which is also the
+    /// first half of a lease's token.
     pub(crate) fn ledger_entry(&self, index: u64, term: u64, note: &Note) -> Entry {
         let (kind, body) = match self {
             Self::Submit { facts, manifest, origin, takeover, .. } => {
@@ -143,7 +144,7 @@ impl Change {
                 }
                 ("key-created", body)
             }
-            // This gets no entry.
+            // Saving a value gets no ledger entry.
             Self::Save { .. } => ("", json!({})),
             Self::RevokeKey { id, .. } => ("key-revoked", json!({ "key": id })),
             Self::InstallPlugin { plugin, pulled, .. } => {
@@ -177,7 +178,7 @@ impl Change {
 fn rounds_entry(note: &Note) -> (&'static str, Value) {
     let body = match note {
         Note::Gathered { first, count, root } => json!({ "first": first, "count": count, "root": root }),
-        // The change itself has no data.
+        // The change itself carries no data for the entry.
         _ => json!({}),
     };
     ("rounds-recorded", body)
@@ -261,7 +262,7 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
         LineageChange::ExpireSeries { before, rule } => {
             ("series-removed", json!({ "before": rfc3339(*before), "rule": rule }))
         }
-        // These get no entry.
+        // These changes get no ledger entry.
         LineageChange::Alarm(Transition::GoOn(..))
         | LineageChange::Append { .. }
         | LineageChange::Notified { .. }

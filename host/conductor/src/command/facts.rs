@@ -18,21 +18,22 @@ use crate::error::{ConductorError, Result};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PlanFacts {
     pub(crate) manifest_id: String,
-    /// SHA-256 of the manifest's text, as the plan says it.
+    /// The SHA-256 of the manifest's text, as recorded in the plan.
     pub(crate) manifest_digest: String,
     pub(crate) name: String,
-    /// The tenant that the inquiry belongs to, whatever the manifest names.
+    /// The tenant that owns the inquiry, regardless of the tenant that the manifest names.
     pub(crate) tenant: String,
     pub(crate) kind: Option<String>,
     pub(crate) tags: Vec<String>,
     pub(crate) steps: u32,
     /// `None` unless the inquiry is continuous.
     pub(crate) rounds: Option<RepeatedSteps>,
-    /// The blobs that the plan names, ascending: its components, and a file that came with it.
+    /// The digests of the blobs that the plan refers to, in ascending order. These are its components and any
+    /// file that was submitted with it.
     pub(crate) plugins: Vec<RawDigest>,
     /// SHA-256 of the plan's JSON.
     pub(crate) plan: RawDigest,
-    /// SHA-256 over all that was submitted, except the time.
+    /// The SHA-256 of the whole submission, excluding its time.
     pub(crate) content: RawDigest,
     /// SHA-256 of the tenant, a zero byte and the idempotency key.
     pub(crate) idempotency: Option<RawDigest>,
@@ -65,13 +66,14 @@ pub(crate) struct TenantFacts {
     pub(crate) created: Timestamp,
 }
 
-/// The steps that have rounds: those that observe an instrument at an interval. `None` if the plan is not continuous.
+/// Returns the steps that run in rounds, which are the steps that observe an instrument at an interval.
+/// Returns `None` if the plan is not continuous.
 pub(crate) fn rounds(plan: &Plan) -> Option<RepeatedSteps> {
     let repeated = plan.steps.iter().positions(|step| plan.probe_interval(step).is_some());
     plan.is_continuous().then(|| RepeatedSteps::new(plan.execution.history, repeated))
 }
 
-/// Bytes of an idempotency key.
+/// The maximum length of an idempotency key in bytes.
 pub const MAX_IDEMPOTENCY_KEY_BYTES: usize = 255;
 
 pub(crate) fn idempotency(tenant: &str, key: &str) -> Result<RawDigest> {
@@ -127,7 +129,7 @@ pub(crate) fn record_json(record: &StepRecord) -> Result<Bytes> {
     to_json("the record", record)
 }
 
-/// JSON that reads back as the same value.
+/// Serializes a value as JSON, and checks that the JSON can be deserialized again.
 pub(crate) fn to_json<T: Serialize + DeserializeOwned>(what: &str, value: &T) -> Result<Bytes> {
     let cannot = |error: serde_json::Error| {
         ConductorError::Command(format!(

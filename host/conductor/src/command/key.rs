@@ -25,7 +25,7 @@ pub(crate) struct KeyFacts {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct KeyRow {
     pub(crate) key: KeyFacts,
-    /// Since data format 9.
+    /// This field exists since data format 9.
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) push_to: Option<String>,
 }

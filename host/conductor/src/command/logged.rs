@@ -21,9 +21,9 @@ pub(crate) type RequestId = [u8; 16];
 /// A proposal as the log stores it.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Logged {
-    /// `Some` if applying the proposal twice would do harm.
+    /// The request id, which is present only if applying the proposal twice would do harm.
     pub(crate) request: Option<RequestId>,
-    /// The submission's manifest, unless that is a blob.
+    /// The text of a submission's manifest, unless the manifest is stored as a blob.
     pub(crate) text: Option<Bytes>,
     pub(crate) proposal: Proposal,
 }
@@ -34,7 +34,7 @@ const ONCE: u8 = u8::MAX;
 /// if there is one. It is followed by the text's length (four bytes, little-endian) and the text.
 const TEXT: u8 = u8::MAX - 1;
 
-/// Whether these bytes are a [`Proposal::Round`], by the number of its variant.
+/// Returns whether the bytes encode a [`Proposal::Round`], judging by the variant number in the first byte.
 pub(crate) fn is_round(encoded: &[u8]) -> bool {
     encoded.first() == Some(&4)
 }
@@ -44,7 +44,7 @@ pub(crate) fn once(request: &RequestId, proposal: &[u8]) -> Bytes {
     [&[ONCE], request.as_slice(), proposal].concat().into()
 }
 
-/// Adds the text of its manifest to an encoded submission.
+/// Adds the manifest's text to an encoded submission.
 pub(crate) fn with_text(manifest: &str, text: &str, proposal: &[u8]) -> Result<Bytes> {
     is_named(Some(manifest), text.as_bytes())?;
     let length = number("bytes of the manifest", text.len())?;
@@ -112,8 +112,9 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
     )
 }
 
-/// Whether the proposing member waits until it has applied the command too, because the result is then read from its state.
-/// Submissions and pushed rows do not wait; linearizable reads find them anyway.
+/// Returns whether the proposing member must wait until it has applied the command itself. Most commands
+/// wait, because their result is then read from that member's state. Pushed rows and submissions without a
+/// takeover do not wait, since linearizable reads find them anyway.
 pub(crate) fn waits_until_applied(command: &Command) -> bool {
     match command {
         Command::Submit { takeover: None, .. } | Command::Push { .. } => false,
@@ -140,7 +141,7 @@ mod tests {
         assert_eq!(Logged::decode(&plain).unwrap(), logged);
         let bytes = once(&[7; 16], &plain);
         assert_eq!(Logged::decode(&bytes).unwrap(), Logged { request: Some([7; 16]), text: None, proposal });
-        // Logs contain these bytes.
+        // Existing Raft logs contain these bytes, so the encoding must not change.
         assert_eq!(hex::encode(&bytes), format!("ff{}0310{}05", "07".repeat(16), "00".repeat(15)));
     }
 

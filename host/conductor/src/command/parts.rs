@@ -1,4 +1,4 @@
-//! What commands and the rows of the state have in common.
+//! Types that both commands and state rows use.
 
 use bytes::Bytes;
 use inquisitor_ledger::Hash;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{ConductorError, Result};
 
-/// SHA-256 as rows store it.
+/// A SHA-256 digest as raw bytes, the form in which rows store it.
 pub(crate) type RawDigest = [u8; 32];
 
 /// Parses a digest in a command.
@@ -19,9 +19,10 @@ pub(crate) fn digest(text: &str) -> Result<RawDigest> {
 /// Which steps of a continuous inquiry have more than one round, and how many rounds are kept.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RepeatedSteps {
-    /// At least 1.
+    /// The number of rounds that are kept, at least 1.
     pub(crate) history: u32,
-    /// A bit for each step, beginning with the lowest bit of the first byte. Zero bytes at the end are left out.
+    /// A bit set with one bit for each step, which is set if the step repeats. Step 0 is the lowest bit of
+    /// the first byte. Trailing zero bytes are omitted.
     observing: Bytes,
 }
 
@@ -57,7 +58,7 @@ pub(crate) enum OriginRow {
 }
 
 impl OriginRow {
-    /// For the ledger: `local`, `key:ID` or `declared:FILE`.
+    /// Formats the origin for the ledger, as `local`, `key:ID` or `declared:FILE`.
     pub(crate) fn text(&self) -> String {
         match self {
             Self::Local => "local".to_owned(),

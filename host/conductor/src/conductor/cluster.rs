@@ -27,7 +27,7 @@ use crate::raft::Member;
 use crate::state::store::StateStore;
 use crate::storage::blocking::blocking;
 
-/// How long requests of others may take to finish when this member stops.
+/// The time that requests from other members get to finish when this member stops.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The most concurrent requests on one connection. Each attempt is one request, and attempts that wait for
@@ -61,8 +61,8 @@ pub(super) fn listen(address: SocketAddr) -> Result<TcpListener> {
     inquisitor_peer::listen(address).map_err(|source| ConductorError::Listen { address, source })
 }
 
-/// Starts to listen and to take part in the cluster: at once if the disk has taken part before, otherwise once it has found
-/// the others.
+/// Starts listening for other members and taking part in the cluster. A disk that has taken part before does
+/// so at once. A new disk takes part once it has found the other members.
 pub(super) async fn start(
     node: Arc<Node>,
     links: Arc<Links>,
@@ -172,7 +172,7 @@ fn join(links: &Links, cluster: Uuid) -> Result<()> {
     links.local.join(cluster).map_err(|error| ConductorError::Cluster(error.to_string()))
 }
 
-/// Hands leadership over, if this member leads others.
+/// Transfers leadership to another voter if this member is the leader and other voters exist.
 pub(super) async fn take_leave(node: &Node, running: &Running) {
     if running.leads() && !running.other_voters().is_empty() {
         match transfer::transfer(node, running, None).await {

@@ -19,11 +19,11 @@ use crate::state::rows::View;
 use crate::state::series;
 use crate::state::table::Table;
 
-/// Attempts that are read at once. A round has at most ten.
+/// The number of attempts that are read in one batch. A round has at most ten attempts.
 const ATTEMPTS_AT_ONCE: usize = 256;
 
 impl Conductor {
-    /// One alarm.
+    /// Returns the alarm with this id, if it exists.
     pub fn alarm(&self, id: u64) -> Result<Option<StoredAlarm>> {
         self.read_few(|store| lineages::alarm(&View::new(store)?, id))
     }
@@ -51,8 +51,8 @@ impl Conductor {
         self.read(|store| lineages::unsettled(&View::new(store)?)).await
     }
 
-    /// The running inquiries of a tenant whose lineages have periods, alarms or pauses that ended before a time. With
-    /// `only_readings`, only the readings of periods count.
+    /// Returns the running inquiries of a tenant whose lineages have periods, alarms or pauses that ended
+    /// before `before`. If `only_readings` is set, only the readings of periods are considered.
     pub async fn expiring_lineages(
         &self,
         tenant: &str,

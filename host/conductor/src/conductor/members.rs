@@ -1,4 +1,4 @@
-//! The cluster as this member sees it, and what an operator can change.
+//! This member's view of the cluster, and the membership changes that an operator can make.
 
 use std::time::Duration;
 
@@ -15,51 +15,54 @@ use crate::cluster::node::{MemberStage, Running};
 use crate::cluster::switch;
 use crate::error::Result;
 
-/// A member of the cluster as another one sees it.
+/// The status of a cluster member, as seen by the member that was asked.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberStatus {
-    /// Its name.
+    /// The member's name.
     pub name: String,
-    /// Its id, 16 hexadecimal digits; changes with its disk.
+    /// The member's id, as 16 hexadecimal digits. The id changes when the member's disk is replaced.
     pub node_id: String,
-    /// Its address for other members; empty for a single member.
+    /// The address at which other members reach this member. Empty for a single member.
     pub address: String,
-    /// Whether it votes. A learner receives the log and does not vote.
+    /// Whether the member is a voter. Otherwise it is a learner, which receives the log and does not vote.
     pub voter: bool,
-    /// Whether it leads, as far as is known.
+    /// Whether the member is the leader, as far as the member that was asked knows.
     pub leader: bool,
-    /// Index of the last log entry that it is known to hold. Only the leader knows this of others.
+    /// The index of the last log entry that the member is known to hold. Only the leader knows this about
+    /// other members.
     pub matched_index: Option<u64>,
-    /// How many entries it is behind. Only the leader knows this.
+    /// The number of log entries by which the member is behind the leader. Only the leader knows this.
     pub lag: Option<u64>,
-    /// Milliseconds since it last answered the member that was asked, if it ever did.
+    /// Milliseconds since this member last answered the member that was asked. `None` if it never answered.
     pub last_contact_ms: Option<u64>,
-    /// Why it has not answered since.
+    /// The reason why the member has not answered since its last contact.
     pub problem: Option<String>,
-    /// The newest data format that it reads, if the member that was asked is connected to it. The leader connects to all.
+    /// The newest data format that the member reads. This is known only if the member that was asked is
+    /// connected to it. The leader connects to all members.
     pub newest_format: Option<u16>,
 }
 
-/// How old a read of this member's own state may be.
+/// Describes how far out of date a read of this member's local state may be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Staleness {
-    /// Milliseconds since this member heard its leader or, if it leads itself, a majority. `None` if it never did.
+    /// Milliseconds since this member last heard from its leader or, if it is the leader, from a majority.
+    /// `None` if it never did.
     pub last_contact_ms: Option<u64>,
     /// Index of the last log entry applied here.
     pub applied_index: Option<u64>,
 }
 
 impl Conductor {
-    /// Waits until all that was committed before the call is applied here, so that the reads after it are linearizable, on
-    /// any member. Commits nothing; calls at the same time share the work.
+    /// Waits until this member has applied every entry that was committed before the call. Reads that follow
+    /// are then linearizable, on any member. The call commits nothing, and concurrent calls share the work.
     ///
     /// # Errors
-    /// When no leader and majority answered within five seconds.
+    /// When no leader with a majority answered within five seconds.
     pub fn linearize(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(self.node.linearize())
     }
 
-    /// How old a read of this member's own state may be.
+    /// Returns how far out of date a read of this member's local state may be.
     pub fn staleness(&self) -> Staleness {
         let applied_index = *self.node.published.applied.borrow();
         let last_contact_ms = self.node.running().and_then(|running| self.last_contact(running));
@@ -76,7 +79,7 @@ impl Conductor {
         Some(millis(self.node.links.as_ref()?.contacts.leader()?.elapsed()))
     }
 
-    /// Whether there is a leader that this member has heard lately.
+    /// Returns whether a leader is known and was in contact within two election timeouts.
     pub(super) fn has_leader(&self, running: &Running) -> bool {
         let patience =
             self.node.links.as_ref().map_or(Duration::MAX, |links| 2 * links.config.election_timeout);
@@ -91,20 +94,22 @@ impl Conductor {
         running.leader().map(|leader| leader.id).filter(|id| *id != running.id || self.has_leader(running))
     }
 
-    /// The term in which this member leads a majority, if it does.
+    /// Returns the current term if this member is the leader and in contact with a majority.
     pub fn leads_in(&self) -> Option<u64> {
         let running = self.node.running().filter(|running| running.leads() && self.has_leader(running))?;
         Some(running.raft.server_metrics().borrow().vote.leader_id().get_term())
     }
 
-    /// For the leader: how many voters answer, itself included. 0 on other members.
+    /// On the leader, returns the number of voters that answer, including the leader. Returns 0 on other
+    /// members.
     pub fn reachable_voters(&self) -> usize {
         let Some(running) = self.node.running().filter(|_| self.leads_in().is_some()) else { return 0 };
         let answers = |id| self.node.links.as_ref().is_some_and(|links| links.answers(id));
         1 + running.other_voters().iter().filter(|other| answers(other.id)).count()
     }
 
-    /// Whether this member has no leader because too few members exist yet: their names do not resolve.
+    /// Returns whether this member has no leader because too few members exist yet. A member counts as not
+    /// existing if its host name does not resolve.
     pub async fn lacks_peers(&self) -> bool {
         let Some(links) = &self.node.links else { return false };
         let is_leaderless = self
@@ -154,7 +159,7 @@ impl Conductor {
         }
     }
 
-    /// The members of the cluster as this one sees them, by name. Costs nothing.
+    /// Returns the members of the cluster as this member sees them, sorted by name. This call is cheap.
     pub fn members(&self) -> Vec<MemberStatus> {
         let Some(running) = self.node.running() else { return Vec::new() };
         let metrics = running.metrics();
@@ -174,7 +179,7 @@ impl Conductor {
                 false => metrics.replication.as_ref().and_then(|all| *all.get(&id)?).map(|id| id.index),
             };
             let lag = running.leads().then(|| {
-                // `None` is an empty log.
+                // An index of `None` means an empty log.
                 let next = |index: Option<u64>| index.map_or(0, |index| index + 1);
                 next(metrics.last_log_index).saturating_sub(next(matched_index))
             });
@@ -203,20 +208,20 @@ impl Conductor {
         members
     }
 
-    /// Removes a member from the cluster, whether or not it is running. Data that only it held are lost with it. To add a
-    /// member, start it with a list that names others of the cluster.
+    /// Removes a member from the cluster, whether or not the member is running. Data that only this member
+    /// held are lost. To add a member, start it with a peer list that names other members of the cluster.
     ///
     /// # Errors
-    /// When there is no such member, it leads, or no leader and majority answered.
+    /// When there is no such member, the member is the leader, or no leader with a majority answered.
     pub fn remove_member<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
         Box::pin(self.node.change_members(MemberChange::Remove(name.to_owned())))
     }
 
-    /// Hands leadership over to the member of this name, or to the one with the longest log. Commands wait meanwhile, up to
-    /// a second or so.
+    /// Transfers leadership to the member named `to`, or to the member with the longest log if `to` is
+    /// `None`. Commands wait in the meantime, for up to about a second.
     ///
     /// # Errors
-    /// When there is no such voter, it did not come to lead, or there is no leader.
+    /// When there is no such voter, the voter did not become the leader, or there is no leader.
     pub fn transfer_leader<'a>(&'a self, to: Option<&'a str>) -> BoxFuture<'a, Result<()>> {
         Box::pin(self.node.change_members(MemberChange::Transfer(to.map(str::to_owned))))
     }

@@ -36,25 +36,26 @@ use crate::storage::volume::Volume;
 /// Lists of up to this many rows are read on the calling task, without a blocking thread.
 const FEW_ROWS: usize = 64;
 
-/// What a member says of itself.
+/// The Raft status that a member reports about itself.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RaftStatus {
-    /// Name for people.
+    /// The member's human-readable name.
     pub name: String,
     /// Id in the cluster, 16 hexadecimal digits.
     pub node_id: String,
     /// The cluster's id; empty before there is one.
     pub cluster: String,
-    /// `leader`, `follower`, `candidate`, `learner`, `shutdown`, or `joining` before it has found the others. A leader that has
-    /// lost contact with its majority is a `candidate`.
+    /// The member's role: `leader`, `follower`, `candidate`, `learner` or `shutdown`. The role is `joining`
+    /// until the member has found the others. A leader that has lost contact with its majority is reported as
+    /// a `candidate`.
     pub role: String,
-    /// Whether there is a leader that this member has heard lately.
+    /// Whether there is a leader that this member has heard from recently.
     pub has_leader: bool,
-    /// Milliseconds since this member heard its leader or, if it leads itself, a majority.
+    /// Milliseconds since this member last heard from its leader or, if it is the leader, from a majority.
     pub last_contact_ms: Option<u64>,
-    /// All members, by name.
+    /// All members, sorted by name.
     pub members: Vec<MemberStatus>,
-    /// What keeps this member from working; empty if all is well.
+    /// The problems that keep this member from working. Empty if there are none.
     pub obstacles: Vec<String>,
     /// The current term.
     pub term: u64,
@@ -68,10 +69,10 @@ pub struct RaftStatus {
     pub snapshot_index: Option<u64>,
     /// Index of the last log entry purged.
     pub purged_index: Option<u64>,
-    /// Hash over everything that was ever written to the state up to `applied_index`: two members with equal indexes and
-    /// different hashes have drifted apart.
+    /// A hash over all writes to the state up to `applied_index`. If two members have the same index and
+    /// different hashes, their states have diverged.
     pub state_hash: String,
-    /// The cluster's data format. A member can be rolled back to any release that reads it.
+    /// The cluster's data format. A member can be rolled back to any release that reads this format.
     #[serde(default = "unannounced_format")]
     pub data_format: u16,
     /// The newest data format that this member reads.
@@ -87,7 +88,7 @@ fn unannounced_format() -> u16 {
 /// How much is stored on this member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 pub struct StoreSizes {
-    /// Entries of the ledger.
+    /// The number of ledger entries.
     pub ledger_entries: u64,
     /// Bytes of the Raft log's file.
     pub log_bytes: u64,
@@ -96,7 +97,7 @@ pub struct StoreSizes {
     pub log_used_bytes: u64,
     /// Bytes of the applied state's file.
     pub state_bytes: u64,
-    /// Bytes of the rows in that file.
+    /// The bytes that rows occupy in the state's file.
     pub state_used_bytes: u64,
     /// The part of `state_used_bytes` that is never removed: the ledger, and the data needed to find and
     /// prove its entries.
@@ -105,9 +106,9 @@ pub struct StoreSizes {
     pub blob_bytes: u64,
     /// Number of blobs.
     pub blobs: u64,
-    /// Inquiries that were ever submitted.
+    /// The total number of inquiries that were ever submitted.
     pub inquiries: u64,
-    /// Inquiries that have not ended.
+    /// The number of inquiries that have not ended.
     pub unfinished: u64,
     /// The volume of the data directory.
     pub volume: Volume,
@@ -158,12 +159,14 @@ impl Conductor {
         self.node.published.registry.borrow().clone()
     }
 
-    /// Watches the number of ledger entries applied here. It changes once the rows that the entries are about can be read.
+    /// Subscribes to the number of ledger entries that this member has applied. The number changes only after
+    /// the rows that the new entries describe can be read.
     pub fn subscribe(&self) -> watch::Receiver<u64> {
         self.node.published.ledger.subscribe()
     }
 
-    /// The records of later rounds of continuous inquiries, as they are applied here. A slow receiver misses some.
+    /// Subscribes to the gathered entries of continuous inquiries, which record the rounds after the first.
+    /// Each entry is sent when this member applies it. A slow receiver misses some entries.
     pub fn gathered(&self) -> broadcast::Receiver<Gathered> {
         self.node.published.gathered.subscribe()
     }
@@ -175,8 +178,8 @@ impl Conductor {
         self.read(move |store| read::gathered_entries(store, &id, first, count)).await
     }
 
-    /// How many inquiries of the same tenant were submitted before this one and have not begun either. Looks at no more than
-    /// [`crate::MAX_PAGE`] unfinished inquiries.
+    /// Counts the inquiries of the same tenant that were submitted before this one and are still queued.
+    /// Examines at most [`crate::MAX_PAGE`] unfinished inquiries.
     pub async fn queued_before(&self, inquiry: &Summary) -> Result<usize> {
         let inquiry = inquiry.clone();
         self.read(move |store| list::queued_before(store, &inquiry)).await
@@ -200,7 +203,8 @@ impl Conductor {
         self.read(move |store| list::list(store, &filter, before, limit)).await
     }
 
-    /// One inquiry as lists show it; `None` if it does not exist. Reads one row.
+    /// Returns the summary that lists show for an inquiry, or `None` if the inquiry does not exist. Reads
+    /// only one row.
     pub async fn summary(&self, id: &InquiryId) -> Result<Option<Summary>> {
         self.read_few(|store| list::summary(store, id))
     }
@@ -270,7 +274,8 @@ impl Conductor {
         self.read_few(|store| list::running(store, tenant, manifest, limit))
     }
 
-    /// Index and canonical bytes of ledger entries from an index on, at most `limit` (and at most [`crate::MAX_PAGE`]).
+    /// Returns the index and canonical bytes of each ledger entry, starting at index `from`. Returns at most
+    /// `limit` entries, and never more than [`crate::MAX_PAGE`].
     pub async fn ledger_entries(&self, from: u64, limit: usize) -> Result<Vec<(u64, Vec<u8>)>> {
         if limit <= FEW_ROWS {
             return self.read_few(|store| read::ledger_entries(store, from, limit));
@@ -278,8 +283,9 @@ impl Conductor {
         self.read(move |store| read::ledger_entries(store, from, limit)).await
     }
 
-    /// Index and canonical bytes of the ledger entries of one inquiry from an index on, at most `limit` (and at most
-    /// [`crate::MAX_PAGE`]); empty if there is no such inquiry.
+    /// Returns the index and canonical bytes of each ledger entry of one inquiry, starting at index `from`.
+    /// Returns at most `limit` entries, and never more than [`crate::MAX_PAGE`]. The result is empty if there
+    /// is no such inquiry.
     pub async fn inquiry_entries(
         &self,
         id: &InquiryId,
@@ -293,8 +299,8 @@ impl Conductor {
         self.read(move |store| read::inquiry_entries(store, &id, from, limit)).await
     }
 
-    /// Index and canonical bytes of the ledger entries of one inquiry before an index, the last one first, at most `limit` (and
-    /// at most 64).
+    /// Returns the index and canonical bytes of each ledger entry of one inquiry before index `before`,
+    /// newest first. Returns at most `limit` entries, and never more than 64.
     pub async fn last_entries(
         &self,
         id: &InquiryId,
@@ -320,8 +326,8 @@ impl Conductor {
         self.read_few(|store| read::record(store, id, attempt))
     }
 
-    /// How the attempts at a step in these rounds ended: at most `limit`, in their order, or the last ones first if
-    /// `backwards`.
+    /// Returns the outcomes of at most `limit` attempts at a step in these rounds. The oldest attempt comes
+    /// first, or the newest if `backwards` is set.
     pub async fn attempts(
         &self,
         id: &InquiryId,
@@ -340,10 +346,10 @@ impl Conductor {
         self.read_few(|store| read::artifacts(store, id))
     }
 
-    /// The bytes of one of these reports.
+    /// Returns the bytes of one of the reports that [`Self::artifacts`] lists.
     ///
     /// # Errors
-    /// If it is a blob that no member has.
+    /// If the report is stored as a blob that no member has.
     pub async fn artifact(&self, id: &InquiryId, digest: &Digest) -> Result<Vec<u8>, JournalError> {
         match self.read_few(|store| read::inline_reports(store, id))?.remove(digest) {
             Some(report) => Ok(report.into_bytes()),
@@ -391,7 +397,7 @@ impl Conductor {
     /// The ledger's checkpoint when it had `size` entries.
     ///
     /// # Errors
-    /// If it does not have that many yet, or the state cannot be read.
+    /// If the ledger has fewer than `size` entries, or the state cannot be read.
     pub async fn checkpoint_at(&self, size: u64) -> Result<Checkpoint> {
         self.read_few(|store| read::checkpoint_at(store, size))
     }
@@ -404,11 +410,11 @@ impl Conductor {
         self.read_few(|store| read::inclusion(store, index, size))
     }
 
-    /// The proof that the ledger of `from` entries is the beginning of the one of `to` entries, for
+    /// Returns the proof that the ledger of `from` entries is a prefix of the ledger of `to` entries, for
     /// [`inquisitor_ledger::verify_consistency`].
     ///
     /// # Errors
-    /// When there are no such sizes, or the state cannot be read.
+    /// When the ledger never had these sizes, or the state cannot be read.
     pub async fn consistency_proof(&self, from: u64, to: u64) -> Result<Vec<Hash>> {
         self.read_few(|store| read::consistency(store, from, to))
     }
@@ -421,8 +427,9 @@ impl Conductor {
         read::export(&self.node.state, out)
     }
 
-    /// Reads an inquiry and converts it with `make`. Both happen on one blocking thread unless the inquiry is small:
-    /// thousands of steps take long to read and to convert. `None` if there is no such inquiry.
+    /// Reads an inquiry and converts it with `make`. Returns `None` if there is no such inquiry. Unless the
+    /// inquiry is small, both happen on one blocking thread, because thousands of steps take long to read and
+    /// to convert.
     pub async fn inquiry_into<T: Send + 'static>(
         &self,
         id: &InquiryId,
@@ -443,7 +450,8 @@ impl Conductor {
     /// Reads a few rows on the calling task. The rows are usually in memory, so this is faster than switching
     /// to a blocking thread.
     pub(super) fn read_few<T>(&self, read: impl FnOnce(&StateStore) -> Result<T>) -> Result<T> {
-        // redb may panic on a damaged file. This returns an error instead, as on a blocking thread.
+        // redb may panic on a damaged file. Turn the panic into an error, as happens for reads on a blocking
+        // thread.
         catch_unwind(AssertUnwindSafe(|| read(&self.node.state)))
             .unwrap_or_else(|panic| Err(panicked(&*panic)))
     }

@@ -9,12 +9,13 @@ use crate::state::rows::View;
 use crate::state::saved::list;
 
 impl Conductor {
-    /// The values of one tenant or of all, by tenant and name.
+    /// Returns the saved values of one tenant, or of all tenants if `tenant` is `None`, sorted by tenant and
+    /// name.
     pub fn all_saved<T: Savable>(&self, tenant: Option<&str>) -> Result<Vec<Saved<T>>> {
         self.read_few(|store| list(&View::new(store)?, T::KIND, tenant.as_slice()))
     }
 
-    /// One value.
+    /// Returns a tenant's saved value with this name, if it exists.
     pub fn saved<T: Savable>(&self, tenant: &str, name: &str) -> Result<Option<T>> {
         self.read_few(|store| {
             Ok(list(&View::new(store)?, T::KIND, &[tenant, name])?.pop().map(|one| one.value))

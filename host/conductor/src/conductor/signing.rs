@@ -16,7 +16,8 @@ impl Conductor {
         &self.signer
     }
 
-    /// The name of the ledger. It has the id of the cluster, so a restored backup has another one.
+    /// Returns the name of the ledger. The name contains the cluster's id, so a host that is restored from a
+    /// backup has a different ledger name.
     ///
     /// # Errors
     /// If the cluster has not formed yet.

@@ -26,7 +26,7 @@ use crate::storage::volume::Volume;
 /// The log size that may be kept for lagging members even if the state is very small.
 const KEPT_LOG_BYTES: u64 = 64 << 20;
 
-/// What Raft is started with.
+/// The configuration and stores that are needed to start Raft.
 pub(super) struct Parts {
     pub(super) config: Arc<openraft::Config>,
     pub(super) log_store: RaftLog,
@@ -60,7 +60,7 @@ impl Parts {
     }
 }
 
-/// Writes the first membership.
+/// Initializes Raft with the cluster's first membership.
 pub(super) async fn initialize(raft: &Raft, members: BTreeMap<u64, Member>) -> Result<()> {
     match raft.initialize(members).await {
         // `NotAllowed` means that the cluster was initialized in the meantime, which is just as good.

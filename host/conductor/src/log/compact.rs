@@ -17,18 +17,20 @@ use crate::storage::blocking::blocking;
 /// The size of the log entries between two snapshots. The state is flushed to its file about this often
 /// anyway.
 const SNAPSHOT_BYTES: u64 = 2 << 20;
-/// The log's file is compacted only while it holds no more than this, so that appends wait less than an election timeout.
+/// The log's file is compacted only while it holds at most this many bytes, so that appends wait less than an
+/// election timeout.
 const MOVED_ONLINE: u64 = 8 << 20;
 
-/// A snapshot up to which the log is not purged yet.
+/// The log position of a snapshot. The log has not been purged up to this position yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Mark {
     index: u64,
-    /// [`Shared::appended`] when it was made.
+    /// The value of [`Shared::appended`] when the snapshot was made.
     appended: u64,
 }
 
-/// Makes snapshots and purges the log, until Raft ends. `most_kept` says how many bytes may stay for members that are behind.
+/// Makes snapshots and purges the log, until Raft stops. `most_kept` returns the number of log bytes that may
+/// be kept for members that are behind.
 pub(crate) async fn keep_short(raft: Raft, log: Arc<Shared>, most_kept: impl Fn() -> u64) -> Option<()> {
     let (mut appended, metrics) = (log.appended(), raft.data_metrics());
     let (mut marks, mut purging) = (VecDeque::new(), None::<Mark>);

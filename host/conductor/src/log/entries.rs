@@ -8,9 +8,10 @@ use crate::raft::Entry;
 use crate::storage::compression::{Compressor, decompress};
 use crate::storage::encoding::{decode, encode};
 
-/// The bytes for the file, and their size before compression.
+/// Encodes an entry for the log's file. Returns the bytes and their size before compression.
 ///
-/// Only entries with rounds are compressed. Their commands are much alike, and no release before data format 9 has to read them.
+/// Only entries that contain rounds are compressed. Their commands are very similar, and no release before
+/// data format 9 has to read them.
 pub(super) fn encode_entry(entry: &Entry) -> Result<(Vec<u8>, usize)> {
     let bytes = encode(entry)?;
     let has_rounds = matches!(&entry.payload, EntryPayload::Normal(batch) if batch.changes.iter().any(|one| is_round(one)));
@@ -18,7 +19,7 @@ pub(super) fn encode_entry(entry: &Entry) -> Result<(Vec<u8>, usize)> {
     Ok((if has_rounds { Compressor::default().compress(&bytes)? } else { bytes }, size))
 }
 
-/// The entry, and its size before compression.
+/// Decodes an entry from the log's file. Returns the entry and its size before compression.
 pub(super) fn decode_entry(stored: &[u8]) -> Result<(Entry, usize)> {
     let bytes = decompress(stored)?;
     Ok((decode("an entry of the log", &bytes)?, bytes.len()))

@@ -18,10 +18,10 @@ use std::collections::BTreeSet;
 
 use crate::raft::{LogId, Membership, Vote, is_majority};
 
-/// What a member knows of its own leadership.
+/// The facts that a member's log tracks about the member's own leadership.
 #[derive(Default)]
 pub(crate) struct Leading {
-    /// The id that it acts under; `None` for a single member.
+    /// This member's id in the cluster, or `None` for a single member.
     id: Option<u64>,
     /// The latest membership known since the last vote was saved.
     membership: Option<Known>,
@@ -35,7 +35,7 @@ struct Known {
 }
 
 impl Leading {
-    /// The member takes part in a cluster under this id.
+    /// Records that this member takes part in a cluster under `id`.
     pub(crate) fn act_as(&mut self, id: u64) {
         self.id = Some(id);
     }
@@ -46,7 +46,8 @@ impl Leading {
         self.membership = None;
     }
 
-    /// Notes a membership, which is in force as soon as it is appended, unless a later one is known.
+    /// Records a membership, unless a later one is already known. A membership takes effect as soon as it is
+    /// appended to the log.
     pub(crate) fn learn(&mut self, index: Option<u64>, membership: &Membership) {
         let Some(id) = self.id else { return };
         if self.membership.is_none_or(|known| known.index <= index) {

@@ -45,13 +45,16 @@ const FORMAT_KEY: &str = "format";
 /// entries.
 const FORMAT: u32 = 1;
 
-/// redb's cache for the file, which is written and hardly read.
+/// The size of redb's cache for the log's file. The cache is small, because the file is mostly written and
+/// rarely read.
 const CACHE_BYTES: usize = 1 << 20;
-/// Entries that stay in memory once they are on disk, for members that are a little behind.
+/// The number of entries that stay in memory after they are written to disk, for members that are slightly
+/// behind.
 const RECENT_ENTRIES: usize = 1024;
 /// The most bytes of the entries that stay in memory once they are on disk.
 const RECENT_BYTES: usize = 4 << 20;
-/// Bytes of entries that one read for replication returns; always at least one entry.
+/// The maximum bytes of entries that one read for replication returns. A read always returns at least one
+/// entry.
 const MAX_READ_BYTES: usize = 4 << 20;
 
 #[derive(Clone)]
@@ -64,7 +67,7 @@ pub(crate) struct Shared {
     appended: watch::Sender<u64>,
     pub(crate) store: Store,
     recent: Mutex<Tail>,
-    /// The first index that is not on disk; or the error after which nothing more is written.
+    /// The first index that is not on disk yet, or the error that stopped all further writes.
     durable: watch::Sender<Result<u64, String>>,
     writer: Writer,
     /// How many of the appended bytes are purged.
@@ -74,7 +77,8 @@ pub(crate) struct Shared {
 /// The end of the log and its metadata, kept in memory.
 #[derive(Default)]
 struct Tail {
-    /// The latest entries without a gap, each with the size of its encoding; all that are not on disk yet are here.
+    /// The latest entries, without gaps, each with its encoded size. Includes every entry that is not on disk
+    /// yet.
     entries: BTreeMap<u64, (Entry, usize)>,
     bytes: usize,
     /// The first index that is not on disk.
@@ -128,7 +132,7 @@ impl Tail {
 
 impl Shared {
     fn recent(&self) -> MutexGuard<'_, Tail> {
-        // No code that holds the lock can leave it half changed.
+        // No code that holds this lock can leave the data half updated.
         self.recent.lock()
     }
 
@@ -181,7 +185,7 @@ impl Shared {
         self.appended.borrow().saturating_sub(self.purged.load(Ordering::Relaxed))
     }
 
-    /// Writes what is left, ends the writer thread and closes the file.
+    /// Writes all pending operations, stops the writer thread and closes the file.
     pub(crate) fn close(&self) -> Result<()> {
         self.writer.stop();
         self.store.close()
@@ -206,7 +210,7 @@ impl Shared {
         Ok(stored.unwrap_or_default())
     }
 
-    /// Whether the entries from this one on are in memory.
+    /// Returns whether all entries from index `from` on are in memory.
     fn is_in_memory(&self, from: u64) -> bool {
         self.recent().entries.first_key_value().is_some_and(|(first, _)| *first <= from)
     }
@@ -279,8 +283,8 @@ impl RaftLog {
         Ok(Self { shared })
     }
 
-    /// Creates the log of a disk whose state contains everything up to an entry. The log is empty and continues after it.
-    /// Blocking.
+    /// Creates an empty log for a disk whose state already contains every entry up to `applied`. The log
+    /// continues after that entry. Blocking.
     pub(crate) fn begin_after(path: &Path, applied: LogId, node_id: u64) -> Result<()> {
         let log = Self::open(path)?;
         let store = &log.shared.store;
@@ -384,8 +388,8 @@ impl RaftLogReader<TypeConfig> for RaftLog {
 }
 
 impl RaftLog {
-    /// Entries with the sizes of their encodings. The latest ones, which are applied and sent to other members, are in
-    /// memory; only older ones need a blocking thread.
+    /// Reads the entries in `from..to`, each with its encoded size. The latest entries are in memory, and are
+    /// the ones that are applied and sent to other members. Only older entries need a blocking thread.
     async fn read(&self, from: u64, to: u64, max_bytes: usize) -> Result<Vec<(Entry, usize)>> {
         // Entries that cannot be written must not be sent either. This error stops openraft.
         self.shared.check()?;
@@ -495,7 +499,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
             }
         }
         self.durable(|done| Op::Truncate { from: log_id.index, done }).await?;
-        // Appends that were under way may have raised the position meanwhile.
+        // Appends that were in progress may have raised `flushed_next` in the meantime.
         let mut recent = self.shared.recent();
         recent.flushed_next = recent.flushed_next.min(log_id.index);
         self.shared.tell(&recent);

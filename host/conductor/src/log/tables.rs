@@ -1,4 +1,5 @@
-//! The tables of the log's file, and the names of its facts.
+//! The tables of the log's file, and the keys of the named values (facts) that the file stores, such as the
+//! vote.
 
 use redb::TableDefinition;
 

@@ -22,15 +22,17 @@ const MAX_OPS: usize = 256;
 type Done = oneshot::Sender<Result<(), String>>;
 
 pub(crate) enum Op {
-    /// Entries by index, encoded. Without `done`, openraft does not wait; code that needs them on disk waits for the index.
+    /// Append encoded entries, each with its index. If `done` is `None`, openraft does not wait for the
+    /// write. Code that needs the entries on disk then waits until their index is durable.
     Append { rows: Vec<(u64, Vec<u8>)>, done: Option<LogFlushed<TypeConfig>> },
-    /// A named value. Without `done`, nobody waits, and the value is written with the next operation.
+    /// Store a named value. If `done` is `None`, no caller waits, and the value is written together with the
+    /// next operation.
     Fact { name: &'static str, value: Vec<u8>, done: Option<Done> },
     /// Remove entries from an index on.
     Truncate { from: u64, done: Done },
-    /// Remove entries up to an index, inclusive, and note the position.
+    /// Remove entries up to and including `upto`, and store the purged position.
     Purge { upto: u64, value: Vec<u8>, done: Done },
-    /// Write what is left and end.
+    /// Write all pending operations and stop the thread.
     Stop,
 }
 
@@ -56,7 +58,7 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    /// Starts the thread. It needs `shared` only once there is something to write.
+    /// Starts the writer thread. The thread accesses `shared` only once there is something to write.
     pub(crate) fn start(shared: Weak<impl Owner>) -> Self {
         let (ops, queue) = channel();
         let thread = std::thread::Builder::new().name("raft-log".into()).spawn(move || {
@@ -78,7 +80,7 @@ impl Writer {
         self.ops.send(op).map_err(|_| ConductorError::Closed)
     }
 
-    /// Ends the thread once all that was handed over is written.
+    /// Stops the thread after all queued operations are written.
     pub(crate) fn stop(&self) {
         let thread = self.thread.lock().take();
         if let Some(thread) = thread {
@@ -137,7 +139,7 @@ fn write(shared: &impl Owner, ops: Vec<Op>) {
                 }
             }
             Op::Fact { done: Some(done), .. } | Op::Truncate { done, .. } | Op::Purge { done, .. } => {
-                // The caller may have gone.
+                // The caller may have stopped waiting.
                 let _ = done.send(answer);
             }
             Op::Fact { done: None, .. } | Op::Stop => {}

@@ -1,7 +1,7 @@
 //! Applies commands to the state, with the same result on every member. This module reads and writes rows,
 //! and knows neither Raft nor files.
 //!
-//! - here: the order of operations, and the ledger.
+//! - this module: the order of operations, and the ledger.
 //! - `submission`: accepting an inquiry; `steps`: leases and records; `ending`: findings and ends.
 //! - `gathered`: one ledger entry for many rounds; `removal`: what retention removes.
 //! - `gating`: tenants and their keys, plugins and saved values; `once`: commands that may arrive twice;
@@ -47,7 +47,8 @@ pub(crate) fn apply(rows: &mut RowWriter, progress: &mut Progress, logged: &Logg
     {
         return Ok(answer);
     }
-    // Most commands are accepted submissions. Their answers are not kept: the inquiry itself shows that they were applied.
+    // Most commands are accepted submissions. Their answers are not stored, because the existence of the
+    // inquiry shows that the submission was applied.
     let submission = submission::of(&logged.proposal);
     if logged.request.is_some()
         && let Some((inquiry, facts)) = submission
@@ -92,7 +93,8 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
         Proposal::SetClusterId(cluster) => return found(rows, cluster),
     };
     if let Some(access) = access {
-        // The member that allowed the change may not have known of the revocation. The order in the log decides.
+        // The member that authorized the change may not have known that the key was revoked. The change is
+        // refused if the revocation comes earlier in the log.
         if checks_revocation && let Some(id) = gating::revoked(rows, access)? {
             return Ok(Applied::Refused(Refusal::KeyRevoked { id: id.to_owned() }));
         }
@@ -220,7 +222,7 @@ fn append_to_ledger(rows: &mut RowWriter, ledger: &mut Frontier, entry: &Entry) 
     if !entry.inquiry.is_empty() {
         rows.put_quietly(Table::Entries, &numbered_key(&[&entry.inquiry], index), &[])?;
     }
-    // The first node is the leaf; its hash can be calculated from the entry.
+    // Skip the first node, which is the leaf. Its hash can be calculated from the entry.
     for node in ledger.append(&bytes).into_iter().skip(1) {
         let key = node_key(node.level, node.index);
         rows.hash(Table::Nodes, &key, &node.hash.0);

@@ -165,7 +165,7 @@ fn proposal() -> impl Strategy<Value = Bytes> {
     })
 }
 
-/// Every row.
+/// Returns every row of every table.
 fn everything(store: &StateStore) -> Vec<(u8, Vec<u8>, Vec<u8>)> {
     let view = View::new(store).unwrap();
     let mut rows = Vec::new();
@@ -255,7 +255,7 @@ proptest! {
 async fn there_are_no_more_tenants_and_plugins_than_there_may_be() {
     let dir = tempfile::tempdir().unwrap();
     let (_log, mut machine, _store) = open(&dir);
-    // With the default tenant, this is one too many.
+    // Together with the default tenant, these tenants exceed the limit by one.
     let tenants = (0..MAX_TENANTS).map(|number| new_tenant(&format!("t{number}"))).collect();
     let plugins = (0..=MAX_PLUGINS).map(|number| {
         let mut plugin = plugin(0, None);

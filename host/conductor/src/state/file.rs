@@ -28,14 +28,14 @@ use crate::storage::encoding::decode;
 
 /// The number of rows that refer to each blob, by the blob's digest. A blob without references has no row.
 const REFERENCES: TableDefinition<'static, RawDigest, u64> = TableDefinition::new("references");
-/// One row: the two numbers of [`RowBytes`].
+/// A table with a single row, which holds the two counts of [`RowBytes`].
 const ROW_BYTES: TableDefinition<'static, (), (u64, u64)> = TableDefinition::new("row-bytes");
 
 /// Bytes of the keys and the compressed values in the file.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct RowBytes {
     pub(crate) all: u64,
-    /// The part that stays for ever ([`Table::is_of_ledger`]).
+    /// The bytes of the rows that are never deleted ([`Table::is_of_ledger`]).
     pub(crate) ledger: u64,
 }
 
@@ -45,7 +45,7 @@ type ReadTable = ReadOnlyTable<&'static [u8], &'static [u8]>;
 pub(crate) struct FileReader {
     path: PathBuf,
     transaction: ReadTransaction,
-    // Opened when first used; `None` if nothing was ever written to it.
+    // Each table is opened on first use. The value is `None` if nothing was ever written to the table.
     tables: [OnceLock<Option<ReadTable>>; Table::ALL.len()],
 }
 
@@ -104,7 +104,8 @@ impl FileReader {
     ) -> Result<impl DoubleEndedIterator<Item = Result<Row>> + use<'_>> {
         let range = |open: &ReadTable| {
             let mut end = Bound::Excluded(to.to_vec());
-            // A pack under a later key may begin within the range.
+            // A pack is stored under the key of its last row. So a pack whose key is after the range may
+            // still begin within the range.
             if table.is_packed()
                 && let Some(entry) = open.range(to..).map_err(self.error())?.next()
             {
@@ -162,7 +163,7 @@ impl FileReader {
         Ok(row.map(|row| row.value()).map(|(all, ledger)| RowBytes { all, ledger }))
     }
 
-    /// Whether any row names this blob.
+    /// Returns whether any row refers to this blob.
     pub(crate) fn names(&self, blob: &RawDigest) -> Result<bool> {
         let Some(open) = self.open(REFERENCES)? else { return Ok(false) };
         Ok(open.get(blob).map_err(self.error())?.is_some())
@@ -183,19 +184,19 @@ impl FileReader {
     }
 }
 
-/// Writes rows in one transaction. [`Self::finish`] must come before the commit.
+/// Writes rows in one transaction. Call [`Self::finish`] before committing the transaction.
 pub(crate) struct FileWriter<'txn> {
     store: &'txn Store,
     transaction: &'txn WriteTransaction,
-    // Opened when first used: each open table costs time at the commit.
+    // Each table is opened on first use, because every open table makes the commit slower.
     tables: [Option<WriteTable<'txn>>; Table::ALL.len()],
     /// The writers of the tables that can be packed. A value is `None` while the data format does not allow
     /// packs.
     packed: BTreeMap<Table, Option<PackWriter<'txn>>>,
     compressor: Compressor,
-    /// By how much the references to each blob have changed.
+    /// The change in each blob's reference count.
     references: BTreeMap<RawDigest, i64>,
-    /// By how much the two numbers of [`RowBytes`] have changed.
+    /// The change in each of the two counts of [`RowBytes`].
     grown: (i64, i64),
 }
 

@@ -1,4 +1,5 @@
-//! The position of the state, and the membership: rows that every member writes as it applies the log.
+//! The rows that record how far the log is applied, and the cluster's membership. Every member writes them as
+//! it applies the log.
 
 use inquisitor_ledger::{Frontier, Hash};
 use inquisitor_values::DataFormat;
@@ -13,9 +14,9 @@ use crate::state::rows::{ReadRows, View};
 use crate::state::store::StateStore;
 use crate::state::table::Table;
 
-/// The row with the position of the state.
+/// The key of the row that holds the [`Head`].
 pub(crate) const HEAD: &[u8] = b"head";
-/// The row of the cluster's id, as 16 bytes.
+/// The key of the row that holds the cluster's id, as 16 bytes.
 pub(crate) const CLUSTER: &[u8] = b"cluster";
 pub(crate) const MEMBERSHIP: &[u8] = b"membership";
 
@@ -27,7 +28,7 @@ pub(crate) struct Head {
     pub(crate) state_hash: Hash,
     /// Number of ledger entries.
     pub(crate) size: u64,
-    /// The ledger's complete subtrees, largest first.
+    /// The root hashes of the ledger's complete subtrees, largest subtree first.
     pub(crate) peaks: Vec<Hash>,
     /// Number of inquiries that were ever submitted.
     pub(crate) next_sequence: u64,

@@ -11,12 +11,12 @@ use crate::error::{ConductorError, Result};
 /// The key of the cluster's data format in the table `Meta`. Without this row, the format is 2.
 pub(crate) const FORMAT: &[u8] = b"format";
 
-/// Prefix of all keys of one inquiry, in the tables that have several rows for it.
+/// Returns the prefix of all keys of one inquiry, for tables that have several rows per inquiry.
 pub(crate) fn inquiry_prefix(inquiry: &InquiryId) -> Vec<u8> {
     text_key(&[inquiry])
 }
 
-/// Texts, each followed by a zero byte, which none of them contains.
+/// Builds a key by joining the texts, each followed by a zero byte. No text contains a zero byte.
 pub(crate) fn text_key(texts: &[&str]) -> Vec<u8> {
     // Reserve room for a number after the texts.
     let mut key = Vec::with_capacity(texts.iter().map(|text| text.len() + 1).sum::<usize>() + 12);
@@ -46,14 +46,15 @@ pub(crate) fn record_key(inquiry: &InquiryId, step: u32, round: u32, attempt: u3
     key
 }
 
-/// Key of a numbered row that belongs to these texts.
+/// Builds a key from the texts, followed by `number` in big-endian order.
 pub(crate) fn numbered_key(texts: &[&str], number: u64) -> Vec<u8> {
     let mut key = text_key(texts);
     key.extend_from_slice(&number.to_be_bytes());
     key
 }
 
-/// Key of a row of a lineage that ends at a time. Times before 1970 count as 1970.
+/// Returns the key of a lineage's row for something that ends at `time`, such as a period. Times before 1970
+/// are treated as 1970.
 pub(crate) fn timed_key(lineage: &str, time: Timestamp) -> Vec<u8> {
     numbered_key(&[lineage], u64::try_from(time.as_nanos()).unwrap_or(0))
 }
@@ -62,13 +63,15 @@ pub(crate) fn pause_key(lineage: &str, pause: &Pause) -> Vec<u8> {
     [timed_key(lineage, pause.until).as_slice(), &pause.id.to_be_bytes()].concat()
 }
 
-/// Key of a topic. Names come from manifests and may be long, so the key has their digest.
+/// Returns the key of a topic. The topic's names come from manifests and may be long, so the key contains
+/// their digest instead.
 pub(crate) fn topic_key(lineage: &str, topic: &Topic) -> Vec<u8> {
     let names = text_key(&[&topic.requirement, &topic.subject, topic.cause.name()]);
     [text_key(&[lineage]).as_slice(), &Hash::digest(&names).0].concat()
 }
 
-/// Prefix of the keys of all inquiries that use a plugin: those of one tenant, or all.
+/// Returns the key prefix of the inquiries that use a plugin. The prefix covers one tenant's inquiries, or
+/// those of all tenants if `tenant` is `None`.
 pub(crate) fn plugin_use_prefix(plugin: &RawDigest, tenant: Option<&str>) -> Vec<u8> {
     let mut key = plugin.to_vec();
     if let Some(tenant) = tenant {
@@ -77,14 +80,15 @@ pub(crate) fn plugin_use_prefix(plugin: &RawDigest, tenant: Option<&str>) -> Vec
     key
 }
 
-/// Key of the inquiry with this sequence number as a user of a plugin.
+/// Returns the key of the row which records that the inquiry with this sequence number uses a plugin.
 pub(crate) fn plugin_use_key(plugin: &RawDigest, tenant: &str, sequence: u64) -> Vec<u8> {
     let mut key = plugin_use_prefix(plugin, Some(tenant));
     key.extend_from_slice(&sequence.to_be_bytes());
     key
 }
 
-/// Key of an uploaded plugin. Plugins for everybody are under the empty name, which no tenant has.
+/// Returns the key of an uploaded plugin. Plugins that all tenants share are stored under the empty tenant
+/// name, which no tenant has.
 pub(crate) fn plugin_key(tenant: Option<&str>, digest: &str) -> Vec<u8> {
     let mut key = text_key(&[tenant.unwrap_or_default()]);
     key.extend_from_slice(digest.as_bytes());
@@ -111,7 +115,7 @@ pub(crate) fn number_of(key: &[u8]) -> Result<u64> {
     }
 }
 
-/// The end of the keys that start with a prefix, exclusive.
+/// Returns the exclusive upper bound of the keys that start with `prefix`.
 pub(crate) fn prefix_end(prefix: &[u8]) -> Vec<u8> {
     let mut end = prefix.to_vec();
     while let Some(last) = end.last_mut() {

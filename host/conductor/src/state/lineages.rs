@@ -18,15 +18,15 @@ use crate::state::rows::{ReadRows, View};
 use crate::state::table::{Row, Table};
 use crate::storage::encoding::decode;
 
-/// About how many bytes an alarm takes, for quotas.
+/// The approximate size of an alarm in bytes, used for quotas.
 const ALARM_BYTES: u64 = 400;
 
 /// Which alarms to list.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct AlarmFilter {
-    /// Only those of this tenant.
+    /// Lists only the alarms of this tenant.
     pub tenant: Option<String>,
-    /// Only those of this inquiry's lineage.
+    /// Lists only the alarms of this inquiry's lineage.
     pub inquiry: Option<InquiryId>,
     /// Whether alarms that are both closed and acknowledged are listed too.
     pub all: bool,
@@ -37,7 +37,7 @@ pub struct AlarmFilter {
 pub struct Unsettled {
     /// The alarm.
     pub stored: StoredAlarm,
-    /// What each receiver has accepted, by the digest of its address.
+    /// The notices that each receiver has accepted, keyed by the digest of the receiver's address.
     pub deliveries: BTreeMap<String, Delivery>,
     /// Whether this is the latest alarm of its topic.
     pub is_latest: bool,
@@ -218,7 +218,8 @@ pub(crate) fn has_expired(alarm: &Alarm, before: Timestamp) -> bool {
     !alarm.needs_attention() && alarm.closing.is_some_and(|closing| closing.until < before)
 }
 
-/// The running inquiries of a tenant whose lineages have something that ended before a time.
+/// Returns the running inquiries of a tenant whose lineages have periods, alarms or pauses that ended before
+/// `before`. If `only_readings` is set, only the readings of periods are considered.
 pub(crate) fn expiring(
     view: &View,
     tenant: &str,

@@ -20,10 +20,10 @@ use crate::storage::encoding::decode;
 /// with a very selective filter.
 pub const MAX_PAGE_SCAN: usize = 5_000;
 
-/// Rows that are read at once.
+/// The number of rows that are read in one batch.
 const SLICE: usize = 250;
 
-/// An inquiry in the list.
+/// The summary of an inquiry, as lists show it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Summary {
     /// Identifier.
@@ -32,65 +32,65 @@ pub struct Summary {
     pub sequence: u64,
     /// Digest under which the manifest's text is stored.
     pub manifest: Digest,
-    /// SHA-256 of the manifest's text as the plan names it, lower-case hex.
+    /// The SHA-256 of the manifest's text as recorded in the plan, in lower-case hexadecimal.
     pub manifest_digest: String,
     /// The manifest's id.
     pub manifest_id: String,
     /// The manifest's name.
     pub name: String,
-    /// The tenant that it belongs to.
+    /// The tenant that owns the inquiry.
     pub tenant: String,
     /// The type of inquiry, if one is named.
     pub kind: Option<String>,
     /// The manifest's tags.
     pub tags: Vec<String>,
-    /// Who submitted it.
+    /// The submitter of the inquiry.
     pub origin: Origin,
-    /// Whether some of its steps have more than one round.
+    /// Whether the inquiry is continuous, so that some of its steps run in several rounds.
     pub continuous: bool,
     /// When it was submitted.
     pub submitted: Timestamp,
-    /// When somebody asked to cancel it.
+    /// The time at which cancellation was requested, if it was.
     pub cancel_requested: Option<Timestamp>,
-    /// Steps of the plan.
+    /// The number of steps in the plan.
     pub steps: u32,
-    /// Steps that have a final record.
+    /// The number of steps that have a final record.
     pub recorded: u32,
-    /// Rounds of all steps that were never leased because their time had passed.
+    /// The number of rounds, over all steps, that were never leased because their time had passed.
     pub missed: u64,
-    /// Whether it waits for its turn: no step has begun.
+    /// Whether the inquiry is waiting for its turn, so that no step has begun.
     pub queued: bool,
-    /// How far it is.
+    /// Whether the inquiry is running, concluded or aborted.
     pub stage: SummaryStage,
 }
 
-/// How far an inquiry in the list is.
+/// The stage of a listed inquiry, with details of how it ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "status", rename_all = "snake_case")]
 pub enum SummaryStage {
-    /// Steps are running or wait.
+    /// Steps are running or waiting to run.
     Running,
     /// Ended with a finding.
     Concluded {
-        /// The answer in a word.
+        /// The verdict of the finding.
         verdict: Verdict,
-        /// When it happened.
+        /// The time at which the inquiry concluded.
         at: Timestamp,
     },
     /// Ended without a finding.
     Aborted {
-        /// Why in a word: `cancelled`, `timed-out`, `preflight`, `broken` or `no-finding`.
+        /// A one-word reason: `cancelled`, `timed-out`, `preflight`, `broken` or `no-finding`.
         reason: String,
-        /// When it happened.
+        /// The time at which the inquiry was aborted.
         at: Timestamp,
     },
 }
 
-/// How far an inquiry is, in a word.
+/// The stage of an inquiry, without details.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum InquiryState {
-    /// Steps are running or wait.
+    /// Steps are running or waiting to run.
     Running,
     /// Ended with a finding.
     Concluded,
@@ -101,17 +101,17 @@ pub enum InquiryState {
 /// A filter for lists of inquiries. An inquiry must match every field that is set.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct InquiryFilter {
-    /// Of this tenant.
+    /// Matches only inquiries of this tenant.
     pub tenant: Option<String>,
-    /// In this state.
+    /// Matches only inquiries in this state.
     pub state: Option<InquiryState>,
-    /// With this tag.
+    /// Matches only inquiries with this tag.
     pub tag: Option<String>,
-    /// Of the manifest with this id.
+    /// Matches only inquiries of the manifest with this id.
     pub manifest: Option<String>,
-    /// Of this type.
+    /// Matches only inquiries of this type.
     pub kind: Option<String>,
-    /// Concluded with this verdict.
+    /// Matches only inquiries that concluded with this verdict.
     pub verdict: Option<Verdict>,
 }
 
@@ -141,7 +141,7 @@ impl InquiryFilter {
             || self.verdict.is_some()
     }
 
-    /// The table to walk, and what its keys begin with.
+    /// Returns the index table to scan for this filter, and the key prefix to scan.
     fn index(&self) -> (Table, Vec<u8>) {
         match (&self.tenant, self.state) {
             (Some(tenant), _) => (Table::TenantOrder, text_key(&[tenant])),
@@ -151,10 +151,10 @@ impl InquiryFilter {
     }
 }
 
-/// A part of a list.
+/// One page of a list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Page<T> {
-    /// The items; there may be none, if few pass the filter.
+    /// The items on this page. A page may be empty if few items pass the filter.
     pub items: Vec<T>,
     /// The cursor for the next page, or `None` at the end of the list.
     pub next: Option<u64>,
@@ -171,7 +171,7 @@ pub(crate) fn list(
     let view = View::new(store)?;
     let limit = limit.clamp(1, MAX_PAGE);
     let (table, prefix) = filter.index();
-    // Sequence numbers never come near the largest one.
+    // Real sequence numbers never come near `u64::MAX`, so that value serves as "no upper bound".
     let mut next = before.unwrap_or(u64::MAX);
     let mut items = Vec::new();
     let mut looked_at = 0;
@@ -203,7 +203,7 @@ pub(crate) fn list(
     Ok(Page { items, next: Some(next) })
 }
 
-/// One inquiry as lists show it; `None` if it does not exist.
+/// Returns the summary that lists show for an inquiry, or `None` if the inquiry does not exist.
 pub(crate) fn summary(store: &StateStore, id: &InquiryId) -> Result<Option<Summary>> {
     let view = View::new(store)?;
     view.get(Table::Inquiries, id.as_bytes())?.map(|row| summarise(&view, id.to_owned(), &row)).transpose()
@@ -254,8 +254,8 @@ fn has_begun(view: &View, id: &InquiryId) -> Result<bool> {
     Ok(!view.starting_with(Table::Steps, &text_key(&[id]), 1)?.is_empty())
 }
 
-/// How many inquiries of the same tenant were submitted before this one and have not begun either. Looks at no more than
-/// [`MAX_PAGE`] unfinished inquiries.
+/// Counts the inquiries of the same tenant that were submitted before this one and are still queued. Examines
+/// at most [`MAX_PAGE`] unfinished inquiries.
 pub(crate) fn queued_before(store: &StateStore, inquiry: &Summary) -> Result<usize> {
     let view = View::new(store)?;
     let mut before = 0;
@@ -316,7 +316,8 @@ pub(crate) fn expired(
     limit: usize,
 ) -> Result<Vec<InquiryId>> {
     let view = View::new(store)?;
-    // If the tenant has no more inquiries than are kept, they need not all be read.
+    // If the tenant has at most `keep` inquiries, ignore that limit. This avoids reading all of the tenant's
+    // inquiries.
     let all =
         |keep: usize| view.starting_with(Table::TenantOrder, &text_key(&[tenant]), keep.saturating_add(1));
     let keep = match keep {

@@ -1,4 +1,4 @@
-//! The state machine: applies the entries of the log to the state, which nothing else changes.
+//! The state machine: applies the entries of the log to the state. Nothing else changes the state.
 //!
 //! # Durability
 //! Entries that come together are applied in one write, which includes the position in the log. Applied rows are in memory
@@ -35,7 +35,7 @@ use crate::storage::blocking::{blocking, ended, panicked};
 use crate::storage::encoding::encode;
 use crate::storage::format::LOG_ENTRY;
 
-/// Gathered entries that are kept for slow subscribers.
+/// The number of gathered entries that are buffered for slow subscribers.
 const KEPT_GATHERED: usize = 1024;
 
 pub(crate) struct StateMachine {
@@ -54,7 +54,7 @@ pub(crate) struct Published {
     /// Number of ledger entries.
     pub(crate) ledger: watch::Sender<u64>,
     pub(crate) registry: watch::Sender<Arc<Registry>>,
-    /// Entries about later rounds of continuous inquiries.
+    /// The gathered entries of continuous inquiries, which describe the rounds after the first.
     pub(crate) gathered: broadcast::Sender<Gathered>,
     /// Index of the last log entry applied.
     pub(crate) applied: watch::Sender<Option<u64>>,
@@ -162,7 +162,7 @@ impl StateMachine {
         }
         self.published.set(&self.head, registry);
         for gathered in progress.gathered {
-            // Fails if nobody listens.
+            // Sending fails if there are no subscribers.
             let _ = self.published.gathered.send(gathered);
         }
         Ok(answers)

@@ -46,7 +46,8 @@ impl Memtable {
         self.rows.insert(Key { table, key, version: Reverse(version) }, value);
     }
 
-    /// The row as it was at a version; `None` if this memtable has no version of it.
+    /// Returns the row's value as of `version`. Returns `None` if this memtable has no such version of the
+    /// row, and `Some(None)` if the row was deleted.
     pub(crate) fn get(&self, table: Table, key: &[u8], version: u64) -> Option<Option<Vec<u8>>> {
         let newest = self.rows.lower_bound(Bound::Included(&Key::new(table, key, version)))?;
         let is_it = newest.key().table == table && newest.key().key == key;
@@ -86,7 +87,7 @@ impl Memtable {
         }
     }
 
-    /// About the bytes that the memtable takes.
+    /// Returns the approximate size of the memtable in bytes.
     pub(crate) fn bytes(&self) -> usize {
         self.bytes.load(Ordering::Relaxed)
     }

@@ -1,12 +1,15 @@
 //! The applied state, the same on every member.
 //!
 //! - `apply`: what each command changes, and which are refused; `machine` applies what the log commits.
-//! - `table`, `keys`, `record`: which rows there are; `head`: how far the state is.
-//! - `rows`: reading and writing them; `store`, `memtable`, `file`, `packs`: where they are stored, and when they are durable.
+//! - `table`, `keys`, `record`: the tables, their keys and their row types; `head`: how far the log is
+//!   applied.
+//! - `rows`: reading and writing rows; `store`, `memtable`, `file`, `packs`: where they are stored, and when
+//!   they are durable.
 //! - `snapshot`: the state as a stream, for other members and for backups.
 //! - `read`, `list`: one inquiry, the ledger, and lists; `registry`: tenants, keys and plugins in memory.
 //! - `lineages`: reading alarms, pauses and periods.
-//! - `references`: which blobs the rows name; `sweep`: deletes the others; `usage`: how much each tenant has stored.
+//! - `references`: which blobs the rows refer to; `sweep`: deletes unreferenced blobs; `usage`: how much each
+//!   tenant has stored.
 
 pub(crate) mod apply;
 #[cfg(test)]

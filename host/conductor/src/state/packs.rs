@@ -20,12 +20,12 @@ use crate::storage::encoding::encode;
 /// The prefix that marks a pack. It is followed by the key of the first row and the compressed rows. No
 /// single row begins with a zero byte.
 const MAGIC: &[u8] = b"\0pack";
-/// The bytes of rows in a full pack. Reading one row decompresses all of them.
+/// The total size of the rows in a full pack, in bytes. Reading one row decompresses its whole pack.
 const PACK_BYTES: usize = 32 << 10;
 
 pub(super) type WriteTable<'txn> = redb::Table<'txn, &'static [u8], &'static [u8]>;
 
-/// A value of the file: one row, or a pack.
+/// A value as stored in the file: either one row or a pack of rows.
 pub(super) struct Stored<'a> {
     table: Table,
     /// The key of the first row.
@@ -66,7 +66,7 @@ fn damaged(error: postcard::Error) -> ConductorError {
     ConductorError::damaged("a pack of rows", error)
 }
 
-/// Changes a table of packs. Rows that come in the order of their keys share packs.
+/// Writes to a table whose rows are stored in packs. Rows that are written in key order are packed together.
 pub(super) struct PackWriter<'txn> {
     store: &'txn Store,
     table: Table,
@@ -141,7 +141,7 @@ impl<'txn> PackWriter<'txn> {
         Ok(())
     }
 
-    /// Puts the loose rows into the file.
+    /// Packs the rows in `loose` and writes the packs to the file.
     fn pack(&mut self) -> Result<()> {
         while !self.loose.is_empty() {
             let mut rows = Vec::new();
@@ -190,7 +190,8 @@ mod tests {
         }
     }
 
-    /// The first rows are written before the switch of the format. About four rows fill a pack.
+    /// Applies each batch of changes to a store and to a model. The first rows are written before the data
+    /// format is switched. About four rows fill a pack.
     fn try_out(flushes: Vec<Vec<(u8, Option<u8>)>>) {
         let dir = tempfile::tempdir().unwrap();
         let store = StateStore::open(&dir.path().join("state.redb")).unwrap();

@@ -30,7 +30,8 @@ use crate::state::store::StateStore;
 use crate::state::table::Table;
 use crate::storage::encoding::{decode, decode_json};
 
-/// Inquiries or ledger entries that one call returns at most; for more, ask again from where it ended.
+/// The maximum number of inquiries or ledger entries that one call returns. To get more, call again from the
+/// position where the last call ended.
 pub const MAX_PAGE: usize = 1000;
 
 /// An inquiry with up to this many steps is read without a blocking thread: that takes well below a millisecond.
@@ -52,7 +53,7 @@ pub(crate) fn inquiry(store: &StateStore, id: &InquiryId) -> Result<Option<Inqui
     }
 }
 
-/// The inquiry in outline; reads one row.
+/// Returns the [`Outline`] of an inquiry. Reads only one row.
 pub(crate) fn outline(store: &StateStore, id: &InquiryId) -> Result<Option<Outline>> {
     let view = View::new(store)?;
     let Some(row) = view.row::<InquiryRow>(Table::Inquiries, id.as_bytes())? else { return Ok(None) };
@@ -164,13 +165,14 @@ pub(crate) fn stored_records(
 pub struct Attempted {
     /// The round.
     pub round: u32,
-    /// Whether the round got no further attempt.
+    /// Whether this was the last attempt of its round.
     pub is_final: bool,
     /// The record.
     pub record: StepRecord,
 }
 
-/// The attempts of some rounds of a step, in their order or the last ones first.
+/// Returns at most `limit` attempts at a step in these rounds. The oldest attempt comes first, or the newest
+/// if `backwards` is set.
 pub(crate) fn attempts(
     store: &StateStore,
     id: &InquiryId,
@@ -198,7 +200,7 @@ pub(crate) fn artifacts(store: &StateStore, id: &InquiryId) -> Result<Vec<(Strin
     })
 }
 
-/// The artifacts that are reports.
+/// Returns the artifacts that are reports, leaving out the finding's basis.
 pub(crate) fn reports(mut artifacts: Vec<(String, Digest)>) -> Vec<(String, Digest)> {
     artifacts.retain(|(name, _)| name != BASIS);
     artifacts
@@ -211,7 +213,7 @@ pub(crate) fn inline_reports(store: &StateStore, id: &InquiryId) -> Result<Inlin
     })
 }
 
-/// How an attempt ended; `None` if that is no longer kept.
+/// Returns the record of an attempt, or `None` if the record is not stored.
 pub(crate) fn record(
     store: &StateStore,
     id: &InquiryId,
@@ -250,7 +252,7 @@ pub(crate) fn behind(store: &StateStore, id: &InquiryId) -> Result<Vec<usize>> {
 pub struct StoredFinding {
     /// The JSON of the finding, encoded when the finding was computed.
     pub json: Bytes,
-    /// Whether the inquiry goes on.
+    /// Whether this is an interim finding of an inquiry that is still running.
     pub interim: bool,
     /// When the finding was computed.
     pub at: Timestamp,
@@ -362,7 +364,7 @@ pub(crate) fn checkpoint(store: &StateStore) -> Result<Checkpoint> {
     Ok(head(store)?.ledger()?.checkpoint())
 }
 
-/// Index and canonical bytes of entries from an index on.
+/// Returns the index and canonical bytes of each ledger entry, starting at index `from`.
 pub(crate) fn ledger_entries(store: &StateStore, from: u64, limit: usize) -> Result<Vec<Entry>> {
     let rows = View::new(store)?.range(
         Table::Ledger,
@@ -374,7 +376,7 @@ pub(crate) fn ledger_entries(store: &StateStore, from: u64, limit: usize) -> Res
     rows.into_iter().map(|(key, entry)| Ok((number_of(&key)?, entry))).collect()
 }
 
-/// Index and canonical bytes of an inquiry's entries from an index on.
+/// Returns the index and canonical bytes of each ledger entry of an inquiry, starting at index `from`.
 pub(crate) fn inquiry_entries(
     store: &StateStore,
     id: &InquiryId,
@@ -387,7 +389,7 @@ pub(crate) fn inquiry_entries(
     keys.into_iter().map(|(key, _)| entry_of(&view, &key)).collect()
 }
 
-/// Like [`inquiry_entries`], but before an index, the last one first.
+/// Like [`inquiry_entries`], but returns the entries before index `before`, newest first.
 pub(crate) fn last_entries(
     store: &StateStore,
     id: &InquiryId,
@@ -401,7 +403,7 @@ pub(crate) fn last_entries(
     keys.into_iter().map(|(key, _)| entry_of(&view, &key)).collect()
 }
 
-/// The ledger entry that a key of an inquiry's entries names.
+/// Returns the ledger entry that a key of [`Table::Entries`] refers to.
 fn entry_of(view: &View, key: &[u8]) -> Result<Entry> {
     let index = number_of(key)?;
     match view.get(Table::Ledger, &index.to_be_bytes())? {
@@ -410,7 +412,7 @@ fn entry_of(view: &View, key: &[u8]) -> Result<Entry> {
     }
 }
 
-/// Canonical bytes of `count` gathered entries of an inquiry, from a number on.
+/// Returns the canonical bytes of `count` gathered entries of an inquiry, starting at number `first`.
 pub(crate) fn gathered_entries(
     store: &StateStore,
     id: &InquiryId,
@@ -464,8 +466,8 @@ pub(crate) fn consistency(store: &StateStore, from: u64, to: u64) -> Result<Vec<
     Ok(consistency_proof(&view_with(store, to)?, from, to)?)
 }
 
-/// Writes the current ledger as JSON lines, the checkpoint last. Reads it in slices: the ledger only grows, so its first
-/// entries do not change meanwhile.
+/// Writes the current ledger as JSON lines, with the checkpoint last. The ledger is read in batches. This is
+/// safe because the ledger is append-only, so existing entries do not change between batches.
 pub(crate) fn export(store: &StateStore, out: &mut dyn Write) -> Result<Checkpoint> {
     let failed = || ConductorError::io("write", std::path::Path::new("the export"));
     let checkpoint = checkpoint(store)?;

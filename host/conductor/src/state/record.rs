@@ -1,4 +1,4 @@
-//! The rows of the applied state that are not plain JSON: small, typed, in postcard.
+//! The row types of the applied state that are not plain JSON. They are small, and are encoded with postcard.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::parts::{OriginRow, RawDigest, RepeatedSteps};
 
-/// The parts of an inquiry that change, and those that lists show.
+/// The fields of an inquiry that change over time, and the fields that lists show.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct InquiryRow {
     /// Position in the order of submission.
@@ -20,14 +20,14 @@ pub(crate) struct InquiryRow {
     pub(crate) submitted: Timestamp,
     /// Digest under which the manifest's text is stored.
     pub(crate) manifest: Digest,
-    /// SHA-256 of the manifest's text, as the plan says it.
+    /// The SHA-256 of the manifest's text, as recorded in the plan.
     pub(crate) manifest_digest: String,
-    /// SHA-256 over all that was submitted, except the time.
+    /// The SHA-256 of the whole submission, excluding its time.
     pub(crate) content: RawDigest,
     pub(crate) steps: u32,
     /// How many steps have the final record of their first round.
     pub(crate) recorded: u32,
-    /// Rounds of all steps that were never leased.
+    /// The number of rounds, over all steps, that were never leased.
     pub(crate) missed: u64,
     pub(crate) manifest_id: String,
     pub(crate) name: String,
@@ -39,7 +39,8 @@ pub(crate) struct InquiryRow {
     pub(crate) rounds: Option<RepeatedSteps>,
     pub(crate) cancel_requested: Option<Timestamp>,
     pub(crate) stage: InquiryStage,
-    /// About how many bytes of memory its plan takes. `None` if an older version submitted it.
+    /// The approximate memory that the inquiry's plan takes, in bytes. `None` if an older version submitted
+    /// the inquiry.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "default_at_end")]
     pub(crate) plan_memory: Option<usize>,
 }
@@ -51,14 +52,15 @@ pub struct Removed {
     pub tenant: String,
     /// The rule that caused the removal, or the party on whose behalf it was done.
     pub rule: String,
-    /// When it happened.
+    /// The time of the removal.
     pub at: Timestamp,
 }
 
 /// The parts of a submission that are needed only to run the inquiry. They never change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PlanRow {
-    /// The blobs that the plan names, ascending: its components, and a file that came with it.
+    /// The digests of the blobs that the plan refers to, in ascending order. These are its components and any
+    /// file that was submitted with it.
     pub(crate) plugins: Vec<RawDigest>,
     pub(crate) base_dir: Option<String>,
     /// JSON of the bounds.
@@ -71,21 +73,23 @@ pub(crate) struct PlanRow {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct UnfinishedRow {
     pub(crate) inquiry: InquiryId,
-    /// Whether it comes from a file in the directory of declared manifests.
+    /// Whether the inquiry comes from a file in the directory of declared manifests.
     pub(crate) declared: bool,
-    /// The blobs that the plan names, ascending: its components, and a file that came with it.
+    /// The digests of the blobs that the plan refers to, in ascending order. These are its components and any
+    /// file that was submitted with it.
     pub(crate) plugins: Vec<RawDigest>,
 }
 
 /// The inquiry that currently holds a manifest id or an idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct MadeRow {
-    /// SHA-256 of the manifest's text, as the plan says it.
+    /// The SHA-256 of the manifest's text, as recorded in the plan.
     pub(crate) manifest_digest: String,
     pub(crate) inquiry: InquiryId,
 }
 
-/// How many inquiries of a tenant have not ended. Each tenant has this row, except the default one before its first inquiry.
+/// The number of a tenant's unfinished inquiries, and its limit. Every tenant has this row, except the
+/// default tenant before its first inquiry.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct TenantUseRow {
     pub(crate) unfinished: u64,
@@ -109,7 +113,7 @@ pub(crate) enum InquiryStage {
     Aborted { reason: String, at: Timestamp },
 }
 
-/// How an inquiry ended, or its finding before the end.
+/// The result of an ended inquiry, or the interim finding of a running one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum EndRow {
     Concluded {
@@ -123,7 +127,7 @@ pub(crate) enum EndRow {
         /// JSON of the reason.
         reason: Bytes,
     },
-    /// Not ended: the current finding of a continuous inquiry.
+    /// The current finding of a continuous inquiry that has not ended.
     Interim {
         /// JSON of the finding.
         finding: Bytes,
@@ -141,11 +145,11 @@ pub(crate) struct StepRow {
     pub(crate) round: u32,
     /// The attempt that has the final record of this round.
     pub(crate) final_attempt: Option<u32>,
-    /// Rounds that were never leased.
+    /// The number of rounds that were never leased.
     pub(crate) missed: u64,
-    /// Rounds with a final record that are still kept.
+    /// The number of rounds whose final record is still stored.
     pub(crate) kept: u32,
-    /// When it was leased.
+    /// The time at which the lease was granted.
     #[serde(deserialize_with = "default_at_end")]
     pub(crate) leased: Option<Timestamp>,
     /// The last round whose records were removed, from data format 9 on. The search for the oldest round begins after it.
@@ -158,7 +162,7 @@ pub(crate) struct StepRow {
 pub(crate) struct PushCursorRow {
     /// Number of the next push.
     pub(crate) next: u64,
-    /// Bytes of all rows that are kept.
+    /// The total size in bytes of the pushed rows that are still stored.
     pub(crate) unread: u64,
     /// One entry for each step that reads pushed rows: the step's index, the number of its first unread push,
     /// and the exclusive end of the pushes that its current round reads.
@@ -173,7 +177,7 @@ pub(crate) struct PushCursorRow {
 pub(crate) struct Backlog {
     /// The push number that the step must reach to have caught up.
     pub(crate) due: u64,
-    /// How many pushes its next round reads; at least 1.
+    /// The number of pushes that the step's next round reads, at least 1.
     pub(crate) part: u64,
     /// Whether the step has skipped a push. If so, it counts as behind from then on.
     pub(crate) has_skipped: bool,
@@ -183,7 +187,7 @@ pub(crate) struct Backlog {
 /// ledger already covers.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct GatheredRow {
-    /// The first entry that is kept.
+    /// The number of the oldest gathered entry that is still stored.
     pub(crate) oldest: u64,
     /// The first entry that the latest `rounds-recorded` ledger entry covers.
     pub(crate) before: u64,
@@ -216,17 +220,17 @@ pub(crate) struct RecordRow {
     /// made.
     pub(crate) term: u64,
     pub(crate) is_final: bool,
-    /// The blobs that the record names.
+    /// The blobs that the record refers to.
     pub(crate) blobs: Vec<RawDigest>,
     /// JSON of the record.
     pub(crate) json: Bytes,
 }
 
-/// A row of the table of plugins. Its beginning also decodes as a [`PluginRecord`].
+/// A row of the table of plugins. The first bytes of the encoded row also decode as a [`PluginRecord`].
 #[derive(Serialize, Deserialize)]
 pub(crate) struct PluginRow {
     pub(crate) plugin: PluginRecord,
-    /// Since data format 9.
+    /// This field exists since data format 9.
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) pulled: Option<Pulled>,
 }

@@ -11,7 +11,7 @@ use crate::state::record::{EndRow, InquiryRow, PlanRow, RecordRow};
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
 
-/// The blobs that one row names.
+/// Returns the blobs that one row refers to.
 pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<RawDigest>> {
     Ok(match table {
         Table::Inquiries => vec![digest(&decode::<InquiryRow>("an inquiry", row)?.manifest)?],

@@ -13,13 +13,13 @@ use crate::state::rows::{RegistryChange, View};
 use crate::state::table::Table;
 use crate::storage::encoding::{decode, decode_json};
 
-/// The tenants, keys and uploaded plugins as they were applied here at one moment.
+/// An in-memory snapshot of the tenants, keys and uploaded plugins in this member's applied state.
 #[derive(Debug, Clone, Default)]
 pub struct Registry {
     /// The number of ledger entries that were applied when this registry was built. It grows with every
     /// change.
     pub version: u64,
-    // Each part is shared between one registry and the next until it changes.
+    // Successive snapshots share each part until that part changes.
     tenants: Arc<BTreeMap<String, Arc<Tenant>>>,
     keys: Arc<Keys>,
     plugins: Arc<BTreeMap<Vec<u8>, Arc<PluginRecord>>>,
@@ -42,7 +42,8 @@ impl Registry {
         self.tenants.values().map(Arc::as_ref)
     }
 
-    /// The key whose secret has this SHA-256, lower-case hex; it may have expired or be revoked.
+    /// Returns the key whose secret has this SHA-256, given in lower-case hexadecimal. The key may be expired
+    /// or revoked.
     pub fn key_by_hash(&self, hash: &str) -> Option<&KeyRecord> {
         self.keys.by_hash.get(hash).map(Arc::as_ref)
     }
@@ -57,7 +58,8 @@ impl Registry {
         self.keys.by_id.values().map(Arc::as_ref)
     }
 
-    /// All uploaded plugins: those for everybody first, then by tenant.
+    /// Iterates over all uploaded plugins. Plugins that all tenants share come first, and the rest are sorted
+    /// by tenant.
     pub fn plugins(&self) -> impl ExactSizeIterator<Item = &PluginRecord> {
         self.plugins.values().map(Arc::as_ref)
     }
@@ -73,7 +75,7 @@ impl Registry {
         Self::default().changed(changes, version)
     }
 
-    /// The registry after rows were written and removed.
+    /// Returns a new registry with these row changes applied.
     pub(crate) fn changed(&self, changes: Vec<RegistryChange>, version: u64) -> Result<Self> {
         let mut next = Self { version, ..self.clone() };
         for (table, key, value) in changes {

@@ -21,13 +21,14 @@ use crate::state::store::{StateStore, Unflushed};
 use crate::state::table::{ChangedRow, Counts, Row, Table};
 use crate::storage::encoding::{decode, encode};
 
-/// Rows that are removed at a time.
+/// The number of rows that are removed in one batch.
 const SLICE: usize = 100;
 
-/// Reads rows: those of one moment ([`View`]), or while they are being written ([`RowWriter`]).
+/// Read access to rows, either in a consistent snapshot ([`View`]) or during a write ([`RowWriter`]).
 pub(crate) trait ReadRows {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>>;
-    /// Rows with keys in `from..to`, at most `limit`, from the first or from the last.
+    /// Returns at most `limit` rows with keys in `from..to`, in key order, or in reverse order if `backwards`
+    /// is set.
     fn range(&self, table: Table, from: &[u8], to: &[u8], limit: usize, backwards: bool) -> Result<Vec<Row>>;
     /// Returns the row counts of the tables in [`Table::COUNTED`].
     fn counts(&self) -> Counts;
@@ -40,7 +41,7 @@ pub(crate) trait ReadRows {
         }
     }
 
-    /// Reads a row that is in postcard.
+    /// Reads a row and decodes it with postcard.
     fn row<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Result<Option<T>> {
         self.get(table, key)?.map(|bytes| decode(table.into(), &bytes)).transpose()
     }
@@ -63,7 +64,7 @@ fn merged<'a>(newer: impl Iterator<Item = ChangedRow> + 'a, older: Rows<'a>, bac
     let order = move |newer: &Result<ChangedRow, _>, older: &Result<ChangedRow, _>| match (newer, older) {
         (Ok((newer, _)), Ok((older, _))) if backwards => older.cmp(newer),
         (Ok((newer, _)), Ok((older, _))) => newer.cmp(older),
-        // Errors come first.
+        // An error sorts before any row, so that it is returned first.
         (_, Err(_)) => Ordering::Greater,
         (Err(_), _) => Ordering::Less,
     };
@@ -106,7 +107,7 @@ impl View {
         Ok(Box::new(present(self.rows(table, prefix, &prefix_end(prefix), false)?)))
     }
 
-    /// The rows from `from` on and below `to`.
+    /// Iterates over the rows with keys in `from..to`.
     fn rows(&self, table: Table, from: &[u8], to: &[u8], backwards: bool) -> Result<Rows<'_>> {
         let stored = self.file.range(table, from, to)?.map(|row| row.map(|(key, value)| (key, Some(value))));
         let mut rows: Rows<'_> = if backwards { Box::new(stored.rev()) } else { Box::new(stored) };
@@ -152,13 +153,13 @@ impl RowWriter {
         Self { view, written: std::array::from_fn(|_| Written::new()), counts, hasher: Sha256::new() }
     }
 
-    /// Writes a row and counts it into the entry's hash.
+    /// Writes a row, and adds it to the hash of the current log entry's writes.
     pub(crate) fn put(&mut self, table: Table, key: &[u8], value: &[u8]) -> Result<()> {
         self.hash(table, key, value);
         self.put_quietly(table, key, value)
     }
 
-    /// Counts a row into the entry's hash without writing it.
+    /// Adds a row to the hash of the current log entry's writes, without writing the row.
     pub(crate) fn hash(&mut self, table: Table, key: &[u8], value: &[u8]) {
         self.hasher.update([1, table as u8]);
         for part in [key, value] {
@@ -167,7 +168,7 @@ impl RowWriter {
         }
     }
 
-    /// Writes a row in postcard, like [`Self::put`].
+    /// Encodes a row with postcard, and writes it like [`Self::put`].
     pub(crate) fn put_row(&mut self, table: Table, key: &[u8], row: &impl Serialize) -> Result<()> {
         self.put(table, key, &encode(row)?)
     }
@@ -177,7 +178,7 @@ impl RowWriter {
         self.write(table, key, Some(value.to_vec()))
     }
 
-    /// Removes a row and counts that into the entry's hash.
+    /// Removes a row, and adds the removal to the hash of the current log entry's writes.
     pub(crate) fn delete(&mut self, table: Table, key: &[u8]) -> Result<()> {
         self.hasher.update([0, table as u8]);
         self.hasher.update((key.len() as u64).to_be_bytes());
@@ -186,7 +187,8 @@ impl RowWriter {
         self.write(table, key, None)
     }
 
-    /// Removes the rows whose keys begin with `prefix`, a slice at a time: their values may be large, and many.
+    /// Removes the rows whose keys begin with `prefix`. Works in batches, because there may be many rows with
+    /// large values.
     pub(crate) fn delete_starting_with(&mut self, table: Table, prefix: &[u8]) -> Result<()> {
         let mut from = prefix.to_vec();
         let end = prefix_end(prefix);
@@ -214,7 +216,7 @@ impl RowWriter {
         Hash(self.hasher.finalize_reset().into())
     }
 
-    /// The changed rows of the tables that the registry shows.
+    /// Returns the changed rows of the tables that the registry mirrors.
     pub(crate) fn registry_changes(&self) -> Vec<RegistryChange> {
         let of = |table: Table| {
             self.written[table as usize].iter().map(move |(key, value)| (table, key.clone(), value.clone()))
@@ -227,7 +229,7 @@ impl RowWriter {
         by_table.flat_map(|(table, rows)| rows.into_iter().map(move |row| (table, row)))
     }
 
-    /// The written rows of a table, from `from` on and below `to`.
+    /// Iterates over the rows that this writer has changed in a table, with keys in `from..to`.
     fn own(&self, table: Table, from: &[u8], to: &[u8]) -> impl DoubleEndedIterator<Item = ChangedRow> {
         let rows = &self.written[table as usize];
         // A range that ends before it begins would panic.
@@ -258,7 +260,8 @@ impl ReadRows for RowWriter {
 }
 
 impl StateStore {
-    /// Writes rows. When this returns, all of them can be read; if the work fails, none is written.
+    /// Runs `work`, which writes rows atomically. When this returns, all of the rows can be read. If `work`
+    /// fails, no row is written.
     pub(crate) fn write<T>(&self, work: impl FnOnce(&mut RowWriter) -> Result<T>) -> Result<T> {
         let _writing = self.writing();
         let mut rows = RowWriter::new(View::new(self)?);

@@ -11,14 +11,15 @@ use crate::state::rows::{ReadRows as _, View};
 use crate::state::table::{Row, Table};
 use crate::storage::encoding::{decode, decode_json};
 
-/// The tenant and the name in a key.
+/// Extracts the tenant and the name from the key of a saved value.
 pub(crate) fn place(key: &[u8]) -> (String, String) {
     let mut parts =
         key.split(|byte| *byte == 0).skip(1).map(|part| String::from_utf8_lossy(part).into_owned());
     (parts.next().unwrap_or_default(), parts.next().unwrap_or_default())
 }
 
-/// The values of a kind. `within` may narrow them to a tenant, and then to a name.
+/// Returns the saved values of one kind. `within` is empty for all values, `[tenant]` for one tenant's
+/// values, or `[tenant, name]` for one value.
 pub(crate) fn list<T: DeserializeOwned>(
     view: &View,
     kind: SavedKind,

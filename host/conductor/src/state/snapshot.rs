@@ -48,10 +48,10 @@ const END: u8 = u8::MAX;
 /// The most bytes of a snapshot's metadata, which hold the members' names and addresses. A larger length
 /// means that the snapshot is damaged.
 const MAX_META_BYTES: u32 = 1 << 20;
-/// A snapshot that came from another member and is not installed yet.
+/// The file name of a snapshot that came from another member and is not installed yet.
 const RECEIVED: &str = "received.snap";
 
-/// Builds snapshots beside a running state machine.
+/// Builds snapshots while the state machine keeps running.
 pub(crate) struct Builder(pub(crate) Arc<StateStore>);
 
 impl RaftSnapshotBuilder<TypeConfig> for Builder {
@@ -211,7 +211,7 @@ impl<R: Read> Reader<R> {
         Ok(Some((table, (key, table.value_of(&stored)?.into_owned()))))
     }
 
-    /// Called after the last row; nothing may follow. Returns the input.
+    /// Checks that no bytes follow the snapshot, and returns the input. Call this after the last row.
     pub(crate) fn end(self) -> Result<R> {
         let mut input = self.input.inner;
         let mut more = [0];
@@ -244,8 +244,8 @@ pub(crate) fn keep_received(dir: &Path, draft: NamedTempFile, meta: &SnapshotMet
     sync_dir(dir).map_err(ConductorError::io("sync", dir))
 }
 
-/// Replaces the state by the snapshot that was received. All rows go in one transaction, so that there is no moment with half a
-/// state.
+/// Replaces the state with the received snapshot. All rows are written in one transaction, so the state is
+/// never partly replaced.
 pub(crate) fn install_received(store: &StateStore, dir: &Path) -> Result<()> {
     let received = dir.join(RECEIVED);
     let file = File::open(&received).map_err(ConductorError::io("open", &received))?;

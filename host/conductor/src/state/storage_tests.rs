@@ -345,7 +345,7 @@ async fn the_state_hash_tells_histories_apart_that_end_alike() {
     for (position, dir) in dirs.iter().enumerate() {
         let (_log, mut machine, store) = open(dir);
         let order = if position == 2 { ["b", "a"] } else { ["a", "b"] };
-        // However entries are gathered into transactions, the hash is the same.
+        // The state's hash is the same, no matter how entries are grouped into transactions.
         let entries: Vec<Entry> =
             order.iter().zip(0..).map(|(name, index)| entry(1, index, vec![submission(name)])).collect();
         if position == 0 {

@@ -31,7 +31,8 @@ use crate::storage::format::mark;
 /// pages with frequently changed rows are rewritten less often. But a start after an unclean stop must apply
 /// up to this much again.
 pub(crate) const FLUSH_BYTES: usize = 32 << 20;
-/// redb's cache for the file. The hot rows are few and small; the operating system caches the file as well.
+/// The size of redb's cache for the state's file. A small cache suffices, because frequently used rows are
+/// few and small, and the operating system caches the file too.
 const CACHE_BYTES: usize = 6 << 20;
 
 pub(crate) struct StateStore {
@@ -45,7 +46,7 @@ pub(crate) struct StateStore {
     released: Mutex<Option<HashSet<RawDigest>>>,
 }
 
-/// Rows on their way to the file.
+/// A memtable that is being flushed to the file.
 #[derive(Clone)]
 struct Leaving {
     rows: Arc<Memtable>,
@@ -53,12 +54,12 @@ struct Leaving {
     version: u64,
 }
 
-/// The rows that are newer than the file.
+/// The rows that are in memory and have not been flushed to the file yet.
 #[derive(Clone, Default)]
 pub(crate) struct Unflushed {
-    /// Receives the rows that are written.
+    /// The memtable that receives new writes.
     active: Arc<Memtable>,
-    /// Rows on their way to the file.
+    /// The memtable that is being flushed to the file, if any.
     leaving: Option<Leaving>,
     /// The last complete version; rows with a later one are still being written.
     version: u64,
@@ -76,7 +77,7 @@ impl Unflushed {
         Self { counts, ..Self::default() }
     }
 
-    /// The version of the rows that can be seen here.
+    /// Returns the latest row version that is visible through this value.
     pub(crate) fn version(&self) -> u64 {
         self.version
     }
@@ -85,7 +86,7 @@ impl Unflushed {
         self.counts
     }
 
-    /// The rows in memory.
+    /// Iterates over the memtables, oldest first.
     pub(crate) fn oldest_first(&self) -> impl Iterator<Item = &Memtable> {
         self.leaving.iter().map(|leaving| &leaving.rows).chain([&self.active]).map(Arc::as_ref)
     }
@@ -98,7 +99,7 @@ impl Unflushed {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // What is locked is changed in one step, so a panic leaves nothing half done.
+    // The locked data are always changed in one step, so a panic cannot leave them half updated.
     mutex.lock()
 }
 
@@ -117,7 +118,7 @@ impl StateStore {
         Ok(store)
     }
 
-    /// The file, once all rows that were written before are in it. Blocking.
+    /// Flushes all rows written so far, and returns a reader of the file. Blocking.
     pub(crate) fn flushed(&self) -> Result<FileReader> {
         self.flush()?;
         FileReader::new(&self.file)
@@ -139,12 +140,12 @@ impl StateStore {
         &self.file
     }
 
-    /// Marks the data directory with a format. This must come before any row of that format is written.
+    /// Marks the data directory with a data format. Call this before writing any row of that format.
     pub(crate) fn mark_directory(&self, format: DataFormat) -> Result<()> {
         self.file.path().parent().map_or(Ok(()), |dir| mark(dir, format))
     }
 
-    /// The rows of this moment: those in memory and those in the file.
+    /// Returns a consistent snapshot of the rows, as the rows in memory and a reader of the file.
     pub(crate) fn begin_read(&self) -> Result<(Unflushed, Arc<FileReader>)> {
         // Open the reader under the lock, so that every row is either in the returned memtables or in the
         // file that the reader sees.
@@ -156,7 +157,7 @@ impl StateStore {
         Ok((recent.clone(), file))
     }
 
-    /// To be held while rows are written: one writer at a time.
+    /// Takes the lock that must be held while rows are written, so that there is only one writer at a time.
     pub(crate) fn writing(&self) -> MutexGuard<'_, ()> {
         lock(&self.writing)
     }
@@ -175,12 +176,12 @@ impl StateStore {
         recent.counts = counts;
     }
 
-    /// Bytes of the rows that are in memory and not on their way to the file.
+    /// Returns the size in bytes of the rows in memory, excluding rows that are already being flushed.
     pub(crate) fn unflushed_bytes(&self) -> usize {
         lock(&self.recent).active.bytes()
     }
 
-    /// Returns when all that was written before is in the file and durable. Blocking.
+    /// Writes all rows written so far to the file, and returns once they are durable. Blocking.
     pub(crate) fn flush(&self) -> Result<()> {
         let wanted = lock(&self.recent).version;
         let _flushing = lock(&self.flushing);
@@ -206,11 +207,11 @@ impl StateStore {
         Ok(())
     }
 
-    /// The rows that go to the file next.
+    /// Returns the memtable to flush next, and makes sure that new writes go to a different one.
     fn set_apart(&self) -> Leaving {
         let _writing = lock(&self.writing);
         let mut recent = lock(&self.recent);
-        // If the last write to the file failed, its rows are still here.
+        // If the last flush failed, its rows are still in `leaving` and are flushed again.
         let leaving = recent
             .leaving
             .take()
@@ -219,7 +220,7 @@ impl StateStore {
         leaving
     }
 
-    /// Replaces all rows, in one transaction of the file. Nobody may write meanwhile.
+    /// Replaces all rows in one transaction of the file. No other task may write in the meantime.
     pub(crate) fn replace<T>(&self, fill: impl FnOnce(&mut FileWriter<'_>) -> Result<T>) -> Result<T> {
         // Flush first, because rows left in memory would override the replaced rows.
         self.flush()?;
@@ -242,13 +243,14 @@ impl StateStore {
         Ok(FileReader::new(&self.file)?.row_bytes()?.unwrap_or_default())
     }
 
-    /// Gives free space back to the file system, if most of the file is free and nobody reads. Blocking.
+    /// Returns free space to the file system if most of the file is unused and there are no readers.
+    /// Blocking.
     pub(crate) fn compact_if_wasteful(&self) -> Result<()> {
         lock(&self.recent).file = None;
         self.file.compact_if_wasteful(self.row_bytes()?.all)
     }
 
-    /// Writes what is in memory and closes the file.
+    /// Flushes the rows in memory and closes the file.
     pub(crate) fn close(&self) -> Result<()> {
         let flushed = match self.flush() {
             // The store was already closed.
@@ -297,7 +299,7 @@ mod tests {
 
     type Model = BTreeMap<Vec<u8>, Vec<u8>>;
 
-    /// Keys of which some are prefixes of others.
+    /// Builds a test key. Some of the keys are prefixes of others.
     fn key(number: u8) -> Vec<u8> {
         [vec![number / 4], vec![0; usize::from(number % 4)]].concat()
     }

@@ -24,21 +24,23 @@ use crate::state::read;
 use crate::state::store::StateStore;
 use crate::storage::blobs::{Blobs, RENEW_AFTER};
 
-/// The least age of a blob that a sweep deletes. Much longer than a command takes from naming a blob to being applied.
+/// The minimum age of a blob that a sweep may delete. It is much longer than the time between a command
+/// referring to a blob and that command being applied.
 pub const MIN_SWEEP_AGE: Duration = Duration::from_secs(600);
 // A blob that a command in flight refers to is younger than this sum, so it cannot be swept.
 const _: () = assert!(RENEW_AFTER.as_secs() + COUNTS_FOR.as_secs() < MIN_SWEEP_AGE.as_secs());
 
-/// What a sweep deleted.
+/// The totals of the files that a sweep deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize)]
 pub struct Swept {
-    /// Files.
+    /// The number of deleted files.
     pub deleted: u64,
-    /// Their bytes.
+    /// The total size of the deleted files in bytes.
     pub bytes: u64,
 }
 
-/// Deletes old files that the state does not name. `logged` is the index of the last entry in the log. Blocking.
+/// Deletes blob files that are older than `older_than` and that the state does not refer to. `logged` is the
+/// index of the last entry in the log. Blocking.
 pub(crate) fn sweep(
     store: &StateStore,
     blobs: &Blobs,

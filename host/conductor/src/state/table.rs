@@ -17,40 +17,41 @@ use crate::storage::compression::{Compressor, decompress};
 pub(crate) enum Table {
     /// The position in the log, the membership, the ledger's frontier and the state hash; by name.
     Meta = 0,
-    /// The parts of inquiries that change, and those that lists show; by id.
+    /// The fields of each inquiry that change or that lists show, keyed by inquiry id.
     Inquiries = 1,
     /// Plans as JSON, and the other parts of submissions that are needed only to run them; by id.
     Plans = 2,
-    /// Findings and reasons of ended inquiries, the last finding of continuous ones; by id.
+    /// The finding or abort reason of each ended inquiry, and the latest finding of each continuous one.
+    /// Keyed by inquiry id.
     Ends = 3,
-    /// The last lease of each step; by id and step.
+    /// The last lease of each step, keyed by inquiry id and step.
     Steps = 4,
-    /// How attempts ended; by id, step, round and attempt.
+    /// The record of each attempt, keyed by inquiry id, step, round and attempt.
     Records = 5,
-    /// Ids in the order of submission; by sequence number.
+    /// Inquiry ids in the order of submission, keyed by sequence number.
     Order = 6,
-    /// Unfinished inquiries, and what they hold until they end; by sequence number.
+    /// Unfinished inquiries with the resources that they hold until they end, keyed by sequence number.
     Unfinished = 7,
     /// The ledger's entries; by index.
     Ledger = 8,
-    /// The ledger's complete subtrees of eight leaves and more; by level and index.
+    /// The hashes of the ledger's complete subtrees with at least eight leaves, keyed by level and index.
     Nodes = 9,
-    /// Which ledger entries an inquiry has: no values; by id and index.
+    /// An index of each inquiry's ledger entries, keyed by inquiry id and ledger index. The values are empty.
     Entries = 10,
-    /// Ids in the order of submission; by tenant and sequence number.
+    /// Inquiry ids in the order of submission, keyed by tenant and sequence number.
     TenantOrder = 11,
     /// The number of unfinished inquiries, and their limit; by tenant.
     TenantUse = 12,
     /// Unfinished inquiries; by tenant, the manifest's id and sequence number.
     ManifestUse = 13,
-    /// Unfinished inquiries; by plugin, tenant and sequence number.
+    /// The unfinished inquiries that use each plugin, keyed by plugin, tenant and sequence number.
     PluginUse = 14,
     /// Two mappings: from the SHA-256 of a tenant and an idempotency key to the inquiry that they created,
     /// and from the inquiry's id back to that hash.
     Idempotency = 15,
     /// Tenants and their policies; by name.
     Tenants = 16,
-    /// Keys; by id.
+    /// The keys that clients authenticate with, by key id.
     Keys = 17,
     /// Ids of keys; by the hash of the secret.
     KeyHashes = 18,
@@ -58,18 +59,20 @@ pub(crate) enum Table {
     Plugins = 19,
     /// Digests of uploaded plugins; by tenant, name and version.
     Versions = 20,
-    /// Answers to requests that must take effect once; by the request's id.
+    /// The answers to requests that must take effect only once, keyed by request id.
     Requests = 21,
-    /// Ids of these requests in the order in which they were answered; by number.
+    /// The ids of the requests in [`Self::Requests`], keyed by a number that gives the order in which they
+    /// were answered.
     RequestOrder = 22,
     /// The names of removed tenants, as keys without values. They are kept for ever, like the ledger entry of
     /// the removal.
     RemovedTenants = 23,
-    /// Texts of manifests, except large ones, which are blobs; by SHA-256. Removed with the last inquiry of the manifest.
+    /// The texts of manifests, keyed by SHA-256. Large manifests are stored as blobs instead. A text is
+    /// removed with the last inquiry of its manifest.
     Manifests = 24,
-    /// Pushed rows that some step has still to read; by id and number.
+    /// Pushed rows that some step still has to read, keyed by inquiry id and push number.
     Pushed = 25,
-    /// How far pushed rows are read; by id.
+    /// The position up to which each step has read the pushed rows, keyed by inquiry id.
     PushCursor = 26,
     /// The tenant of each removed inquiry, and the reason for the removal; by id. The rows are kept for ever,
     /// like the ledger entry of the removal.
@@ -79,7 +82,8 @@ pub(crate) enum Table {
     ManifestInquiries = 28,
     /// Why the readings of an inquiry were removed; by id.
     RemovedReadings = 29,
-    /// Entries about later rounds of continuous inquiries, which share entries of the ledger; by id and number.
+    /// The gathered entries of continuous inquiries, keyed by inquiry id and number. They describe the rounds
+    /// after the first, and many of them share one ledger entry.
     Gathered = 30,
     /// Which gathered entries the ledger already covers; by id.
     GatheredUntil = 31,
@@ -90,28 +94,29 @@ pub(crate) enum Table {
     Lineages = 33,
     /// Alarms; by their id.
     Alarms = 34,
-    /// Which alarms a lineage has: no values; by lineage and alarm.
+    /// An index of each lineage's alarms, keyed by lineage and alarm id. The values are empty.
     #[strum(serialize = "thread-alarms")]
     LineageAlarms = 35,
     /// The latest alarm of each topic; by lineage, requirement, subject and cause.
     Topics = 36,
-    /// The alarms that are open or unacknowledged: no values; by alarm.
+    /// An index of the alarms that are open or unacknowledged, keyed by alarm id. The values are empty.
     Attention = 37,
-    /// The alarms that may still send notices, with what each receiver has accepted; by alarm.
+    /// The alarms that may still send notices, with the notices that each receiver has accepted. Keyed by
+    /// alarm id.
     Outbox = 38,
-    /// Pauses; by lineage, end and id.
+    /// Pauses, keyed by lineage, end time and pause id.
     Pauses = 39,
     /// Archived readings that are in no closed period; by lineage and number.
     Chunks = 40,
-    /// Closed periods; by lineage and end.
+    /// Closed periods, keyed by lineage and end time.
     Periods = 41,
-    /// Their findings; by lineage and end.
+    /// The findings of closed periods, keyed by lineage and end time.
     PeriodFindings = 42,
-    /// Their readings; by lineage and end.
+    /// The readings of closed periods, keyed by lineage and end time.
     PeriodReadings = 43,
     /// Archived readings of inquiries without periods; by lineage and number.
     Series = 44,
-    /// Small values of tenants, each with its time; by kind, tenant and name.
+    /// The saved values of tenants, each with its time. Keyed by kind, tenant and name.
     Saved = 45,
     /// The notices that receivers have accepted; by alarm.
     Receipts = 46,
@@ -124,12 +129,12 @@ impl Table {
     /// The tables whose row counts are kept up to date, because the count has a limit or is displayed.
     pub(crate) const COUNTED: [Self; 4] = [Self::Unfinished, Self::Tenants, Self::Keys, Self::Plugins];
 
-    /// The position of the table's count; `None` if its rows are not counted.
+    /// Returns the index of this table's row count in [`Counts`], or `None` if its rows are not counted.
     pub(crate) fn counted(self) -> Option<usize> {
         Self::COUNTED.iter().position(|counted| *counted == self)
     }
 
-    /// The tables whose rows the [`Registry`](crate::state::registry::Registry) shows.
+    /// The tables that the [`Registry`](crate::state::registry::Registry) mirrors in memory.
     pub(crate) const REGISTRY: [Self; 3] = [Self::Tenants, Self::Keys, Self::Plugins];
 
     /// Whether the values are compressed in the file and in snapshots.
@@ -150,12 +155,14 @@ impl Table {
         if self.is_compressed() { decompress(stored) } else { Ok(stored.into()) }
     }
 
-    /// The reverse of [`Self::value_of`].
+    /// Converts a value to its stored form, compressing it if the table is compressed. This is the inverse of
+    /// [`Self::value_of`].
     pub(crate) fn stored<'a>(self, value: &'a [u8], compressor: &mut Compressor) -> Result<Cow<'a, [u8]>> {
         if self.is_compressed() { compressor.compress(value).map(Cow::from) } else { Ok(value.into()) }
     }
 
-    /// Whether the rows stay for ever: the ledger, and what is needed to find and prove its entries.
+    /// Returns whether the table's rows are never deleted. This applies to the ledger, and to the tables that
+    /// are needed to find and prove its entries.
     pub(crate) fn is_of_ledger(self) -> bool {
         matches!(
             self,
@@ -168,7 +175,7 @@ impl Table {
     }
 }
 
-/// Numbers of rows of the tables that are counted, by [`Table::counted`].
+/// The row counts of the counted tables. [`Table::counted`] gives each table's index.
 pub(crate) type Counts = [u64; Table::COUNTED.len()];
 /// A row: key and value.
 pub(crate) type Row = (Vec<u8>, Vec<u8>);

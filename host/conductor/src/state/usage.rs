@@ -21,20 +21,21 @@ use crate::state::table::Table;
 use crate::storage::blobs::Blobs;
 use crate::storage::encoding::{decode, decode_json};
 
-/// Inquiries that are read in one transaction.
+/// The number of inquiries that are read in one transaction.
 const SLICE: usize = 500;
 
-/// What a tenant has stored.
+/// The storage usage of one tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Usage {
-    /// Inquiries that are kept, ended or not.
+    /// The number of stored inquiries, whether or not they have ended.
     pub inquiries: u64,
-    /// Bytes of these inquiries with their manifests, files that came with them, pushed rows, readings and reports; also of
-    /// uploaded plugins. Data that several inquiries share count for each.
+    /// The total size in bytes of the tenant's inquiries and uploaded plugins. An inquiry's size includes its
+    /// manifest, submitted files, pushed rows, readings and reports. Data that several inquiries share are
+    /// counted for each of them.
     pub bytes: u64,
 }
 
-/// An ended inquiry, whose size only changes when its readings are removed.
+/// The cached size of an ended inquiry. The size changes only when the inquiry's readings are removed.
 struct Ended {
     tenant: String,
     bytes: u64,
@@ -44,12 +45,12 @@ struct Ended {
 /// Measures what tenants have stored, and remembers the sizes of ended inquiries.
 #[derive(Default)]
 pub(crate) struct Meter {
-    /// By sequence number.
+    /// The cached sizes of ended inquiries, keyed by sequence number.
     ended: HashMap<u64, Ended>,
 }
 
 impl Meter {
-    /// What each tenant has stored; tenants without anything are left out.
+    /// Returns the storage usage of each tenant, omitting tenants that store nothing.
     pub(crate) fn measure(&mut self, store: &StateStore, blobs: &Blobs) -> Result<BTreeMap<String, Usage>> {
         let mut usage: BTreeMap<String, Usage> = BTreeMap::new();
         let mut add = |tenant: &str, inquiries: u64, bytes: u64| {
@@ -94,7 +95,7 @@ impl Meter {
     }
 }
 
-/// Bytes of an inquiry's rows, and of the blobs that they name, except plugins.
+/// Returns the size in bytes of an inquiry's rows and of the blobs that they refer to, excluding plugins.
 fn size_of(view: &View, blobs: &Blobs, id: &InquiryId, manifest: &str) -> Result<u64> {
     let blob = |digest| Ok::<_, ConductorError>(blobs.size(&Hash(digest))?.unwrap_or(0));
     let manifest = digest(manifest)?;

@@ -39,7 +39,8 @@ pub(crate) struct Blobs {
     /// Folders whose own directory entries are known to be durable. A folder is created only for its first
     /// blob, because a short run would spend a tenth of its time on creating and removing all 256.
     durable_folders: Arc<Mutex<HashSet<PathBuf>>>,
-    /// Blobs that the next sweep has to look at: new ones, and those that were too young for the last.
+    /// The blobs that the next sweep must check: new blobs, and blobs that were too recent for the last sweep
+    /// to delete.
     candidates: Arc<Mutex<HashSet<Hash>>>,
 }
 
@@ -50,7 +51,8 @@ pub(crate) struct Totals {
 }
 
 impl Blobs {
-    /// Makes the folder, removes what interrupted writes left, and counts the rest. Blocking.
+    /// Creates the folder, removes temporary files that interrupted writes left behind, and counts the blobs.
+    /// Blocking.
     pub(crate) fn open(dir: PathBuf) -> Result<Self> {
         std::fs::create_dir_all(&dir).map_err(ConductorError::io("create", &dir))?;
         let (totals, recent, synced, durable_folders, candidates) = Default::default();
@@ -134,7 +136,8 @@ impl Blobs {
         self.recent.has(digest)
     }
 
-    /// Renews a stored file's time if it is at least [`RENEW_AFTER`] old. Returns whether there is a file.
+    /// Updates a file's modification time if that time is at least [`RENEW_AFTER`] ago. Returns whether the
+    /// file exists.
     fn renew(&self, path: &Path) -> std::io::Result<bool> {
         let Some(modified) = modified(path)? else { return Ok(false) };
         if age(modified) < RENEW_AFTER {
@@ -180,7 +183,8 @@ impl Blobs {
             // A file gets its final name only when it is complete and on disk. If a failing disk has damaged
             // it since, write it again, because a put guarantees that the blob can be read.
             if std::fs::read(&path).is_ok_and(|stored| stored == bytes) {
-                // The task that wrote it may not have synced the folder yet, or may have failed to.
+                // The task that wrote this file may not have synced the folder yet, or its sync may have
+                // failed.
                 sync_dir(path.parent().unwrap_or(&self.dir)).map_err(|error| failed(chain(&error)))?;
                 self.recent.note(digest);
                 return Ok(digest);
@@ -189,7 +193,8 @@ impl Blobs {
         }
         let file = self.write(&path, bytes).map_err(|error| failed(chain(&error)))?;
         let mut totals = self.lock();
-        // Another task may have put the same bytes, or this replaces a damaged file, so the totals change by the difference.
+        // A file may already exist, because another task stored the same bytes or because this write replaces
+        // a damaged file. So adjust the totals only by the difference.
         let before = std::fs::metadata(&path).ok().map(|metadata| metadata.len());
         file.persist(&path).map_err(|error| failed(chain(&error.error)))?;
         totals.blobs += u64::from(before.is_none());
@@ -201,8 +206,8 @@ impl Blobs {
         Ok(digest)
     }
 
-    /// Whether there is a blob with this digest. Renews its file's time, so that it is not swept before a command that names
-    /// it is applied.
+    /// Returns whether a blob with this digest is stored. Renews the file's modification time, so that the
+    /// blob is not swept before a command that refers to it is applied.
     ///
     /// # Errors
     /// If the file system fails.
@@ -221,7 +226,8 @@ impl Blobs {
         Ok(is_there)
     }
 
-    /// A temporary file for a blob that arrives in pieces, and the path that it gets once it is whole. Blocking.
+    /// Creates a temporary file for a blob that arrives in pieces. Returns the file and the path to move it
+    /// to once it is complete. Blocking.
     pub(crate) fn draft(&self, digest: &[u8; 32]) -> Result<(tempfile::NamedTempFile, PathBuf)> {
         let path = self.path(&Hash(*digest));
         let file = self.incoming(&path).map_err(ConductorError::io("create", &path))?;
@@ -240,7 +246,7 @@ impl Blobs {
         tempfile::Builder::new().prefix(INCOMING).tempfile_in(folder)
     }
 
-    /// Writes a temporary file and syncs it. The caller gives it its name, and syncs the folder.
+    /// Writes a temporary file and syncs it. The caller must rename the file to `path` and sync the folder.
     fn write(&self, path: &Path, bytes: &[u8]) -> std::io::Result<tempfile::NamedTempFile> {
         let mut file = self.incoming(path)?;
         file.write_all(bytes)?;
@@ -256,8 +262,8 @@ impl Blobs {
         Ok(metadata.map(|metadata| metadata.len()))
     }
 
-    /// Bytes of a blob from an offset on, at most `limit`. They are not checked here: the receiver checks the whole blob.
-    /// Blocking.
+    /// Reads at most `limit` bytes of a blob, starting at `offset`. The bytes are not verified here, because
+    /// the receiver verifies the whole blob. Blocking.
     pub(crate) fn piece(&self, digest: &Hash, offset: u64, limit: usize) -> Result<Vec<u8>, JournalError> {
         let failed = |error: std::io::Error| {
             let message = match error.kind() {
@@ -273,7 +279,7 @@ impl Blobs {
         Ok(bytes)
     }
 
-    /// Reads the bytes and checks them. Blocking.
+    /// Reads a blob and verifies it against its digest. Blocking.
     pub(crate) fn get(&self, digest: &str) -> Result<Vec<u8>, JournalError> {
         let failed = |message: String| JournalError::Blob { digest: shortened(digest), message };
         let hash: Hash = digest.parse().map_err(|error| failed(chain(&error)))?;
@@ -335,7 +341,8 @@ pub(crate) fn sync_dir(dir: &Path) -> std::io::Result<()> {
     File::open(dir)?.sync_all()
 }
 
-/// The start of a digest, for an error. A digest from outside may be a text of any length.
+/// Truncates a digest for use in an error message. A digest that comes from outside may be a text of any
+/// length.
 pub(crate) fn shortened(digest: &str) -> Digest {
     Digest::from_hex(digest.chars().take(80).collect::<String>())
 }

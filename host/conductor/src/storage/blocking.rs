@@ -14,7 +14,7 @@ pub(crate) async fn blocking<T: Send + 'static>(
     ended(spawn_blocking(work).await)
 }
 
-/// The result of blocking work. A panic becomes an error.
+/// Unwraps the result of a blocking task. A panic in the task becomes an error.
 pub(crate) fn ended<T>(work: Result<Result<T>, JoinError>) -> Result<T> {
     match work {
         Ok(result) => result,

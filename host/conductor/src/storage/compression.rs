@@ -14,7 +14,7 @@ use crate::error::{ConductorError, Result};
 
 /// The compression dictionary. It is part of the format of files and backups, so it must never change.
 const DICTIONARY: &[u8] = include_bytes!("dictionary.txt");
-/// The fastest level that still halves the hexadecimal digests.
+/// The fastest compression level that still compresses hexadecimal digests to half their size.
 const LEVEL: i32 = 1;
 /// The magic number at the start of a Zstandard frame. No uncompressed row from an earlier version begins
 /// with these bytes.

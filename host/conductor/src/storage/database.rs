@@ -1,4 +1,4 @@
-//! A redb file that can be closed while others still hold it.
+//! A wrapper around a redb file that can be closed while other tasks still hold a reference to it.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ pub(crate) const LITTLE: u64 = 2 << 20;
 /// Files below this size are compacted only on a full volume.
 pub(crate) const LARGE: u64 = 64 << 20;
 
-/// A database and its file's name, for messages.
+/// A redb database, with the path of its file for error messages.
 pub(crate) struct Store {
     path: PathBuf,
     // openraft's tasks may still hold the `Store` after a shutdown, when the file's lock must be released. So
@@ -56,7 +56,8 @@ impl Store {
         &self.path
     }
 
-    /// Turns an error of redb into ours.
+    /// Returns a function that converts a redb error into a [`ConductorError`], and records the first I/O
+    /// error.
     pub(crate) fn error<E: Into<redb::Error>>(&self) -> impl Fn(E) -> ConductorError {
         move |error| {
             let error = error.into();
@@ -74,7 +75,7 @@ impl Store {
     }
 
     pub(crate) fn with<T>(&self, work: impl FnOnce(&Database) -> Result<T>) -> Result<T> {
-        // A poisoned lock only says that another thread panicked; redb guards its own data.
+        // A panic in another thread that held this lock does no harm, because redb protects its own data.
         let guard = self.database.read();
         work(guard.as_ref().ok_or(ConductorError::Closed)?)
     }

@@ -33,13 +33,14 @@ pub(crate) const LOG_ENTRY: Numbering = Numbering(7);
 /// Version 4 added the tables of inquiries by manifest and of removed readings, and 5 the tables of gathered
 /// rounds. Since version 6, values are compressed as in the state file.
 pub(crate) const SNAPSHOT: Numbering = Numbering(6);
-/// Backups.
+/// The numbering of backup formats.
 pub(crate) const BACKUP: Numbering = Numbering(1);
-/// The protocol between members.
+/// The numbering of the versions of the protocol between members.
 pub(crate) const PROTOCOL: Numbering = Numbering(1);
 
 impl Numbering {
-    /// The part's number in a data format from 2 on.
+    /// Returns the version number that this part (such as backups or the protocol) has in a data format. The
+    /// data format must be 2 or later.
     pub(crate) const fn number(self, format: DataFormat) -> u16 {
         self.0 + format.0.saturating_sub(DataFormat::V2.0)
     }
@@ -50,7 +51,8 @@ impl Numbering {
         DataFormat(DataFormat::V2.0.saturating_add(number.saturating_sub(self.0)))
     }
 
-    /// Like [`Self::format`], and refuses what this program does not read. `what` names the part for the error.
+    /// Like [`Self::format`], but fails if the number is newer than this program reads. `what` names the part
+    /// for the error message.
     pub(crate) fn readable(self, number: u32, what: impl FnOnce() -> String) -> Result<DataFormat> {
         let supported = self.number(DataFormat::NEWEST);
         match u16::try_from(number) {
@@ -82,8 +84,8 @@ pub(crate) fn marked(dir: &Path) -> Result<Option<DataFormat>> {
     }
 }
 
-/// Marks a directory with a format, durably, unless it has that or a later one. Programs that do not read the format refuse
-/// the directory from then on.
+/// Durably marks a directory with a data format, unless it is already marked with that format or a later one.
+/// From then on, programs that do not read the format refuse the directory.
 pub(crate) fn mark(dir: &Path, format: DataFormat) -> Result<()> {
     if marked(dir)? >= Some(format) {
         return Ok(());
@@ -101,7 +103,7 @@ pub(crate) fn mark(dir: &Path, format: DataFormat) -> Result<()> {
 mod tests {
     use super::*;
 
-    /// Released programs compare these numbers with their own.
+    /// Released versions of the program compare these numbers with their own, so the numbers must not change.
     #[test]
     fn each_part_has_its_released_number_in_format_2_and_the_next_in_format_3() {
         let parts = [LOG_ENTRY, SNAPSHOT, BACKUP, PROTOCOL];

@@ -9,10 +9,11 @@ use inquisitor_ledger::Signer;
 use crate::error::{ConductorError, Result};
 use crate::storage::blobs::sync_dir;
 
-/// The name of that file in a folder.
+/// The name of the file that holds the ledger's signing keys.
 pub const KEY_FILE: &str = "ledger.key";
 
-/// The keys in the key file of a folder. If there is no such file, it is made with a new key, which only its owner can read.
+/// Loads the signing keys from a folder's key file. If the file does not exist, creates it with a new key,
+/// readable only by the file's owner.
 ///
 /// # Errors
 /// If the file cannot be made or read, or holds no key.

@@ -11,7 +11,8 @@ use crate::storage::blocking::blocking;
 /// The most bytes in one piece.
 pub(crate) const PIECE_BYTES: usize = 1 << 20;
 
-/// The pieces that a thread writes. The thread waits while nobody takes them, and ends when this is dropped.
+/// A stream of the bytes that a blocking thread writes, in pieces. The thread blocks until its pieces are
+/// consumed, and ends when the stream is dropped.
 pub(crate) struct Pieces(mpsc::Receiver<Result<Bytes>>);
 
 impl Pieces {
@@ -25,7 +26,7 @@ impl Pieces {
         });
         tokio::spawn(async move {
             if let Err(error) = written.await {
-                // The reader may have gone.
+                // The stream may already have been dropped.
                 let _ = failures.send(Err(error)).await;
             }
         });

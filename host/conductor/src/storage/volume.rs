@@ -16,7 +16,7 @@ const KEPT_PART: u64 = 5;
 /// The largest reserve, however large the volume is.
 const KEPT_AT_MOST: u64 = 512 << 20;
 
-/// The volume that holds a folder.
+/// The size and free space of the volume that holds a folder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 pub struct Volume {
     /// Bytes that this process may still write.
@@ -26,7 +26,7 @@ pub struct Volume {
 }
 
 impl Volume {
-    /// Asks the operating system.
+    /// Asks the operating system for the size and free space of the volume that holds `path`.
     ///
     /// # Errors
     /// When there is no such folder or file.
@@ -43,12 +43,13 @@ impl Volume {
         (self.size / KEPT_PART).min(KEPT_AT_MOST)
     }
 
-    /// Whether accepted work may write this many more bytes.
+    /// Returns whether work that was already accepted may write this many more bytes. Such work may use half
+    /// of the reserved space.
     pub fn has_room_for_accepted(self, bytes: u64) -> bool {
         self.free >= (self.kept() / 2).saturating_add(bytes)
     }
 
-    /// Why nothing new is accepted; `None` while there is room.
+    /// Returns the reason why no new work is accepted, or `None` while there is enough free space.
     pub(crate) fn obstacle(self) -> Option<String> {
         let kept = self.kept();
         (self.free < kept).then(|| {

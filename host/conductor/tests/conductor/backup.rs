@@ -1,4 +1,4 @@
-//! Backups of a single member: made, checked, restored.
+//! Tests that create, verify and restore backups of a single member.
 
 use std::path::Path;
 
@@ -11,7 +11,7 @@ use crate::support::*;
 
 const AT: Timestamp = Timestamp::from_nanos(1_700_000_000_123_456_789);
 
-/// All bytes of a backup. Checks that there are as many as it announced.
+/// Reads all bytes of a backup, and checks that their number matches the announced size.
 async fn bytes(mut backup: Backup) -> Vec<u8> {
     let mut bytes = Vec::new();
     while let Some(piece) = backup.next().await.unwrap() {
@@ -59,7 +59,7 @@ async fn fill(conductor: &Conductor) -> String {
     component.to_string()
 }
 
-/// What must be the same after a restore.
+/// Collects the values that must be the same after a restore.
 async fn seen(conductor: &Conductor) -> Vec<String> {
     let mut seen = Vec::new();
     for id in ["ended", "keyed", "watch", "reported"] {
@@ -115,7 +115,7 @@ async fn a_restored_host_has_everything_and_goes_on_as_a_cluster_of_its_own() {
         panic!("round 1 cannot be leased")
     };
     assert!(token.term > status.term, "tokens of before are outlasted");
-    // The ledger goes on where the backup ends.
+    // The restored host's ledger continues from the end of the backup's ledger.
     let noted: Checkpoint = verified.manifest.ledger;
     let mut export = Vec::new();
     again.export_ledger(&mut export).unwrap();
@@ -124,7 +124,7 @@ async fn a_restored_host_has_everything_and_goes_on_as_a_cluster_of_its_own() {
     again.shutdown().await;
     let again = open(&new).await;
     assert_eq!(again.status().await.unwrap().cluster, restored.cluster.to_string());
-    // And it can be backed up itself.
+    // The restored host can itself be backed up.
     let second = self::bytes(again.backup(AT + TimeSpan::NANOSECOND).await.unwrap()).await;
     let second = verify(second.as_slice(), Some(&noted)).unwrap();
     assert_eq!(second.manifest.cluster, restored.cluster);
@@ -216,7 +216,7 @@ async fn nothing_is_restored_over_anything_and_a_failed_restore_leaves_nothing()
     let error = restore(broken.as_slice(), &new, None).unwrap_err().to_string();
     assert!(error.contains("blobs/"), "{error}");
     assert_eq!(names(&new), Vec::<String>::new());
-    // A restore that was killed: only the marker file, which is written last, is missing.
+    // Simulate a restore that was killed. Only the marker file, which is written last, is missing.
     restore(bytes.as_slice(), &new, None).unwrap();
     std::fs::remove_file(new.join("inquisitor-data")).unwrap();
     let config = inquisitor_conductor::ConductorConfig::new(&new, "a");
@@ -233,7 +233,7 @@ async fn a_stopped_host_is_backed_up_with_what_only_its_log_has() {
     assert!(matches!(held, ConductorError::InUse { .. }), "{held}");
     fill(&conductor).await;
     let before = seen(&conductor).await;
-    // A crash: what was applied and not synced is only in the log.
+    // Simulate a crash. Changes that were applied but not synced are only in the log.
     let copied = dir.path().join("copied");
     copy(&data, &copied);
     conductor.shutdown().await;

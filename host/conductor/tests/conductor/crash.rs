@@ -1,4 +1,5 @@
-//! Kill -9 in the midst of work: whatever was acknowledged is there afterwards, and the ledger is whole.
+//! Tests that kill a busy process with SIGKILL. Afterwards, every acknowledged command must be present and
+//! the ledger must be intact.
 
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
@@ -11,7 +12,8 @@ use inquisitor_values::InquiryId;
 
 use crate::support::*;
 
-/// Names the directory that the child works in; set by the parent alone.
+/// The environment variable that names the directory in which the child process works. Only the parent test
+/// sets it.
 const CHILD_DIR: &str = "INQUISITOR_TEST_CRASH_DIR";
 const CHILD_ROUND: &str = "INQUISITOR_TEST_CRASH_ROUND";
 
@@ -52,7 +54,8 @@ async fn what_was_acknowledged_survives_kill_9() {
     let data = dir.path().join("data");
     let mut acknowledged: Vec<(String, String)> = Vec::new();
     let mut noted: Vec<Checkpoint> = vec![Checkpoint::empty()];
-    // Some kills come before the state was ever synced, the last ones after it was.
+    // The first kills happen before the state was ever synced to disk, and the last kills happen after a
+    // sync.
     for (round, acks) in [1, 40, 900, 3500].into_iter().enumerate() {
         let mut child = Command::new(std::env::current_exe().unwrap())
             .args(["crash::child", "--exact", "--nocapture", "--test-threads=1"])
@@ -79,7 +82,7 @@ async fn what_was_acknowledged_survives_kill_9() {
             }
         }
         child.kill().unwrap();
-        // Acknowledgements that it printed before it died count as well.
+        // Also count the acknowledgements that the child printed just before it died.
         for line in lines {
             take(line, &mut acknowledged);
         }

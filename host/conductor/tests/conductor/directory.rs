@@ -1,4 +1,4 @@
-//! The data directory: whose it is, that it can be opened again, and what is kept in it.
+//! Tests of the data directory: its ownership, reopening it, and its contents.
 
 use std::os::unix::fs::PermissionsExt;
 

@@ -1,4 +1,4 @@
-//! The files of log and state stay bounded, however much goes through them.
+//! Tests that the files of the log and the state stay bounded in size, however much data passes through them.
 
 use std::sync::LazyLock;
 
@@ -10,10 +10,10 @@ use crate::support::*;
 
 /// Bytes of one record.
 const RECORD: usize = 128 << 10;
-/// Inquiries that are recorded at a time.
+/// The number of inquiries that are recorded at a time.
 const INQUIRIES: usize = 8;
 const ROUNDS: u32 = 100;
-/// Below this size files are left alone.
+/// Files below this size are not compacted.
 const LARGE: u64 = 64 << 20;
 
 pub(crate) fn large(round: u32) -> StepRecord {

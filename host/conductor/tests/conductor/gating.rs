@@ -1,4 +1,5 @@
-//! Tenants, keys, uploaded plugins and decisions: what is kept, what is refused, and what the ledger says of it.
+//! Tests of tenants, keys, uploaded plugins and access decisions: which commands are stored or refused, and
+//! how the ledger records them.
 
 use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal};
 use inquisitor_policy::{DEFAULT_TENANT, MAX_RECORD_BYTES, Policy};
@@ -91,7 +92,7 @@ async fn a_tenant_goes_with_its_keys_and_plugins_but_not_with_running_inquiries(
     done(&conductor, remove_tenant("pharma")).await;
     let entry = entries(&conductor, size).await.remove(0);
     assert_eq!((entry.kind.as_str(), entry.inquiry.as_str()), ("tenant-removed", ""));
-    // Its inquiries are still there under this name.
+    // The name cannot be reused, because the removed tenant's inquiries are still stored under it.
     let again = refusal(&conductor, create_tenant("pharma", None)).await;
     assert_eq!(again, Refusal::TenantRemoved { tenant: "pharma".into() });
     assert_eq!(
@@ -194,7 +195,8 @@ async fn a_version_is_one_component_and_one_that_is_in_use_stays() {
     let taken =
         Refusal::VersionTaken { name: "thermometer".into(), version: "1.0.0".into(), digest: one.clone() };
     assert_eq!(refusal(&conductor, install(two, "1.0.0", Some("pharma"))).await, taken);
-    // Another tenant does not see it, and plugins for everybody are separate.
+    // A tenant's plugin is invisible to other tenants, and plugins that all tenants share are stored
+    // separately.
     done(&conductor, install(two, "1.0.0", Some("food"))).await;
     done(&conductor, install(six, "2.0.0", None)).await;
     already(&conductor, install(six, "2.0.0", Some("food"))).await;

@@ -1,4 +1,5 @@
-//! What the engine relies on: which commands change what, which are refused, and what can be read and proved afterwards.
+//! Tests of the journal behaviour that the engine relies on: the effects of commands, refusals, reads and
+//! proofs.
 
 use inquisitor_conductor::{InquiryFilter, SummaryStage};
 use inquisitor_findings::reading::Value;

@@ -184,7 +184,7 @@ async fn a_period_replaces_only_the_chunks_that_it_was_drawn_from_and_its_blob_i
         (vec![2, 4], 6)
     );
 
-    // A member never sweeps a blob that it has stored a moment ago.
+    // Reopen the conductor, because a member never sweeps a blob that it has stored a moment ago.
     conductor.shutdown().await;
     let conductor = crate::support::open(&dir.path().join("data")).await;
     let sweep = || async {

@@ -1,4 +1,4 @@
-//! What can be listed, watched and counted.
+//! Tests of lists, subscriptions and counts.
 
 use inquisitor_conductor::{Conductor, InquiryFilter, InquiryState, MAX_PAGE_SCAN};
 use inquisitor_findings::finding::Verdict;

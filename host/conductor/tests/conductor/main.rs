@@ -1,4 +1,4 @@
-//! The state of a member and its cluster: what was acknowledged is kept, whatever happens.
+//! Tests of the state of a member and its cluster. Acknowledged commands must be kept, whatever happens.
 
 #![allow(
     missing_docs,

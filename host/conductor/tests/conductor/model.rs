@@ -9,7 +9,8 @@ use proptest::prelude::*;
 use crate::reference::Model;
 use crate::support::*;
 
-/// A command with small numbers, so that commands often concern the same things.
+/// A generated test command. Its ids are small numbers, so that commands often concern the same inquiries and
+/// tenants.
 #[derive(Debug, Clone)]
 enum Draw {
     Submit {
@@ -33,7 +34,7 @@ enum Draw {
         value: u8,
         is_final: bool,
     },
-    /// The next round of the first step, from lease to final record.
+    /// Runs the next round of the first step, from lease to final record.
     Observe {
         inquiry: u8,
         skip: u32,

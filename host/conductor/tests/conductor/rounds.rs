@@ -1,4 +1,5 @@
-//! Continuous inquiries: rounds of their steps, what is kept of them, findings before the end, and cancelling.
+//! Tests of continuous inquiries: the rounds of their steps, which rounds are kept, interim findings, and
+//! cancellation.
 
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::{
@@ -104,13 +105,13 @@ async fn the_oldest_round_makes_room_and_the_ledger_says_so() {
     assert_eq!(refusal(&conductor, gone).await, Refusal::StepDone);
 }
 
-/// The gathered entries, from a number on.
+/// Returns `count` gathered entries, starting at number `first`.
 async fn rounds(conductor: &Conductor, first: u64, count: u64) -> Vec<Entry> {
     let entries = conductor.gathered_entries(&InquiryId::new("q"), first, count).await.unwrap();
     (first..).zip(entries).map(|(number, bytes)| Entry::parse(&bytes, number).unwrap()).collect()
 }
 
-/// Root of the tree over these entries, by the ledger's rules.
+/// Computes the Merkle root of these entries in the same way as the ledger.
 fn root(entries: &[Entry]) -> String {
     let mut tree = Frontier::new();
     for entry in entries {
@@ -134,7 +135,7 @@ async fn the_ledger_has_one_entry_for_many_rounds_and_each_can_be_proved() {
     done(&conductor, close_rounds("q")).await;
     already(&conductor, close_rounds("q")).await;
 
-    // The first finding has a new verdict; the others have the same one.
+    // Only the first finding changes the verdict, so only that finding gets its own ledger entry.
     let new = entries(&conductor, before).await;
     assert_eq!(
         new.iter().map(|entry| entry.kind.as_str()).collect::<Vec<_>>(),
@@ -148,7 +149,7 @@ async fn the_ledger_has_one_entry_for_many_rounds_and_each_can_be_proved() {
     assert_eq!(body["root"], root(&gathered));
     assert_eq!(told.recv().await.unwrap().entry, gathered[0].to_bytes().unwrap());
 
-    // Before the end, the ledger gets an entry for what is still gathered.
+    // Before the inquiry ends, the ledger gets one entry for the gathered entries that it does not cover yet.
     observe(&conductor, 6, 7).await;
     let token = leased(&conductor, "q", 1, 1).await;
     done(&conductor, record("q", 1, token, readings(0.0), true)).await;
@@ -201,7 +202,8 @@ async fn a_finding_stands_until_the_next_one_or_the_end() {
     assert_eq!(refusal(&conductor, conclude("q", "well")).await, Refusal::StepsMissing { step: 0 });
     observe(&conductor, 0, 1).await;
     let open = begun(&conductor, 1, 2).await;
-    // The first step is in its second round, so it is the other one that is missing.
+    // The first step is already in its second round, so the second step is the one that is reported as
+    // missing.
     assert_eq!(refusal(&conductor, conclude("q", "well")).await, Refusal::StepsMissing { step: 1 });
     let token = leased(&conductor, "q", 1, 1).await;
     done(&conductor, record("q", 1, token, readings(0.0), true)).await;
@@ -249,7 +251,8 @@ async fn push(conductor: &Conductor, rows: &str) -> Applied {
     conductor.propose(command).await.unwrap()
 }
 
-/// Run a round that ends with `record`. Returns the rows that it got, and whether the step is behind afterwards.
+/// Runs a round that ends with `record`. Returns the pushed rows that the round received, and whether the
+/// step is behind afterwards.
 async fn read_round(conductor: &Conductor, round: u32, record: StepRecord) -> (String, bool) {
     let token = begun(conductor, round, round + 1).await;
     let rows = pushed(conductor).await;

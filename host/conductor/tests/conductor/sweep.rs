@@ -85,7 +85,8 @@ async fn what_the_state_names_stays_and_the_rest_goes_when_it_is_old() {
     }
     assert_eq!(conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap(), Swept::default());
 
-    // A later sweep finds what was released since. The other inquiry still names the manifest.
+    // A later sweep deletes the blobs that have lost their last reference since the previous sweep. The
+    // manifest stays, because the other inquiry still refers to it.
     done(
         &conductor,
         Command::RemoveInquiry { inquiry: "r".into(), rule: "a test".into(), at: Timestamp::from_nanos(2) },
@@ -108,7 +109,7 @@ async fn what_is_put_or_named_again_is_young() {
     assert_eq!(conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap(), Swept::default(), "just put");
     let conductor = reopened(conductor, &data).await;
     blob(&conductor, "put again").await;
-    // The blob must stay: a repeated command may succeed a moment later.
+    // The blob of a refused command must stay, because a retry of the command may succeed a moment later.
     refusal(&conductor, install(&named, "1.0.0", Some("nobody"))).await;
     assert_eq!(conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap(), Swept::default());
     age(&data, &named);

@@ -54,7 +54,7 @@ impl Concluder {
         Self { journal, executor, destinations, slots, clock }
     }
 
-    /// The folder beneath which reports are written to files, if this host confines them.
+    /// Returns the folder to which this host confines report files, or `None` if it does not confine them.
     pub(crate) fn artifact_root(&self) -> Option<&Path> {
         self.destinations.artifact_root.as_deref()
     }
@@ -101,7 +101,8 @@ impl Concluder {
         };
         let mut history = match history {
             HistoryLocation::Here(mut history) => {
-                // A round may have been committed after its driver stopped waiting for it.
+                // Add rounds that the history lacks. A round may have been committed after its driver stopped
+                // waiting for it.
                 add_rounds(self.journal.as_ref(), &inquiry, &mut history).await?;
                 history
             }

@@ -1,4 +1,5 @@
-//! Writes reports to the folders and object stores that the manifest names. The journal has copies of its own.
+//! Writes reports to the folders and object stores that the manifest names. The journal keeps its own copies
+//! of the reports.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -28,10 +29,10 @@ use crate::error::EngineError;
 
 /// The total time that delivering all reports to their destinations may take.
 const DELIVERY: Duration = Duration::from_secs(120);
-/// Attempts to upload a report, and the timeout of each part of an attempt.
+/// The number of attempts to upload a report. [`TIMEOUT`] applies to each part of an attempt.
 const ATTEMPTS: u64 = 4;
 const TIMEOUT: Duration = Duration::from_secs(15);
-/// The longest `Retry-After` that is honoured. After a longer one, the upload fails.
+/// The longest `Retry-After` delay that is honoured. If the store asks for a longer delay, the upload fails.
 const MAX_WAIT: Duration = Duration::from_secs(30);
 
 /// Delivers the reports of all inquiries.
@@ -210,7 +211,8 @@ impl Destinations {
         .map_err(|error| error.to_string())?
     }
 
-    /// The folder of a destination, created if it is missing. `path` has its secrets resolved.
+    /// Opens the folder of a destination, and creates it if it is missing. Secrets in `path` must already be
+    /// resolved.
     fn folder(&self, path: &str, tenant: &str, base_dir: Option<&Path>) -> Result<Folder, Refusal> {
         if let Some(root) = &self.artifact_root {
             return destination_folder(root, tenant, path, Folder::make);

@@ -1,4 +1,4 @@
-//! From records to a finding, and from the finding to reports and notices.
+//! Computes a finding from step records, and produces reports and notices from the finding.
 
 mod concluder;
 mod deliver;

@@ -11,10 +11,11 @@ use parking_lot::Mutex;
 
 use crate::error::EngineError;
 
-/// The notices that wait in memory, because a member of the cluster does not read data format 9 yet.
+/// Notices that are held in memory because they cannot be saved yet. Saving them requires every member of the
+/// cluster to read data format 9.
 pub type UnsavedNotices = Mutex<Vec<Saved<VerdictNotice>>>;
 
-/// The notices of one inquiry.
+/// Queues the verdict notices of one inquiry.
 pub(crate) struct Notices<'a> {
     pub(crate) journal: &'a dyn Journal,
     pub(crate) unsaved: &'a UnsavedNotices,
@@ -30,7 +31,7 @@ impl Notices<'_> {
         let (Inquiry { id, plan, bounds, .. }, before, (verdict, at)) =
             (self.inquiry, *self.last.lock(), interim.unzip());
         for webhook in (0..plan.notify.len()).filter(|_| verdict.is_none() || verdict != before) {
-            // The names sort in the order of time.
+            // The zero-padded timestamp makes the names sort chronologically.
             let name = format!("{id} {webhook} {:019}", at.unwrap_or(Timestamp::MAX).as_nanos());
             let value = VerdictNotice { inquiry: id.clone(), webhook, interim, before };
             let why = match self.journal.propose(Command::save(&bounds.tenant, &name, &value)).await {

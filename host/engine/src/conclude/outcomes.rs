@@ -58,7 +58,7 @@ fn outcome(state: &StepState) -> (StepStatus, Option<String>, usize) {
     (outcome, message, readings)
 }
 
-/// How the latest round of a step read its files.
+/// Returns details of the files that the latest round of a step read.
 fn files_read(state: &StepState) -> Vec<FileRead> {
     let latest = state.record.as_ref().or(state.history.last().map(|(_, record)| record));
     latest.map(|record| record.files.clone()).unwrap_or_default()

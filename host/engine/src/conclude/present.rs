@@ -19,8 +19,8 @@ use crate::error::EngineError;
 use crate::history::load::{behind, catch_up, keep_history, read_history, readings_memory};
 use crate::history::{History, HistoryLocation, Occasion};
 
-/// A finding is reused for this time, or for [`REUSE`] times as long as it took to compute, whichever is
-/// longer.
+/// The minimum time for which a computed finding is reused. If [`REUSE`] times the computation's duration is
+/// longer, the finding is reused for that time instead.
 const FRESH: TimeSpan = TimeSpan::SECOND;
 const REUSE: u64 = 10;
 /// A cache entry is dropped if it was not requested for this long. Prometheus scrapes once a minute by

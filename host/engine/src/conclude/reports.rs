@@ -24,7 +24,7 @@ pub(crate) struct KeptReports {
     /// File names and digests.
     pub(crate) artifacts: Vec<(String, Digest)>,
     pub(crate) inline: InlineReports,
-    /// The size of all of them.
+    /// The total size of the reports in bytes.
     pub(crate) bytes: u64,
 }
 
@@ -52,7 +52,7 @@ pub(crate) async fn store(
     Ok(kept)
 }
 
-/// The file names of all artifacts and charts that a plan asks for, in its order.
+/// Returns the file names of all artifacts and charts that a plan asks for, in the plan's order.
 pub(crate) fn names(plan: &Plan) -> Vec<String> {
     let artifacts =
         plan.reporting.artifacts.iter().map(|one| inquisitor_report::file_name(one.kind, one.format));
@@ -92,7 +92,7 @@ pub(crate) fn render(
 pub(crate) fn send_basis(basis: &impl Serialize, to: &mpsc::Sender<Report>) -> Result<(), EngineError> {
     let failed =
         |error: serde_json::Error| EngineError::Report { name: BASIS.to_owned(), message: error.to_string() };
-    // The receiver is gone only if it has failed, and it reports that itself.
+    // Ignore a send error. The receiver is dropped only if it has failed, and it reports that failure itself.
     let _ = to.blocking_send((BASIS.to_owned(), serde_json::to_vec(basis).map_err(failed)?));
     Ok(())
 }

@@ -22,24 +22,25 @@ use crate::signals::Stop;
 /// How long a pause is still considered after its end. The limit affects only readings that arrive later than
 /// this.
 const PAUSES_MATTER: TimeSpan = TimeSpan::from_days(31);
-/// A finding whose answers and states have not changed is stored again after this many intervals, within these bounds.
+/// The time after which a finding is stored again although its decisions and states have not changed. The
+/// fields are a number of intervals, the minimum time and the maximum time.
 const STORE_AGAIN: (u64, TimeSpan, TimeSpan) = (60, TimeSpan::MINUTE, TimeSpan::from_mins(10));
-/// How long the first finding after an edit waits at most for the predecessor's last rounds, and the polling
-/// interval during that wait.
+/// The maximum time that the first finding after an edit waits for the predecessor's last rounds, and the
+/// polling interval during that wait.
 const PREDECESSOR: (TimeSpan, Duration) = (TimeSpan::from_secs(10), Duration::from_millis(50));
 
 /// The result of an update.
 pub(crate) struct UpdateOutcome {
     /// The history, if it is in memory.
     pub(crate) history: Option<Box<History>>,
-    /// `None` if no finding was stored.
+    /// The finding that the update stored, or `None` if it stored none.
     pub(crate) updated: Option<Arc<Updated>>,
 }
 
 /// An interim finding that was committed.
 pub(crate) struct Updated {
     pub(crate) verdict: Verdict,
-    /// When it happened.
+    /// The time of the finding.
     pub(crate) at: Timestamp,
     pub(crate) states: Vec<SubjectState>,
     outlook: Outlook,
@@ -175,7 +176,8 @@ impl Concluder {
         Ok(Some(self.journal.lineages()?.watch(&inquiry.id, self.clock.now() - PAUSES_MATTER).await?))
     }
 
-    /// Commits the transitions of each topic in order, and those of different topics together.
+    /// Commits alarm transitions. Transitions of one topic are committed in order, and different topics are
+    /// committed concurrently.
     async fn commit_alarms(&self, id: &InquiryId, transitions: Vec<Transition>) -> Result<(), EngineError> {
         let mut topics = Vec::new();
         for own in transitions.chunk_by(|a, b| a.topic() == b.topic()) {

@@ -1,5 +1,5 @@
-//! Ends the drive of a continuous inquiry. It reads the rows that arrived after the last round, and then runs the final phases
-//! or leaves the inquiry to the next driver.
+//! Stops driving a continuous inquiry. This module reads the rows that arrived after the last round. It then
+//! runs the final phases, or leaves the inquiry to the next driver.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -87,7 +87,7 @@ pub(super) async fn last_rounds(
     Ok(())
 }
 
-/// Runs the next round of the chosen steps at once, without retries.
+/// Runs the next round of each chosen step immediately, without retries.
 async fn one_more_round(
     run: &Run<'_>,
     progress: &Progress,
@@ -135,7 +135,7 @@ async fn drain_deadline(run: &Run<'_>) {
     }
 }
 
-/// Read the rows that came after the last round. The finding must see them.
+/// Reads the rows that arrived after the last round, so that the finding includes them.
 async fn read_last_rows(
     run: &Run<'_>,
     progress: &mut Progress,
@@ -214,7 +214,7 @@ async fn wind_up(run: &Run<'_>, progress: &mut Progress) -> Result<Option<Stop>,
     run.schedule(progress, is_final_step).await
 }
 
-/// Whether the step belongs to the end of an inquiry: to its analysis, its reports and its cleanup.
+/// Returns whether the step runs at the end of an inquiry, as part of its analysis, reports or cleanup.
 pub(super) fn is_final_step(step: &PlannedStep) -> bool {
     matches!(step.action, Action::Analyze | Action::Report | Action::Close)
 }

@@ -21,7 +21,8 @@ use crate::run::{Progress, Run};
 use crate::series::Archiver;
 use crate::signals::Stop;
 
-/// Observes until the inquiry is stopped, and then runs its last steps. `None` means that every step has its record.
+/// Runs rounds until the inquiry is stopped, and then runs its final steps. Returns `None` if every step has
+/// its record.
 pub(crate) async fn work(
     run: &mut Run<'_>,
     progress: &mut Progress,
@@ -52,7 +53,8 @@ pub(crate) async fn work(
         stop => Some(stop),
     };
     if stop.is_none() && run.inquiry.plan.monitoring.is_some() {
-        // The last rounds may open or close an alarm. If this finding fails, the final one fails too, and says why.
+        // Update the finding once more, because the last rounds may open or close an alarm. If this finding
+        // cannot be computed, the final finding fails too and reports the reason.
         let plan = Arc::new(run.inquiry.plan.clone());
         let _ = concluder.update(run.inquiry, plan, None, None, CancellationToken::new()).boxed().await?;
     }

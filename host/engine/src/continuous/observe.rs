@@ -24,9 +24,10 @@ use crate::signals::{Stop, past};
 /// so one entry covers many rounds. The time between two entries stays within `LEDGER_INTERVAL`.
 const LEDGER_READINGS: usize = 200;
 const LEDGER_INTERVAL: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::from_secs(1200);
-/// How long the rounds that are under way may go on when the inquiry ends.
+/// The time that rounds in progress get to finish when the inquiry ends.
 const GRACE: Duration = Duration::from_secs(1);
-/// The longest sleep. The system's clock may be set while a timer runs, and then the next round is due at another time.
+/// The longest time that the scheduler sleeps. The system clock may be adjusted while a timer runs, which
+/// changes when the next round is due.
 const MAX_SLEEP: Duration = Duration::from_secs(30);
 
 /// Runs round after round until the inquiry is stopped. Later rounds do not wait for the `first_rounds` of
@@ -192,7 +193,8 @@ fn repeated(run: &Run<'_>) -> BTreeMap<usize, Rounds> {
         .collect()
 }
 
-/// The next round of each idle step, longest wait first. So every step gets its turn, even if there are too few workers.
+/// Returns the next round of each idle step, starting with the step that has waited longest. This order gives
+/// every step its turn, even if there are too few workers.
 fn in_turn(waiting: &BTreeMap<usize, Rounds>, progress: &Progress, now: Timestamp) -> Vec<(usize, Due)> {
     let mut due: Vec<(Timestamp, usize, Due)> = waiting
         .iter()

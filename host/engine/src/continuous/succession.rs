@@ -21,7 +21,8 @@ use crate::error::EngineError;
 use crate::placement::Home;
 use crate::run::{Inherited, Progress, Run};
 
-/// How long a predecessor waits for the request, and then for the last rounds of its listeners.
+/// The time that a predecessor waits for its successor's [`Request`]. The same timeout then applies to the
+/// last rounds of the predecessor's listeners.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// The channels through which successors reach the inquiries that this host drives, by inquiry id.
@@ -78,7 +79,8 @@ impl Successions {
     }
 }
 
-/// Passes the unchanged steps on, if the inquiry has a successor. Returns their positions.
+/// Hands the steps that an edit left unchanged over to the inquiry's successor, if there is one. Returns the
+/// positions of those steps.
 pub(super) async fn pass_on(
     run: &Run<'_>,
     progress: &mut Progress,

@@ -305,7 +305,7 @@ async fn readings_of_all_rounds_enter_the_finding_and_an_instrument_keeps_its_st
     assert_eq!(values.len(), 4, "each round has data of its own: {values:?}");
 }
 
-/// Ends an inquiry after so many calls of its instruments.
+/// An observer that ends an inquiry after `limit` calls of its instruments.
 struct EndAfter {
     calls: AtomicU32,
     limit: u32,

@@ -170,7 +170,7 @@ impl<'a> Updates<'a> {
         Ok(None)
     }
 
-    /// Emits the states that have changed.
+    /// Emits an event for each subject whose state has changed.
     fn announce(&mut self, states: Vec<SubjectState>) {
         for one in states {
             let state = one.present.state;

@@ -49,11 +49,11 @@ impl Default for DispatchConfig {
 /// The numbers of unfinished inquiries that this dispatcher knows of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 pub struct Counts {
-    /// Waiting for a slot, or for another try after the journal failed.
+    /// The number of inquiries that are waiting for a slot, or for a retry after the journal failed.
     pub queued: usize,
-    /// Running once, and being driven.
+    /// The number of non-continuous inquiries that are being driven.
     pub running: usize,
-    /// Continuous, and being driven.
+    /// The number of continuous inquiries that are being driven.
     pub continuous: usize,
 }
 
@@ -66,16 +66,17 @@ struct Shared {
     observer: Arc<dyn Observer>,
     config: DispatchConfig,
     state: Mutex<State>,
-    /// Slots for large inquiries that were cancelled while they waited. Ending one reads its plan.
+    /// Slots for ending large inquiries that were cancelled while they were queued. Ending such an inquiry
+    /// needs a slot, because it reads the inquiry's plan.
     ending: Shares,
     /// Wakes the dispatch loop when it has work to do.
     changed: Notify,
-    /// A drive has ended.
+    /// Notified whenever the driving of an inquiry ends.
     ended: Notify,
 }
 
 impl Dispatcher {
-    /// A dispatcher that drives nothing yet.
+    /// Creates a dispatcher. It drives no inquiries until [`Self::start`] is called.
     pub fn new(engine: Arc<Engine>, observer: Arc<dyn Observer>, config: DispatchConfig) -> Self {
         Self(Arc::new(Shared {
             engine,
@@ -88,7 +89,8 @@ impl Dispatcher {
         }))
     }
 
-    /// Begin to drive everything that has not ended. Must be called within a Tokio runtime. A second call changes nothing.
+    /// Starts driving all unfinished inquiries. Must be called within a Tokio runtime. A second call has no
+    /// effect.
     pub fn start(&self) {
         let mut state = self.0.state();
         if state.stage == DispatcherState::New {
@@ -126,7 +128,7 @@ impl Dispatcher {
         }
     }
 
-    /// How many inquiries wait and run.
+    /// Returns the numbers of queued and running inquiries.
     pub fn counts(&self) -> Counts {
         let state = self.0.state();
         let resting = state.active.values().filter(|active| active.resting).count();
@@ -213,7 +215,7 @@ impl Shared {
         self.state.lock()
     }
 
-    /// The loop: learn of inquiries, and start them while there are slots.
+    /// The dispatcher's main loop. Picks up unfinished inquiries, and starts them while slots are free.
     async fn serve(self: Arc<Self>) {
         let mut failures = 0;
         loop {
@@ -315,7 +317,8 @@ impl Shared {
         let slots = waiting.slots;
         state.drives += 1;
         let number = state.drives;
-        // The task cannot remove its entry before it is inserted: removing takes the lock that is held here.
+        // The spawned task cannot remove its entry from `active` before the entry is inserted, because
+        // removing it needs the lock that is held here.
         let activity =
             Arc::new(Activity { observer: self.observer.clone(), last: Mutex::new(Instant::now()) });
         let run = Arc::clone(self).run(number, waiting, drive.clone(), activity.clone());

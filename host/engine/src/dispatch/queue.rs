@@ -1,4 +1,4 @@
-//! The inquiries that wait. Tenants take turns.
+//! The queue of inquiries that are waiting to run. Tenants take turns.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -8,13 +8,13 @@ use inquisitor_values::InquiryId;
 pub(super) struct Waiting {
     pub(super) inquiry: InquiryId,
     pub(super) tenant: String,
-    /// How often driving it has failed.
+    /// The number of times that driving the inquiry has failed.
     pub(super) failures: u32,
-    /// Slots that it takes.
+    /// The number of slots that the inquiry needs.
     pub(super) slots: usize,
 }
 
-/// Waiting inquiries by tenant, each tenant's in the order in which they came. Tenants take turns.
+/// The waiting inquiries, with one first-in, first-out queue for each tenant. Tenants take turns.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     by_tenant: BTreeMap<String, VecDeque<Waiting>>,

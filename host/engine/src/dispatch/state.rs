@@ -1,4 +1,4 @@
-//! The inquiries that a dispatcher knows: those that wait, and those that it drives.
+//! A dispatcher's record of the inquiries that are waiting and the inquiries that it is driving.
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
@@ -21,7 +21,8 @@ pub(super) const MAX_LINE: usize = 5_000;
 #[derive(Default)]
 pub(super) struct State {
     pub(super) stage: DispatcherState,
-    /// Ids of inquiries that are not looked up yet, with how often driving them has failed.
+    /// The ids of inquiries that have not been looked up yet, each with the number of times that driving it
+    /// has failed.
     pub(super) arrived: VecDeque<(InquiryId, u32)>,
     /// Whether the journal may hold unfinished inquiries, of any tenant, that are not in memory.
     pub(super) reload: bool,

@@ -1,4 +1,4 @@
-//! The dispatcher on a journal in memory.
+//! Tests of the dispatcher with an in-memory journal.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -89,7 +89,7 @@ async fn continuous_inquiries_have_places_of_their_own() {
 #[tokio::test(start_paused = true)]
 async fn one_that_waits_is_cancelled_ahead_of_its_turn() {
     let (_cache, journal, dispatcher) = dispatcher(DispatchConfig { max_running: 1, max_continuous: 1 });
-    // Retries keep the first one busy for minutes.
+    // Retries keep the first inquiry busy for minutes.
     let slow = "execution: { retry_policy: { max_attempts: 10, backoff_factor: 10.0 } }";
     journal.submit("a", "default", plan("", slow));
     journal.submit("b", "default", plan("", ""));

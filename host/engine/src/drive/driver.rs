@@ -51,7 +51,7 @@ impl Drive {
 
 /// The state that is shared by all inquiries that this host drives.
 pub(crate) struct Driver {
-    /// Has the journal, the executor and the clock.
+    /// Computes findings. It also holds the journal, the executor and the clock that the driver uses.
     pub(crate) concluder: Concluder,
     pub(crate) pool: Arc<Pool>,
     pub(crate) unsaved: Arc<UnsavedNotices>,
@@ -129,7 +129,7 @@ impl Driver {
             let left = Duration::from_secs(seconds).saturating_sub(now.since(begun).into());
             tokio::time::Instant::now() + left
         });
-        // Cancels the calls under way when the work ends, also if this future is dropped.
+        // This token cancels the calls in progress when the work ends or this future is dropped.
         let calls = CancellationToken::new();
         let _ends_calls = calls.clone().drop_guard();
         let _forgets = ForgetsAtEnd { executor, inquiry: &id };
@@ -245,7 +245,7 @@ impl Driver {
     }
 }
 
-/// When the first recorded attempt at a step began.
+/// Returns the start time of the inquiry's earliest recorded attempt.
 fn first_attempt(inquiry: &Inquiry) -> Option<Timestamp> {
     let records = inquiry.steps.values().flat_map(|step| step.earlier.iter().chain(&step.record));
     records.map(|record| record.started).min()

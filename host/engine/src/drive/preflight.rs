@@ -10,7 +10,7 @@ use inquisitor_manifest::spec::PreflightCheck;
 use inquisitor_values::Failure;
 use tokio_util::sync::CancellationToken;
 
-/// Runs the checks in the manifest's order. The error is the message for the first check that fails.
+/// Runs the preflight checks in the manifest's order. If a check fails, returns its message as the error.
 pub(super) async fn preflight(
     executor: &LocalExecutor,
     inquiry: &Inquiry,

@@ -24,14 +24,14 @@ pub(crate) struct Occasion {
     pub(crate) has_ended: bool,
     /// Positions of the steps that have unread rows, from [`super::load::behind`].
     pub(crate) behind: Vec<usize>,
-    /// The state of the alarms, if this finding opens and closes any.
+    /// The current state of the alarms, or `None` if this finding does not open or close alarms.
     pub(crate) watch: Option<Watch>,
     /// The pauses that the finding shows.
     pub(crate) pauses: Vec<Pause>,
 }
 
 impl History {
-    /// The finding; `None` if `stop` was set.
+    /// Computes the finding. Returns `None` if `stop` was set.
     pub(crate) fn conclude(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<Finding> {
         Some(self.draw(plan, occasion, stop)?.0)
     }
@@ -57,7 +57,8 @@ impl History {
         Some((finding, next))
     }
 
-    /// Like [`Self::conclude`], for the driver of a continuous inquiry. It also notes the alarms, and replaces the summary when that is due.
+    /// Like [`Self::conclude`], but for the driver of a continuous inquiry. It also stores the alarm
+    /// transitions in `self.transitions`, and replaces the summary of forgotten rounds when that is due.
     pub(crate) fn update(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<Finding> {
         let now = occasion.now;
         let since = self.since?;
@@ -71,7 +72,7 @@ impl History {
         for ((step, _), observed) in self.rounds.iter().zip(&self.observed) {
             oldest.entry(*step).and_modify(|time| *time = observed.time.min(*time)).or_insert(observed.time);
         }
-        // These lengths are negative after the clock was set back.
+        // These differences are signed, because they are negative after the clock was set back.
         let signed =
             |later: Timestamp, earlier: Timestamp| later.as_nanos().saturating_sub(earlier.as_nanos());
         let third = signed(now, oldest.into_values().max().unwrap_or(since)) / 3;
@@ -108,7 +109,8 @@ impl History {
         !has_formulas && self.lookout.as_ref().is_some_and(|lookout| work(lookout) <= FEW)
     }
 
-    /// Whether the rounds since the last finding leave all answers, states and alarms as they are. This looks only at the latest rounds.
+    /// Returns whether the rounds since the last finding leave all decisions, states and alarms unchanged.
+    /// Only the latest rounds are examined.
     pub(crate) fn is_unchanged(
         &mut self,
         plan: &Plan,

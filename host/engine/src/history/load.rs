@@ -17,19 +17,21 @@ use super::losses::Reported;
 use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts};
 use crate::error::EngineError;
 
-/// See [`Round::broken_at`].
+/// Returns whether the round failed because of the rows that it received. See [`Round::broken_at`].
 fn failed_on_rows(plan: &Plan, step: &PlannedStep, record: &StepRecord) -> bool {
     let StepResult::Failed(failure) = &record.result else { return false };
     let rows_came =
         record.usage.peak_memory > 0 || plan.source_of_step(step).is_some_and(Substrate::is_read_once);
-    // An instrument with grants of its own probably failed at its device, unless it has taken rows.
+    // An instrument that has its own capabilities probably failed because of its device, unless it has read
+    // rows.
     let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
     let is_reader = record.usage.rows > 0 || instrument.is_some_and(|own| own.capabilities.is_empty());
     record.has_unreadable_row() || (!failure.is_transient() && rows_came && is_reader)
 }
 
-/// The losses of a round. Rows that the round failed on are lost if they came from a server, whose next answer may lack them. A
-/// file can be mended, and pushed rows wait for the next round.
+/// Collects the losses of a round. If the round failed on rows from a server, those rows count as lost,
+/// because the server's next response may not include them. Other rows are not lost: a file can be corrected,
+/// and pushed rows stay for the next round.
 fn reported(plan: &Plan, step: &PlannedStep, record: &StepRecord, number: u32) -> Reported {
     let mut losses: Vec<Loss> =
         record.losses.iter().filter(|loss| loss.what != Part::Round).cloned().collect();
@@ -58,7 +60,7 @@ fn reported(plan: &Plan, step: &PlannedStep, record: &StepRecord, number: u32) -
 /// Keeps a history in memory until the next finding, if there is room. Otherwise the history is dropped and
 /// later read from the journal again.
 pub(crate) fn keep_history(memory: &Shares, tenant: &str, mut history: Box<History>) -> HistoryLocation {
-    // Free the old share first: it was for fewer readings.
+    // Release the old memory share first, because it was sized for fewer readings.
     history._share = None;
     history.kept_with = history.at_rest;
     let size = history.at_rest >> 10;
@@ -87,7 +89,8 @@ pub(crate) async fn behind(
     let mut behind = Vec::new();
     if plan.pushed_source().is_some() {
         behind = journal.behind(&inquiry.id).await?;
-        // The journal counts pushed rows for every step, also for those with another source.
+        // The journal tracks pushed rows for every step, including steps with a different source. Keep only
+        // the steps that read the pushed source.
         behind.retain(|position| source(position) == plan.pushed_source());
     }
     if has_ended {
@@ -157,7 +160,8 @@ pub(crate) async fn catch_up(
     Ok(())
 }
 
-/// Memory in bytes that the recorded readings of all steps take while a finding is drawn from them.
+/// Returns the memory in bytes that the recorded readings of all steps take while a finding is computed from
+/// them.
 pub(crate) fn readings_memory(inquiry: &Inquiry) -> usize {
     let records = inquiry
         .steps

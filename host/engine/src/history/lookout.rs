@@ -20,7 +20,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 /// out of the history.
 const MAX_MEMORY: usize = super::MAX_KEPT / 4;
 
-/// The answer and the state of each subject, and the silent instruments.
+/// A summary of a finding that is used to detect changes. It holds the decision and the state of each
+/// subject, and the names of the silent instruments.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Outlook(Vec<(Decision, Option<State>)>, Vec<String>);
 

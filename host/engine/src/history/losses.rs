@@ -1,4 +1,5 @@
-//! Follows the losses of one step from round to round, and decides when data count as read again.
+//! Tracks the losses of one step from round to round, and decides when a later round has recovered the
+//! missing data.
 
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_findings::reading::Observation;
@@ -10,11 +11,11 @@ use super::reread::Beginning;
 #[derive(Default)]
 pub(super) struct Reported {
     pub(super) instrument: String,
-    /// When the round began, and when the round before it was due.
+    /// The time at which the round began. `previous` is the time at which the round before it was due.
     pub(super) started: Timestamp,
     pub(super) previous: Timestamp,
     pub(super) losses: Vec<Loss>,
-    /// Whether each round reads a file of the host again, which somebody may correct.
+    /// Whether each round rereads a file on the host. Somebody may correct such a file between rounds.
     pub(super) is_of_file: bool,
 }
 
@@ -24,7 +25,7 @@ pub(super) struct StepLosses {
     /// The start time of the last round that read a complete response, and whether that response had
     /// readings.
     last_read: Option<(Timestamp, bool)>,
-    /// The instrument, and the data that a later round may still read.
+    /// A loss that a later round may still recover, with the name of its instrument.
     recoverable: Option<(String, Loss)>,
     /// The number of rounds since a record last reported the recoverable loss.
     age: usize,
@@ -49,7 +50,8 @@ impl StepLosses {
         rest.chain(self.unreadable.iter().map(|one| (one.instrument.as_str(), one.rows.clone())))
     }
 
-    /// Takes the next round, and returns the losses that are final now. The history keeps `depth` rounds.
+    /// Processes the next round, and returns the losses that have become final. `depth` is the number of
+    /// rounds that the history keeps.
     pub(super) fn next(
         &mut self,
         round: &Reported,
@@ -86,7 +88,8 @@ impl StepLosses {
             }
         }
         self.age += 1;
-        // The summary must get the loss before its record is forgotten, or a restart would erase it.
+        // Report the loss as final before its record leaves the history. Otherwise the summary would lack the
+        // loss, and a restart would erase it.
         let old = self.recoverable.take_if(|_| self.age > depth.div_ceil(2));
         lost.extend(old.map(|(_, loss)| Loss { is_recoverable: false, ..loss }));
         lost
@@ -117,7 +120,7 @@ impl StepLosses {
                 });
                 earlier
             }
-            // The summary must get the rows before their record is forgotten.
+            // The unreadable rows must be added to the summary before their record leaves the history.
             None => self.unreadable.take_if(|earlier| {
                 earlier.age += 1;
                 earlier.age >= depth.div_ceil(2)

@@ -57,16 +57,16 @@ impl Round {
 
 /// What a recorded round adds to the history of a continuous inquiry.
 pub(crate) enum Added {
-    /// Nothing: the step does not count.
+    /// The round adds nothing, because the step's readings are not used in the finding.
     Nothing,
     Round(Box<Round>),
-    /// A round with more readings than are held in memory.
+    /// The round has too many readings to hold in memory, so they are only in the journal.
     InJournal,
 }
 
-/// Rounds that are kept, each step's oldest first.
+/// The rounds that are kept for computing a finding. The rounds of each step are ordered oldest first.
 pub(crate) struct History {
-    /// Step and number of each round in `observed`.
+    /// The step position and the round number of each element of `observed`.
     rounds: VecDeque<(usize, u32)>,
     /// The readings of each round. This is a separate list because the finding is computed from a slice.
     pub(crate) observed: VecDeque<Observed>,
@@ -84,13 +84,13 @@ pub(crate) struct History {
     losses: BTreeMap<usize, StepLosses>,
     /// For each step, the time of the latest forgotten round that had readings.
     forgotten: BTreeMap<usize, Timestamp>,
-    /// How many of the rounds in `observed` have each time.
+    /// For each timestamp, the number of rounds in `observed` that have it.
     times: HashMap<Timestamp, usize>,
     /// How many rounds of each step are kept.
     kept: BTreeMap<usize, usize>,
     /// For each step, whether each of its rounds reads the whole source.
     rereads: Vec<bool>,
-    /// Most rounds that are kept of one step.
+    /// The maximum number of rounds that are kept for one step.
     depth: usize,
     /// The memory, in bytes, that the readings take while a finding is computed (`memory_of_readings`) and
     /// between findings (`at_rest`).
@@ -102,13 +102,13 @@ pub(crate) struct History {
     since: Option<Timestamp>,
     /// A summary of the forgotten rounds.
     memory: Carryover,
-    /// Whether the journal lacks the current `memory`.
+    /// Whether `memory` has changes that the journal does not have yet.
     is_news: bool,
-    /// The alarms that open and close with the last finding.
+    /// The alarm transitions (openings and closings) that the last finding produced.
     pub(crate) transitions: Vec<Transition>,
     /// The inputs of a continuous inquiry's final finding, once that finding is computed.
     pub(crate) basis: Option<RoundsBasis>,
-    /// The host's memory that the history occupies between two findings.
+    /// The share of the host's memory that is reserved for the history between two findings.
     _share: Option<Share>,
 }
 
@@ -146,7 +146,8 @@ impl History {
         }
     }
 
-    /// Take over the summary of an earlier driver if it covers more time.
+    /// Adopts the summary of an earlier driver if it covers more time than the current one. The losses of
+    /// both summaries are merged in either case.
     fn remember(&mut self, memory: &Carryover) {
         let lost = &self.memory.lost | &memory.lost;
         let mut losses = std::mem::take(&mut self.memory.losses);
@@ -157,7 +158,8 @@ impl History {
         (self.memory.lost, self.memory.losses) = (lost, losses);
     }
 
-    /// The summary for the next record; `None` if the journal already has it.
+    /// Returns the summary to store with the next record, or `None` if the journal already has the current
+    /// summary.
     pub(crate) fn news(&mut self) -> Option<Box<Carryover>> {
         std::mem::take(&mut self.is_news).then(|| Box::new(self.memory.clone()))
     }
@@ -250,7 +252,8 @@ impl History {
         }
     }
 
-    /// Forget the oldest round that is not the last of its step; false if there is none.
+    /// Forgets the oldest round that is not the latest round of its step. Returns false if there is no such
+    /// round.
     fn forget_oldest(&mut self) -> bool {
         let last: BTreeMap<usize, u32> = self.rounds.iter().copied().collect();
         let oldest = (0..self.rounds.len())
@@ -372,14 +375,14 @@ impl History {
     }
 }
 
-/// Where the history of a continuous inquiry is.
+/// The place where the history of a continuous inquiry is currently held.
 pub(crate) enum HistoryLocation {
-    /// In memory, until the next finding.
+    /// The history is held in memory until the next finding.
     Here(Box<History>),
     /// The history is in use by the finding that is being computed. The variant holds the rounds that were
     /// recorded in the meantime.
     Drawing(Vec<Round>),
-    /// Only in the journal, from which it is read when it is needed.
+    /// The history is only in the journal, and is read from there when needed.
     Stored,
 }
 
@@ -405,7 +408,7 @@ impl HistoryLocation {
     }
 }
 
-/// Whether the readings of a step enter the finding.
+/// Returns whether the readings of a step are used in the finding.
 pub(crate) fn counts(step: &PlannedStep) -> bool {
     matches!(step.action, Action::Observe { counts: true, .. })
 }

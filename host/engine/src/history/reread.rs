@@ -1,4 +1,4 @@
-//! Compares what two rounds read from a file, an API or a database.
+//! Compares the data that two rounds read from a file, an API or a database.
 
 use inquisitor_findings::reading::{Observation, Series};
 use inquisitor_values::Timestamp;
@@ -6,7 +6,8 @@ use inquisitor_values::Timestamp;
 /// The number of distinct values from which a repeat of the same values in the same order cannot be chance.
 const MIN_DISTINCT: usize = 8;
 
-/// Enough of a round's readings to recognize its file after more rows were added.
+/// A fingerprint of a round's readings, which identifies the round's file even after more rows were added to
+/// it.
 #[derive(Default)]
 pub(super) struct Beginning {
     readings: usize,

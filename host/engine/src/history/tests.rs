@@ -25,7 +25,7 @@ fn round(position: usize, number: u32, time: Timestamp, readings: usize) -> Roun
     Round { position, number, outcome: Ok(observed), broken_at: None, reported: Reported::default() }
 }
 
-/// The round with values that count up from `first`.
+/// Replaces the round's values with numbers that count up from `first`.
 fn counting(mut round: Round, first: u32) -> Round {
     let values = &mut round.outcome.as_mut().unwrap().observation.series[0].values;
     *values = (first..).map(f64::from).take(values.len()).collect();

@@ -16,7 +16,7 @@ use crate::error::EngineError;
 use crate::series::spans::{Span, Spans};
 use crate::series::{Revisions, SeriesReader};
 
-/// A part of a lineage's series.
+/// A selection from a lineage's series: a range of time, and optionally one instrument.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SeriesRange {
     /// The name of the range in reports.
@@ -34,11 +34,12 @@ pub enum Purpose {
     Finding,
     /// The caller wants a chart. The finding of a range then omits the losses.
     Chart,
-    /// For the report with this file name.
+    /// The finding is needed to render the report with this file name.
     Report(String),
 }
 
-/// A finding, and the report that was asked for if the plan has one of that name.
+/// The finding of a period or range, and the bytes of the requested report if the plan has a report of that
+/// name.
 pub type Answer = (DrawnPeriod, Option<Vec<u8>>);
 
 pub(crate) async fn running_period(

@@ -15,7 +15,8 @@ use crate::series::SeriesReader;
 use crate::series::chunks::{Encoded, problem};
 use crate::series::spans::Span;
 
-/// Stores the finding, the reports and the readings of a span. Readings from its end up to `horizon` stay for the next period.
+/// Closes a span by storing its finding, reports and readings. Readings between the span's end and `horizon`
+/// are kept for the next period.
 pub(super) async fn close(
     concluder: &Concluder,
     id: &InquiryId,
@@ -67,8 +68,8 @@ pub(super) async fn close(
     concluder.change(id, "closing a period", LineageChange::ClosePeriod(Box::new(closed))).await
 }
 
-/// Writes the reports of the periods that the destinations lack, each into a folder of its own. Reports are committed before they
-/// are delivered, so a second delivery writes the same bytes.
+/// Delivers the reports of the closed periods that have not been delivered yet. Each period gets its own
+/// folder. Reports are committed before they are delivered, so a repeated delivery writes the same bytes.
 pub(super) async fn deliver(concluder: &Concluder, id: &InquiryId) -> Result<(), EngineError> {
     let store = concluder.journal.lineages()?;
     let delivered = store.lineage(id).await?.1.delivered;

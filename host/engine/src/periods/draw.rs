@@ -37,7 +37,7 @@ const MAX_READINGS: u64 = 3_000_000;
 /// The bytes of memory that one reading takes while the finding of its period is computed, including its
 /// share of the lead-in.
 const READING_BYTES: u64 = 512;
-/// The most earlier periods from which the lead-in is read.
+/// The maximum number of earlier periods from which the lead-in (the readings just before a span) is read.
 const MAX_LEAD_IN_PERIODS: usize = 400;
 
 /// Returns the maximum number of readings in a period, given this host's memory.
@@ -50,7 +50,8 @@ pub(super) struct Drawing {
     pub(super) span: Span,
     pub(super) reader: SeriesReader,
     pub(super) extent: Extent,
-    /// Whether the span ends at the present. Readings from the future then belong to it, but cannot be judged.
+    /// Whether the span ends at the current time. If so, readings with future timestamps belong to the span,
+    /// but cannot be judged.
     pub(super) reaches_now: bool,
     /// A remark for the finding, if the span covers a different time than its name suggests.
     pub(super) remark: Option<Remark>,
@@ -70,13 +71,13 @@ pub(super) enum Extent {
 pub struct DrawnPeriod {
     /// The summary of the period, without sizes and without the digests of its reports.
     pub period: Period,
-    /// Its finding.
+    /// The finding of the period.
     pub finding: Finding,
     /// The plan that the readings were evaluated against.
     pub plan: Plan,
     /// The readings that were judged.
     pub observed: Vec<Observed>,
-    /// All readings that were read for it.
+    /// All readings that were loaded to compute the finding.
     pub readings: Archive,
 }
 
@@ -132,7 +133,8 @@ pub(super) async fn draw(
         }
     };
     let edits = remarks::edits(journal.lineages()?, &span, &question.plan).await?;
-    // A range is not in the ledger, and has no bundle.
+    // The finding of an arbitrary range is not in the ledger and has no bundle, so it gets no checkpoint and
+    // no signer.
     let checkpoint = journal.checkpoint().await?;
     let signer = journal.verifier_key().filter(|_| open.is_some());
     let checkpoint = open.is_some().then_some(checkpoint);
@@ -203,7 +205,8 @@ pub(super) async fn draw(
     concluder.draw(work, std::future::pending()).await?
 }
 
-/// The steps of the span's inquiries, and the data that they did not read.
+/// Returns the step outcomes of the span's inquiries, and a summary of the data that these inquiries did not
+/// read.
 async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcome>, Carryover), EngineError> {
     let journal = concluder.journal.as_ref();
     let executor = &concluder.executor;

@@ -36,7 +36,8 @@ pub(crate) fn question(newest: &Plan, replaced: &[Replaced], span: &Range<Timest
     question
 }
 
-/// When the lead-in of the span begins.
+/// Returns the start of the span's lead-in, which is the time before the span whose readings are also needed
+/// to judge it.
 pub(super) fn lead_from(plan: &Plan, span: &Range<Timestamp>) -> Timestamp {
     span.start - lead_in(plan)
 }
@@ -52,7 +53,8 @@ pub(crate) fn lead_in_of(
     readings.filtered(|time| times.contains(&time))
 }
 
-/// `own` is the part of `readings` that lies in the span. The result is `None` if `stop` was set.
+/// Computes the finding of a span. `own` is the part of `readings` that lies in the span. Returns `None` if
+/// `stop` was set.
 pub(crate) fn judge(
     question: &Combined,
     span: &Range<Timestamp>,

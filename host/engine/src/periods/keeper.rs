@@ -14,11 +14,12 @@ use crate::error::EngineError;
 use crate::series::spans::{Span, Spans};
 use crate::series::{Archiver, Revisions, SeriesReader};
 
-/// The longest sleep. The system's clock may be set while a timer runs.
+/// The longest time that the keeper sleeps. The limit is needed because the system clock may be adjusted
+/// while a timer runs.
 const MAX_SLEEP: Duration = Duration::from_secs(300);
-/// The wait after a period could not be closed or delivered.
+/// The delay before a retry after a period could not be closed or delivered.
 const RETRY: Duration = Duration::from_secs(60);
-/// The wait for a predecessor to archive its last rounds.
+/// The delay before checking again whether a predecessor has archived its last rounds.
 const PREDECESSOR: Duration = Duration::from_secs(1);
 
 /// Closes and delivers the periods of one inquiry while it is driven. Does nothing for an inquiry without
@@ -30,7 +31,7 @@ pub(crate) struct Keeper<'a> {
 }
 
 impl Keeper<'_> {
-    /// Closes and delivers periods, without end.
+    /// Closes periods and delivers their reports in a loop that never returns.
     pub(crate) async fn keep(&self) -> std::convert::Infallible {
         if self.inquiry.plan.calendar().is_none() {
             return std::future::pending().await;
@@ -130,7 +131,7 @@ impl Keeper<'_> {
             }
             let remark = if end < span.until { Some(Remark::InquiryEnded) } else { None };
             match close(self.concluder, id, span.ending_at(end), end, remark).await {
-                // Another attempt would end in the same way, and the inquiry must be able to end.
+                // Give up, because a retry would fail in the same way and the inquiry must be able to end.
                 Err(error @ (EngineError::Period { .. } | EngineError::Report { .. })) => {
                     tracing::error!(%error, "the last periods cannot be closed");
                     break;

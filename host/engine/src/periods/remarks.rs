@@ -1,4 +1,4 @@
-//! The remarks that tell a reader what the bounds of a period mean for its finding.
+//! Builds the remarks that explain to a reader how the boundaries of a period affect its finding.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -61,7 +61,7 @@ fn entries(plan: &Plan) -> impl Iterator<Item = String> {
     instruments.chain(plan.requirements.iter().map(|asked| format!("requirements.{}", asked.id)))
 }
 
-/// Explains an excursion that begins before the period.
+/// Returns a remark if an excursion in the finding began before the period.
 pub(super) fn carried(finding: &Finding, span: &Span) -> Option<Remark> {
     let subjects = finding.requirements.iter().flat_map(|requirement| &requirement.subjects);
     let began_earlier =
@@ -69,7 +69,8 @@ pub(super) fn carried(finding: &Finding, span: &Span) -> Option<Remark> {
     if began_earlier { Some(Remark::ExcursionCarriedOver) } else { None }
 }
 
-/// Counts the readings that belong to no open period.
+/// Returns a remark that counts the readings which belong to no open period, or `None` if there are no such
+/// readings.
 pub(super) fn strays(readings: &Archive, open: &Range<Timestamp>) -> Option<Remark> {
     let strays = readings.filtered(|time| !open.contains(&time));
     let times = || strays.entries().map(|entry| entry.time);

@@ -1,4 +1,4 @@
-//! The rules that choose an executor. Pure.
+//! The rules that choose an executor. They are pure functions.
 
 use std::cmp::Reverse;
 
@@ -7,7 +7,7 @@ use inquisitor_journal::execution::is_worker;
 /// An executor that has a free slot.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Candidate<'a> {
-    /// `None` for this host.
+    /// The executor's name, or `None` for this host.
     pub(super) name: Option<&'a str>,
     pub(super) free: usize,
     /// The number of continuous steps whose home is this executor.
@@ -20,9 +20,10 @@ pub(super) struct Candidate<'a> {
 /// Which executor a step prefers.
 #[derive(Debug)]
 pub(crate) enum Affinity {
-    /// The step runs once.
+    /// The step runs only once, so any executor is suitable.
     Any,
-    /// The step is continuous, and has no home.
+    /// The step is continuous and has no home yet. A step's home is the executor that it prefers for all its
+    /// rounds.
     NewHome,
     /// The step is continuous, and ran its last round on the named executor. `None` means this host.
     Home(Option<String>),

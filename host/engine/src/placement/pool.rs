@@ -1,4 +1,4 @@
-//! Keeps count of the executors and their slots, and lets attempts wait for one.
+//! Tracks the executors and their slots, and lets attempts wait for a free slot.
 
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -19,15 +19,16 @@ use super::ports::{Attached, Unplaced, host_of};
 /// hear from the members.
 const PORT_PATIENCE: Duration = Duration::from_secs(3);
 
-/// The other executors that attempts can be given to. While there are none, everything runs here, unless this host takes no steps.
+/// The executors of other hosts that can run attempts. While the pool is empty, every attempt runs on this
+/// host, unless this host accepts no steps.
 ///
 /// The leader keeps the pool up to date through [`Executors`].
 #[derive(Default)]
 pub struct Pool {
     state: Mutex<State>,
-    /// A slot became free, or the offers changed.
+    /// Notified when a slot becomes free or the offers change.
     changed: Notify,
-    /// Each attempt that waits for a slot holds a clone.
+    /// Counts the attempts that wait for a slot. Each waiting attempt holds a clone of this `Arc`.
     waiting: Arc<()>,
 }
 
@@ -35,13 +36,13 @@ pub struct Pool {
 struct State {
     /// Executors that take attempts, by name.
     offers: BTreeMap<String, (Arc<dyn Executor>, Offer)>,
-    /// The names of the serial ports of each executor, also of those that take no attempts now.
+    /// The serial port names of each executor, including executors that accept no new attempts.
     ports: BTreeMap<String, Vec<String>>,
     /// The number of attempts in progress at each executor, including executors that accept no new attempts.
     given: BTreeMap<String, usize>,
-    /// Attempts that run here.
+    /// The number of attempts that run on this host.
     here: usize,
-    /// Attempts that run anywhere, by tenant.
+    /// The number of running attempts of each tenant, on all hosts.
     tenants: BTreeMap<String, usize>,
     /// For each executor, the number of continuous steps whose home it is.
     homes: BTreeMap<String, usize>,
@@ -57,7 +58,7 @@ struct State {
 /// The slots of the other executors, and the demand for slots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Capacity {
-    /// Slots of all executors that take attempts, without this host.
+    /// The total slots of all executors that accept attempts, excluding this host.
     pub slots: usize,
     /// Attempts that wait for a slot.
     pub waiting: usize,
@@ -67,7 +68,7 @@ pub struct Capacity {
 /// until this value is dropped.
 pub(crate) struct Home {
     pool: Arc<Pool>,
-    /// `None` for this host.
+    /// The name of the executor, or `None` for this host.
     pub(crate) executor: Option<String>,
 }
 
@@ -75,7 +76,7 @@ pub(crate) struct Home {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OwnSlots {
     pub(crate) slots: usize,
-    /// Calls under way.
+    /// The number of calls in progress.
     pub(crate) in_flight: usize,
     /// Whether the cluster has only one tenant, so that no slots need to be kept free for other tenants.
     pub(crate) is_only_tenant: bool,
@@ -85,21 +86,22 @@ pub(crate) struct OwnSlots {
 pub(crate) struct Slot {
     pool: Arc<Pool>,
     tenant: String,
-    /// Name and executor; `None` for a slot of this host.
+    /// The name and handle of the executor that owns the slot, or `None` for a slot of this host.
     pub(crate) elsewhere: Option<(String, Arc<dyn Executor>)>,
-    /// Why the attempt fails without running.
+    /// If set, the attempt does not run and ends with this failure.
     pub(crate) refusal: Option<Failure>,
     counted: Counted,
 }
 
-/// What a slot counts against.
+/// The limit that a slot counts against.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Counted {
     /// The slots of its executor, and its tenant's share.
     Slots,
     /// Only the number of attempts at the executor that schedules exclusive access (`turn_keeper`).
     Turns,
-    /// Nothing. An attempt that may wait for its turn at a device must not keep others from running meanwhile.
+    /// The slot counts against no limit. An attempt that may wait for its turn at a device must not block
+    /// other attempts while it waits.
     Not,
 }
 
@@ -134,7 +136,7 @@ impl Pool {
         self.state().offers.keys().cloned().collect()
     }
 
-    /// The slots of all executors together with the `own` ones of this host.
+    /// Returns the total slots of the other executors plus `own`, the slots of this host.
     pub(crate) fn step_slots(&self, own: usize) -> usize {
         own + self.capacity().slots
     }
@@ -144,7 +146,7 @@ impl Pool {
         Capacity { slots: self.state().slots(), waiting: Arc::strong_count(&self.waiting) - 1 }
     }
 
-    /// Makes the executor of a slot the home of a continuous step.
+    /// Records the slot's executor as the home of a continuous step, until the returned value is dropped.
     pub(crate) fn home(self: &Arc<Self>, slot: &Slot) -> Home {
         let executor = slot.elsewhere.as_ref().map(|(name, _)| name.clone());
         if let Some(name) = &executor {
@@ -153,7 +155,7 @@ impl Pool {
         Home { pool: self.clone(), executor }
     }
 
-    /// A slot of this host, even if none is free.
+    /// Takes a slot on this host, even if all its slots are in use.
     pub(crate) fn here(self: &Arc<Self>, tenant: &str) -> Slot {
         let mut state = self.state();
         state.here += 1;
@@ -198,7 +200,7 @@ impl Pool {
         .await
     }
 
-    /// Lets an attempt fail without running.
+    /// Returns a slot that makes the attempt fail with `failure` instead of running.
     pub(crate) fn refuse(self: &Arc<Self>, failure: Failure) -> Slot {
         self.uncounted(None, Some(failure))
     }
@@ -225,7 +227,7 @@ impl Pool {
             if !unplaced.may_pass() || Instant::now() >= deadline {
                 return self.refuse(unplaced.into());
             }
-            // After the deadline, the loop looks once more.
+            // A timeout is ignored here, so that the loop checks one last time after the deadline.
             let _ = timeout_at(deadline, changed).await;
         }
     }
@@ -278,7 +280,7 @@ impl Pool {
         let _waiting = self.waiting.clone();
         loop {
             let mut changed = pin!(self.changed.notified());
-            // From here on no change is missed.
+            // Register for notifications before checking, so that no change is missed.
             changed.as_mut().enable();
             if let Some(found) = attempt() {
                 return found;
@@ -316,7 +318,8 @@ impl State {
         self.offers.values().map(|(_, offer)| offer.slots as usize).sum()
     }
 
-    /// The name of the executor, or `Some(None)` for this host. `None` if nobody has a slot for the tenant.
+    /// Chooses an executor and returns its name, or `Some(None)` for this host. Returns `None` if no executor
+    /// has a slot for the tenant.
     fn choose(&self, tenant: &str, own: OwnSlots, affinity: &Affinity) -> Option<Option<String>> {
         let others = self.slots();
         if others == 0 {

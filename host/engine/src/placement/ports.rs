@@ -1,4 +1,4 @@
-//! Finds the one host that has the serial ports of a step. Pure.
+//! Finds the one host that has the serial ports of a step. This module has no side effects.
 
 use inquisitor_values::Failure;
 

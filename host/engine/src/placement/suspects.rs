@@ -12,7 +12,8 @@ use inquisitor_values::Failure;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
-/// How long a step waits for its executor to come back: a container that died twice is started again after ten seconds.
+/// How long a step waits for its executor to restart. A container that has crashed twice is restarted after
+/// ten seconds.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The steps of an inquiry that may have crashed their executor, by position.
@@ -46,7 +47,7 @@ impl Suspects {
             Some((executor.to_owned(), Instant::now() + RESTART_TIMEOUT));
     }
 
-    /// The executor of the step did not return in time.
+    /// Counts a crash against the step, because its suspected executor did not come back in time.
     pub(crate) fn did_not_return(&self, position: usize) {
         let mut all = self.all();
         let suspect = all.entry(position).or_default();

@@ -34,7 +34,7 @@ enum Does {
 
 struct Remote {
     does: Does,
-    /// What it was given.
+    /// The assignments that this fake executor received.
     given: Mutex<Vec<Assignment>>,
     begun: Notify,
     /// Attempts that were dropped before their end.
@@ -93,7 +93,7 @@ async fn driven(engine: &Engine, observer: Arc<dyn Observer>) -> Inquiry {
     engine.drive(&IT, observer, Drive::once()).await.unwrap()
 }
 
-/// Executor and number of the last attempt at a step.
+/// Returns the executor and the attempt number of the last attempt at a step.
 fn last(inquiry: &Inquiry, step: usize) -> (&str, u32) {
     let state = &inquiry.steps[&step];
     assert!(state.record.is_some(), "step {step} has its record");

@@ -30,15 +30,15 @@ pub(crate) struct Run<'a> {
     /// Whether the inquiry observes in repeated rounds.
     pub(crate) continuous: bool,
     pub(crate) signals: Signals,
-    /// Ends the calls that are under way.
+    /// Cancels the calls that are in progress.
     pub(crate) calls: CancellationToken,
-    /// A summary of forgotten rounds, which goes into the next final record.
+    /// A summary of the rounds that the history has dropped. It is stored with the next final record.
     pub(crate) memory: Mutex<Option<Box<Carryover>>>,
     pub(crate) leases: Leases,
     pub(crate) suspects: Suspects,
     /// The home executor of each continuous step, by position.
     pub(crate) homes: Mutex<BTreeMap<usize, Home>>,
-    /// The steps that the predecessor has passed to this driver, by position.
+    /// The steps that this driver took over from the predecessor inquiry, by position.
     pub(crate) inherited: BTreeMap<usize, Inherited>,
 }
 

@@ -1,4 +1,5 @@
-//! The leases that a driver keeps from round to round. The record of each round renews its lease, so a poll costs one command.
+//! The leases that a driver keeps from round to round. The record of each round also renews the lease, so a
+//! poll needs only one journal command.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +17,7 @@ const TICK: TimeSpan = TimeSpan::from_millis(500);
 pub(crate) struct Leases {
     /// The term of each step's lease, by position.
     terms: Mutex<BTreeMap<usize, u64>>,
-    /// Each round that waits for its tick has a clone.
+    /// Counts the rounds that wait for their tick. Each waiting round holds a clone of this `Arc`.
     waiting: Arc<()>,
     freed: Notify,
 }
@@ -51,7 +52,7 @@ impl Leases {
         }
     }
 
-    /// How many rounds only wait for their tick. They occupy no worker.
+    /// Returns the number of rounds that are only waiting for their tick. These rounds occupy no worker.
     pub(crate) fn awaiting_commit(&self) -> usize {
         Arc::strong_count(&self.waiting) - 1
     }

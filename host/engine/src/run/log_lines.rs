@@ -1,5 +1,5 @@
-//! Log lines about failed steps and ended inquiries, for the operator. Their rate is limited, because a tenant may end as many
-//! inquiries as it likes.
+//! Log lines for the operator about failed steps and ended inquiries. The lines are rate-limited, because a
+//! tenant can end any number of inquiries.
 
 use std::num::NonZeroU32;
 
@@ -10,7 +10,7 @@ use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_values::Failure;
 use inquisitor_values::text::bounded;
 
-/// Most lines of each kind in a second.
+/// The maximum number of lines of each kind per second.
 const MOST: NonZeroU32 = NonZeroU32::new(10).unwrap();
 
 pub(crate) struct LogLines {

@@ -22,7 +22,8 @@ impl RoundLosses {
         Self { has_windows, submitted: inquiry.submitted, earlier: Vec::new() }
     }
 
-    /// Adds the losses of earlier attempts to a record. `was_interrupted` means that one of them has left no record.
+    /// Adds the losses of earlier attempts to a record. `was_interrupted` is true if an earlier attempt left
+    /// no record.
     pub(super) fn carry(&mut self, record: &mut StepRecord, was_interrupted: bool) {
         let mut losses = std::mem::take(&mut self.earlier);
         if record.result.is_completed() {

@@ -12,7 +12,7 @@ use crate::history::{Added, HistoryLocation};
 /// The progress of one step.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct StepProgress {
-    /// Its last recorded round; 0 also before the first.
+    /// The step's last recorded round. Also 0 if no round has been recorded yet.
     pub(crate) round: u32,
     /// Attempts made, over all rounds.
     pub(crate) attempts: u32,
@@ -20,7 +20,7 @@ pub(crate) struct StepProgress {
     pub(crate) leased: (u32, u32),
     /// Whether an earlier driver leased that round and left no final record.
     pub(crate) is_unrecorded: bool,
-    /// When its last record ended.
+    /// The end time of the step's last record.
     pub(crate) ended: Timestamp,
 }
 
@@ -32,23 +32,23 @@ impl StepProgress {
     }
 }
 
-/// A round of a step that has its final record.
+/// A round of a step for which the final record has been written.
 pub(crate) struct Recorded {
     pub(crate) position: usize,
     pub(crate) round: u32,
     /// The attempt that was recorded last.
     pub(crate) attempt: u32,
     pub(crate) record: StepRecord,
-    /// What it adds to the history of a continuous inquiry.
+    /// The data that this round adds to the history of a continuous inquiry.
     pub(crate) added: Added,
 }
 
 /// How the last round of a step ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Done {
-    /// It has readings, or had nothing to read.
+    /// The round has readings, or there was nothing to read.
     Well,
-    /// It failed or was skipped.
+    /// The round failed or was skipped.
     Badly,
 }
 
@@ -89,7 +89,8 @@ impl Progress {
             let result = state.record.as_ref().or_else(|| state.history.last().map(|(_, record)| record));
             match result {
                 Some(record) => progress.done.insert(*position, Done::of(&record.result)),
-                // A later round was leased, so an earlier one was recorded, though its record is no longer kept.
+                // A later round was leased, so an earlier round must have been recorded, even though its
+                // record has been removed.
                 None if state.round > 0 => progress.done.insert(*position, Done::Well),
                 None => None,
             };
@@ -127,7 +128,7 @@ impl Progress {
         self.history.add(std::mem::replace(&mut recorded.added, Added::Nothing));
     }
 
-    /// The first step that this one needs and that has failed or was skipped.
+    /// Returns the position of the first dependency of `step` that failed or was skipped.
     pub(crate) fn missing_need(&self, step: &PlannedStep) -> Option<usize> {
         step.needs.iter().copied().find(|needed| self.done.get(needed) == Some(&Done::Badly))
     }

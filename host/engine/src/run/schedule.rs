@@ -105,7 +105,7 @@ impl Run<'_> {
     }
 }
 
-/// Why this record of a step ends the inquiry; `None` if it does not.
+/// Returns the reason to stop the inquiry because of this record, or `None` if the inquiry continues.
 pub(crate) fn broken(step: &PlannedStep, record: &StepRecord) -> Option<Stop> {
     match &record.result {
         StepResult::Failed(failure) if step.break_on_failure => {
@@ -117,16 +117,16 @@ pub(crate) fn broken(step: &PlannedStep, record: &StepRecord) -> Option<Stop> {
 
 /// The steps that are ready, and the predecessors that the other steps wait for.
 pub(crate) struct ReadySteps {
-    /// For each step that waits: how many of its predecessors are not done.
+    /// For each waiting step, the number of its predecessors that are not done.
     waiting: BTreeMap<usize, usize>,
-    /// For each step: those that come after it.
+    /// For each step, the positions of the steps that come after it.
     followers: Vec<Vec<usize>>,
     ready: BTreeSet<usize>,
     unfinished: BTreeSet<usize>,
 }
 
 impl ReadySteps {
-    /// Tracks the steps that are to run. Other steps block nothing.
+    /// Tracks the steps for which `runs` returns true. A step that does not run never blocks another step.
     fn new(steps: &[PlannedStep], runs: impl Fn(usize, &PlannedStep) -> bool) -> Self {
         let runs: Vec<bool> = steps.iter().enumerate().map(|(position, step)| runs(position, step)).collect();
         let mut ready_steps = Self {

@@ -8,7 +8,7 @@ use inquisitor_values::Failure;
 use super::context::Run;
 use crate::placement::{Affinity, OwnSlots, Slot};
 
-/// Attempts in a row that may be lost with their executors before the next one runs here.
+/// After this many consecutive attempts were lost with their executors, the next attempt runs on this host.
 const MAX_LOST: u32 = 3;
 /// If this host runs no steps, a step fails after this many consecutive lost attempts. The limit is higher
 /// because a rollout may hand a long step back several times.
@@ -87,7 +87,8 @@ impl Run<'_> {
         back.inspect_err(|_| self.suspects.did_not_return(position)).ok()?
     }
 
-    /// A step with serial ports can run only on the host that has them, however often it was lost there.
+    /// Finds a slot for a step that uses serial ports. Such a step can run only on the host that has the
+    /// ports, even if earlier attempts were lost there.
     async fn slot_with_ports(&self, step: &PlannedStep, ports: &[String], lost: u32) -> Slot {
         if lost >= MAX_LOST {
             let message = format!("the member with the step's serial port lost {lost} attempts in a row");

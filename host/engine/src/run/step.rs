@@ -1,4 +1,5 @@
-//! Runs one round of one step. It leases, attempts and records until the round has its final record.
+//! Runs one round of one step. Each attempt is leased, run and recorded, until the round has its final
+//! record.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,8 +37,8 @@ struct Attempted {
 }
 
 impl Run<'_> {
-    /// Run attempts at one round of a step until it has its final record. No attempt begins at or after
-    /// `until`. `None` if the inquiry was handed back before another attempt.
+    /// Runs attempts at one round of a step until the round has its final record. No attempt begins at or
+    /// after `until`. Returns `None` if the inquiry was handed back before another attempt began.
     pub(crate) async fn step(
         &self,
         position: usize,
@@ -70,7 +71,7 @@ impl Run<'_> {
             let attempt = self.attempt(position, round, (number, kept), state.clone(), slot);
             let Attempted { mut token, executor, outcome } =
                 tracing::Instrument::instrument(attempt, span).await?;
-            // An attempt that may be followed by another one gets a lease of its own, so that the journal counts it.
+            // An attempt that may be retried gets its own lease, so that the journal counts the attempt.
             let renews = kept.is_some() && outcome.as_ref().is_ok_and(|record| record.result.is_completed());
             if kept.is_some() && !renews {
                 token = self.lease(position, round, number, executor.clone()).await?;
@@ -289,7 +290,8 @@ impl Run<'_> {
             false => StepResult::Skipped { reason },
         };
         let number = so_far.attempts + 1;
-        // The lease names the executor that may have crashed on this step, so that the next driver knows it too.
+        // The lease names the executor that may have crashed on this step, so that the next driver also knows
+        // which executor is suspected.
         let suspected = self.suspects.get(position).executor.map(|(executor, _)| executor);
         let executor = suspected.unwrap_or_else(|| self.executor.name().to_owned());
         let token = self.lease(position, round, number, executor).await?;
@@ -389,7 +391,7 @@ fn recorded_event(step: &PlannedStep, round: u32, record: &StepRecord) -> Event 
     Event::StepRecorded { step: step.name.clone(), round, readings, failure: failure.map(bounded), took_ms }
 }
 
-/// When the next attempt at a step begins after a failed one; `None` if no retry is due.
+/// Returns the time at which a failed step is retried, or `None` if no retry is due.
 pub fn next_attempt(plan: &Plan, step: &StepState) -> Option<Timestamp> {
     let (last, before) = step.earlier.split_last().filter(|_| step.record.is_none())?;
     let StepResult::Failed(failure) = &last.result else { return None };

@@ -31,7 +31,7 @@ pub(crate) struct Archiver<'a> {
     inquiry: &'a Inquiry,
     /// The backlog of each archived step, by position.
     backlogs: Mutex<BTreeMap<usize, Backlog>>,
-    /// Notified when a backlog is half of the history.
+    /// Notified when a backlog reaches half the size of the history.
     is_due: Notify,
     is_hurried: AtomicBool,
     /// Both are notified after rounds were archived. `has_room` wakes the loop that starts rounds, and
@@ -108,7 +108,7 @@ impl<'a> Archiver<'a> {
         backlog.rounds() > self.inquiry.plan.execution.history - RESERVE.min(self.half())
     }
 
-    /// Archives rounds whenever that is due, until it fails.
+    /// Archives rounds whenever archiving is due. Returns only when archiving fails.
     pub(crate) async fn keep(&self) -> EngineError {
         loop {
             self.is_due.notified().await;
@@ -217,7 +217,7 @@ impl<'a> Archiver<'a> {
         self.concluder.change(id, "merging chunks", LineageChange::Seal { numbers, chunk }).await
     }
 
-    /// `None` if the archive is empty.
+    /// Encodes and stores the archive as a chunk. Returns `None` if the archive is empty.
     async fn store(&self, archive: Archive) -> Result<Option<Chunk>, EngineError> {
         if archive.is_empty() {
             return Ok(None);

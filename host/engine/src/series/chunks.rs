@@ -24,7 +24,7 @@ const READINGS_AT_ONCE: usize = 1_000_000;
 /// The readings of rounds that were not archived.
 pub(super) struct Collected {
     pub(super) archive: Archive,
-    /// Whether there are no further rounds.
+    /// Whether all remaining rounds were collected.
     pub(super) is_complete: bool,
 }
 
@@ -96,16 +96,16 @@ pub(super) async fn collect(
     Ok(Collected { archive, is_complete: true })
 }
 
-/// An archive that is compressed and not stored yet.
+/// An archive that has been compressed but not yet stored.
 pub(crate) struct Encoded {
     readings: usize,
     bytes: Vec<u8>,
-    /// `None` before data format 9.
+    /// The time range of the readings, or `None` for data formats before 9.
     span: Option<(Timestamp, Timestamp)>,
 }
 
 impl Encoded {
-    /// This blocks for up to a second.
+    /// Compresses the archive. The call blocks for up to a second.
     pub(crate) fn of(archive: &Archive, format: DataFormat) -> Result<Self, EngineError> {
         let span = (format >= DataFormat::V9).then(|| archive.span().unwrap_or_default());
         Ok(Self { readings: archive.readings(), bytes: archive.encode(format).map_err(problem)?, span })
@@ -124,10 +124,10 @@ impl Encoded {
     }
 }
 
-/// The readings of a chunk, or one instrument's part of them.
+/// Reads the readings of a chunk. If `instrument` is given, returns only that instrument's readings.
 ///
 /// # Errors
-/// If its blob is missing, or its bytes are damaged.
+/// If the chunk's blob is missing, or its bytes are damaged.
 pub async fn read_chunk(
     store: &dyn AttemptStore,
     chunk: &Chunk,

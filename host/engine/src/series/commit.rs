@@ -1,4 +1,5 @@
-//! Prepares a batch of readings so that the bundle of each period can show its own part of it.
+//! Prepares a batch of readings so that each period's bundle can present the part of the batch that belongs
+//! to that period.
 
 use inquisitor_codec::archive::{Archive, Commitment};
 use inquisitor_journal::Inquiry;

@@ -15,10 +15,10 @@ use crate::error::EngineError;
 
 /// The approximate number of readings in one window. A window is larger if a single chunk has more.
 const WINDOW: u64 = 250_000;
-/// Chunks that are read and unpacked at once.
+/// The number of chunks that are read and unpacked concurrently.
 const CHUNKS_AT_ONCE: usize = 2;
 
-/// The readings of a lineage as they were at one moment.
+/// A snapshot of the readings of a lineage, which is an inquiry and its predecessors.
 #[derive(Default)]
 pub struct SeriesReader {
     chunks: Vec<Chunk>,
@@ -27,7 +27,7 @@ pub struct SeriesReader {
 }
 
 impl SeriesReader {
-    /// A reader of these chunks alone.
+    /// Creates a reader that reads only these chunks.
     pub fn of_chunks(chunks: Vec<Chunk>, instrument: Option<&str>) -> Self {
         Self { chunks, unarchived: Archive::default(), instrument: instrument.map(str::to_owned) }
     }
@@ -37,7 +37,8 @@ impl SeriesReader {
         Self { unarchived, ..Self::default() }
     }
 
-    /// A reader of the wanted chunks and the later rounds of these inquiries, for one instrument or for all.
+    /// Opens a reader for the `wanted` chunks of these inquiries and for their rounds that are not archived
+    /// yet. If `instrument` is given, only that instrument is read.
     ///
     /// # Errors
     /// If the journal cannot be read.
@@ -92,10 +93,10 @@ impl SeriesReader {
         windows
     }
 
-    /// The readings of a range, in the order of time.
+    /// Returns the readings of a time range in chronological order.
     ///
     /// # Errors
-    /// If there are more than `most`, or a chunk cannot be read.
+    /// If there are more than `most` readings, or a chunk cannot be read.
     pub async fn read(
         &self,
         journal: &dyn Journal,

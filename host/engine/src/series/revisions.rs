@@ -9,12 +9,13 @@ use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::error::EngineError;
 
-/// Inquiries that took over from each other, without their steps.
+/// A chain of inquiries in which each took over from the previous one. The states of their steps are not
+/// included.
 #[derive(Clone)]
 pub struct Revisions {
-    /// Oldest first.
+    /// The inquiries before `newest`, oldest first.
     pub earlier: Vec<Arc<Inquiry>>,
-    /// The last one.
+    /// The last inquiry of the chain.
     pub newest: Arc<Inquiry>,
 }
 
@@ -50,7 +51,7 @@ impl Revisions {
         })
     }
 
-    /// All of them, oldest first.
+    /// Iterates over all inquiries of the chain, oldest first.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Arc<Inquiry>> {
         self.earlier.iter().chain([&self.newest])
     }
@@ -60,7 +61,7 @@ impl Revisions {
         self.iter().rfind(|one| one.submitted <= time).or(self.earlier.first()).unwrap_or(&self.newest)
     }
 
-    /// The plans of the earlier ones.
+    /// Returns the plan of each earlier inquiry, with the time at which it was replaced.
     pub fn replaced(&self) -> Vec<Replaced> {
         let edits = self.earlier.iter().zip(self.iter().skip(1));
         edits.map(|(before, after)| Replaced { plan: before.plan.clone(), until: after.submitted }).collect()

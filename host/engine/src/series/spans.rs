@@ -8,14 +8,14 @@ use inquisitor_values::{InquiryId, Timestamp};
 use super::Revisions;
 use crate::error::EngineError;
 
-/// A period before it is closed.
+/// A period that has not been closed yet.
 #[derive(Clone)]
 pub(crate) struct Span {
     pub(crate) name: String,
     pub(crate) from: Timestamp,
-    /// Exclusive.
+    /// The end of the period (exclusive).
     pub(crate) until: Timestamp,
-    /// The inquiries that ran at the time.
+    /// The inquiries that ran during the period.
     pub(crate) revisions: Revisions,
 }
 
@@ -36,7 +36,7 @@ impl Span {
 pub(crate) struct Spans {
     /// The inquiries with periods that cover the time after the last closed period, oldest first.
     inquiries: Vec<Arc<Inquiry>>,
-    /// The name and the end of the period before the next one.
+    /// The name and the end time of the previous period.
     last: Option<(String, Timestamp)>,
     /// Whether a period can continue across an edit. Before data format 9, every edit ends a period.
     spans_edits: bool,

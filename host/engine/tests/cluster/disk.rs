@@ -48,10 +48,10 @@ impl Executor for Sensors {
     }
 }
 
-/// The bytes of the ledger's rows, of all rows and of blobs.
+/// Returns three sizes in bytes: the ledger's rows, all rows, and the blobs.
 async fn stored(journal: &Bridge) -> [u64; 3] {
     let member = journal.member.clone();
-    // A sweep first writes the rows in memory to the file.
+    // Sweep before measuring, because a sweep first flushes the in-memory rows to the file.
     let status = on(&journal.real, async move {
         member.sweep_blobs(Duration::from_secs(3600)).await.and(member.sizes().await).unwrap()
     })

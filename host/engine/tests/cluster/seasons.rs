@@ -1,7 +1,8 @@
-//! Days and months of four loggers on a simulated clock, on a real cluster whose leaders stop and crash.
+//! Simulates days and months of readings from four loggers. The clock is simulated, but the cluster is real,
+//! and its leaders stop and crash.
 //!
-//! Each logger reads once a minute, and uploads its readings every hour. With a seed, the cluster has data format 9, each upload
-//! holds back its latest rows, and the manifest is edited about once a day.
+//! Each logger reads once a minute, and uploads its readings every hour. If a seed is given, the cluster has
+//! data format 9, each upload holds back its latest rows, and the manifest is edited about once a day.
 
 #![allow(clippy::print_stdout, reason = "the long run prints what it measured")]
 
@@ -35,12 +36,12 @@ pub(crate) const START: Timestamp = Timestamp::from_secs(1_774_566_000);
 const LOGGERS: [&str; 4] = ["probe", "b", "c", "d"];
 /// The time after which the incidents repeat, in minutes.
 const CYCLE: i64 = 4 * 1440;
-/// Logger, cause, first minute and length.
+/// The simulated incidents. Each has a logger index, a cause, a first minute and a length in minutes.
 const INCIDENTS: [(usize, AlarmCause, i64, i64); 5] = [
-    // Across midnight, and shorter than the allowance on either day.
+    // This incident spans midnight, and its part on each day is shorter than the allowance.
     (0, AlarmCause::Above, 1420, 45),
     (1, AlarmCause::Below, 1900, 120),
-    // It hovers around the limit for an hour before it returns.
+    // The value hovers around the limit for an hour before it returns to normal.
     (2, AlarmCause::Above, 3000, 100),
     (3, AlarmCause::NoData, 3300, 400),
     (0, AlarmCause::Above, 3900, 600),
@@ -70,7 +71,8 @@ fn minute_of(time: Timestamp) -> i64 {
     (time.as_secs() - START.as_secs()) / 60
 }
 
-/// A reading with one decimal. Each logger has a defrost of 20 minutes a day, which the allowance covers.
+/// Returns a logger's reading at this minute, with one decimal. Each logger sees a defrost of 20 minutes a
+/// day, which is within the allowance.
 fn value(logger: usize, minute: i64) -> Option<f64> {
     let lasts = |(of, _, first, length): &&(usize, AlarmCause, i64, i64)| {
         *of == logger && (*first..first + length).contains(&(minute % CYCLE))
@@ -172,7 +174,7 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
         let hours = start.elapsed().as_secs() / 3600;
         let edit = seed.map(|seed| hours + 2 + drawn(seed, hours as i64, 24) as u64);
         if let Some(hour) = edit.filter(|hour| *hour < days as u64 * 24) {
-            // Just before the predecessor's round of that hour.
+            // The takeover happens just before the predecessor's round of that hour.
             let after = Duration::from_secs(hour * 3600) - Duration::from_millis(hour);
             let ending = Drive::continuous();
             let mut submission = submit(&hour.to_string(), &blob, plan.clone());
@@ -191,7 +193,7 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
         }
         let drive = Drive::continuous();
         let stop = async {
-            // At the full hour, rounds are under way.
+            // Stop on the full hour, when rounds are in progress.
             let hours = hours + 29;
             tokio::time::sleep_until(end.min(start + Duration::from_secs(hours * 3600))).await;
             if !is_crash {
@@ -247,7 +249,8 @@ fn record(minutes: i64) -> Vec<Observed> {
     LOGGERS.into_iter().enumerate().map(observed).collect()
 }
 
-/// A range across closed periods, edits and the latest rounds is judged like the whole record.
+/// Checks that a range that spans closed periods, edits and the latest rounds is judged in the same way as
+/// the whole record.
 async fn check_range(engine: &Engine, id: &InquiryId, hour: i64) {
     let minutes = (hour * 60 - 3333).max(0)..hour * 60 - 110;
     let times = time_at(minutes.start)..time_at(minutes.end);

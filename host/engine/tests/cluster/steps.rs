@@ -1,4 +1,5 @@
-//! Steps on other members: leased by the leader, run where there is room, recorded once.
+//! Tests of steps that run on other members. The leader leases each step, a member with a free slot runs it,
+//! and it is recorded once.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -75,7 +76,7 @@ impl Worker for Double {
     }
 }
 
-/// A cluster whose members all take steps; the workers by name.
+/// Starts a cluster in which all members accept steps. Also returns each member's name and fake worker.
 async fn working() -> (Cluster, Vec<(String, Arc<Double>)>) {
     let cluster = Cluster::steady(&THREE).await;
     let workers = THREE.map(|name| {
@@ -146,7 +147,7 @@ impl Driver {
         Self { member, engine: Arc::new(engine), heard: Arc::default(), _cache: cache }
     }
 
-    /// Keeps the pool filled until the returned value is dropped.
+    /// Keeps the engine's pool of executors up to date until the returned value is dropped.
     fn follow(&self) -> Follows {
         let member = self.member.clone();
         let pool = self.engine.pool().clone();

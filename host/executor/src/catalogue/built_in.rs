@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
-/// A component inside the program. Its names are known without compiling it.
+/// A component that is embedded in the program. Its name and aliases are known without compiling it.
 #[derive(PartialEq, Eq)]
 pub struct BuiltIn {
     /// The plugin's name.
@@ -20,8 +20,9 @@ impl BuiltIn {
         std::iter::once(self.name).chain(self.aliases.iter().copied())
     }
 
-    /// Whether this plugin takes the place of a file in a plugin folder. Packages and earlier installations have a copy of
-    /// each built-in plugin there, named after the plugin, and the copy may be outdated.
+    /// Returns whether this plugin overrides `file`, a file in a plugin folder. Packages and earlier
+    /// installations keep a copy of each built-in plugin in that folder, named after the plugin. That copy
+    /// may be outdated.
     pub(super) fn replaces(&self, file: &Path) -> bool {
         let replaces = file.file_stem().is_some_and(|stem| stem == self.name);
         if replaces && super::files::read_component(file).is_ok_and(|bytes| bytes != self.bytes) {

@@ -25,19 +25,19 @@ pub struct Installed {
 /// Where a plugin came from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Source {
-    /// It is part of the program.
+    /// The plugin is embedded in the program.
     BuiltIn(&'static BuiltIn),
     /// A file of this host.
     File(PathBuf),
-    /// Somebody uploaded it; its component is a blob.
+    /// The plugin was uploaded, and its component is stored as a blob.
     Uploaded {
         /// The tenant that owns the plugin, or `None` if it is available to all tenants.
         tenant: Option<String>,
-        /// When it happened.
+        /// The time of the upload.
         uploaded: Timestamp,
         /// Id of the key that uploaded it.
         uploaded_by: String,
-        /// Bytes of the component.
+        /// The size of the component in bytes.
         size: u64,
     },
 }
@@ -63,7 +63,7 @@ impl Source {
         }
     }
 
-    /// Whether it comes with the host, as opposed to an upload.
+    /// Returns whether the plugin ships with the host, rather than being uploaded.
     pub fn is_shipped(&self) -> bool {
         !matches!(self, Self::Uploaded { .. })
     }
@@ -91,11 +91,12 @@ impl fmt::Display for Source {
 /// A file, built-in component or upload that could not be loaded as a plugin.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Broken {
-    /// What it is: the path of a file, the name of a built-in plugin, or name, version and digest of an upload.
+    /// Identifies the plugin: the path of a file, the name of a built-in plugin, or the name, version and
+    /// digest of an upload.
     pub name: String,
     /// Where it came from.
     pub source: Source,
-    /// What is wrong with it.
+    /// The reason why the plugin failed to load.
     pub message: String,
     /// Whether the failure may be this host's fault, so that the plugin itself may be valid.
     pub of_host: bool,

@@ -30,7 +30,8 @@ pub enum ComponentError {
 pub fn read_component(path: &Path) -> Result<Vec<u8>, ComponentError> {
     let unreadable = |error| ComponentError::Unreadable(path.to_owned(), error);
     let metadata = std::fs::metadata(path).map_err(unreadable)?;
-    // A device has no end, and opening a pipe waits for a writer that may never come.
+    // Reject devices and pipes. Reading a device may never end, and opening a pipe waits for a writer that
+    // may never come.
     if !metadata.is_file() && !metadata.is_dir() {
         return Err(ComponentError::NotAFile(path.to_owned()));
     }

@@ -45,7 +45,8 @@ pub use self::files::{ComponentError, MAX_COMPONENT_BYTES, read_component};
 pub use self::shipped::PluginFiles;
 pub use self::view::View;
 
-/// The most plugins of running inquiries that are kept beside the installed ones. Others are loaded again from compiled code.
+/// The maximum number of plugins that are cached for running inquiries, in addition to the installed plugins.
+/// An evicted plugin is loaded again from its compiled code.
 const MAX_PLANNED: NonZeroUsize = NonZeroUsize::new(64).unwrap();
 
 /// The number of uploaded plugins that are loaded concurrently. The slow part is reading compiled code.
@@ -56,7 +57,8 @@ const LOADED_AT_ONCE: usize = 4;
 ///
 /// When used as an [`inquisitor_manifest::Catalogue`], it shows the default tenant's view.
 pub struct Catalogue {
-    /// Replaced as a whole, so that readers hold the lock only to clone the pointer.
+    /// The installed plugins. Each change replaces the whole set, so that readers hold the lock only to clone
+    /// the pointer.
     plugins: RwLock<Arc<Plugins>>,
     /// Plugins of running inquiries that are not installed here, loaded from the journal's blobs.
     planned: Mutex<LruCache<String, Arc<OnceCell<Plugin>>>>,
@@ -65,8 +67,8 @@ pub struct Catalogue {
 }
 
 impl Catalogue {
-    /// A catalogue for one command. It is like [`Catalogue::load_files`], but a built-in plugin is not compiled until
-    /// [`Catalogue::load_built_in`] asks for it.
+    /// Loads a catalogue for a single command. This is like [`Catalogue::load_files`], but a built-in plugin
+    /// is not compiled until [`Catalogue::load_built_in`] asks for it.
     pub async fn load(runtime: &Runtime, sources: &PluginFiles) -> Self {
         Self::from(shipped::load(runtime, sources, BuiltIns::Later, |_, _| {}).await)
     }
@@ -82,7 +84,8 @@ impl Catalogue {
         self.change(|current| current.replace_files(plugins));
     }
 
-    /// Load the built-in plugins that are not loaded yet and have a name or alias that is `wanted`. Returns those that failed.
+    /// Loads each built-in plugin that is not loaded yet, if `wanted` accepts its name or an alias. Returns
+    /// the plugins that failed to load.
     pub async fn load_built_in(&self, runtime: &Runtime, wanted: impl Fn(&str) -> bool) -> Vec<Broken> {
         let now = self.now();
         let needed = now.deferred.iter().filter(|built_in| built_in.names().any(&wanted));
@@ -175,7 +178,8 @@ impl Catalogue {
         *current = Arc::new(next.indexed());
     }
 
-    /// The installed plugins: those of files in order of precedence, then every upload by digest.
+    /// Returns the installed plugins. Plugins from files come first, in order of precedence. Uploads follow,
+    /// ordered by digest.
     pub fn installed(&self) -> Vec<Installed> {
         self.now().all().cloned().collect()
     }
@@ -204,7 +208,7 @@ impl Catalogue {
         scripts::check(&self.visible_to(tenant), runtime, tenant, validated).await
     }
 
-    /// Add a plugin that was uploaded and recorded. The same record again changes nothing.
+    /// Adds a plugin that was uploaded and recorded. Adding the same record again has no effect.
     pub fn add_uploaded(&self, plugin: Plugin, record: &PluginRecord) {
         self.change(|plugins| plugins.add_upload(plugin, record));
     }
@@ -225,7 +229,8 @@ impl Catalogue {
         records: &[PluginRecord],
     ) -> Vec<Broken> {
         let there = self.now();
-        // Cloned, because the caller's future would not be `Send` with a borrow across an await.
+        // The records are cloned, because a borrow across an await would prevent the caller's future from
+        // being `Send`.
         let mut new = Vec::new();
         for record in records {
             if !there.has_upload(&plugins::key(record)) {
@@ -259,8 +264,9 @@ impl Catalogue {
         broken
     }
 
-    /// The bytes of a shipped component. A file is checked against the digest, because it may have been replaced since.
-    /// `None` for other components: they are already blobs.
+    /// Returns the bytes of a shipped component. A file is checked against the digest, because it may have
+    /// been replaced after it was loaded. Returns `None` for other components, because they are already
+    /// stored as blobs.
     ///
     /// # Errors
     /// If the file cannot be read or has changed.

@@ -19,7 +19,7 @@ pub(super) type UploadKey = (String, Option<String>);
 /// The installed plugins, indexed by the names that manifests use.
 #[derive(Default, Clone)]
 pub(super) struct Plugins {
-    /// In order of precedence.
+    /// The shipped plugins, in order of precedence.
     pub(super) files: Vec<Installed>,
     /// Files that could not be loaded as plugins.
     pub(super) broken: Vec<Broken>,
@@ -82,7 +82,7 @@ impl Plugins {
         }
     }
 
-    /// Names of the plugins in `unloaded`: their files are named after them.
+    /// Returns the names of the plugins in `unloaded`. Each name is taken from the file name.
     pub(super) fn unloaded_names(&self) -> impl Iterator<Item = &str> {
         self.unloaded.iter().filter_map(|path| path.file_stem()?.to_str())
     }
@@ -108,7 +108,7 @@ impl Plugins {
         self.uploads.retain(|key, _| keep(key));
     }
 
-    /// The set with its index by name, which must be rebuilt after each change.
+    /// Rebuilds the index by name and returns the set. This must be called after each change.
     pub(super) fn indexed(mut self) -> Self {
         let mut called: HashMap<String, Vec<Installed>> = HashMap::new();
         for installed in self.files.iter().chain(self.uploads.values()) {

@@ -11,7 +11,8 @@ use super::entry::{Broken, Source};
 use super::files::{self, read_component};
 use super::plugins::Plugins;
 
-/// Most components that are taken from folders; the rest are left out with an error that says so.
+/// The maximum number of components that are loaded from folders. Further components are skipped, and an
+/// error reports this.
 const MAX_COMPONENTS: usize = 1000;
 
 /// A component in a folder with at least this many bytes is loaded on demand instead of at start. Such
@@ -21,9 +22,9 @@ const LARGE_COMPONENT: u64 = 8 << 20;
 /// The locations of the plugins that ship with a host.
 #[derive(Debug, Clone, Default)]
 pub struct PluginFiles {
-    /// Components that were named one by one. Each replaces the other plugins of its name.
+    /// Component files that were specified individually. Each replaces any other plugin with the same name.
     pub files: Vec<PathBuf>,
-    /// Plugins inside the program. Each replaces the file of its name in the folders.
+    /// Plugins that are embedded in the program. Each replaces the file with the same name in `folders`.
     pub built_in: &'static [BuiltIn],
     /// Folders of components.
     pub folders: Vec<PathBuf>,

@@ -1,4 +1,4 @@
-//! Views and changes, with a real component.
+//! Tests of the catalogue's views and of changes to the catalogue, using a real component.
 
 use std::path::PathBuf;
 

@@ -58,7 +58,7 @@ impl View {
         }
     }
 
-    /// The plugins that the reference may mean, by their name or an alias.
+    /// Returns the plugins whose name or alias matches the reference.
     fn candidates(&self, reference: &PluginReference) -> Vec<Arc<PluginInfo>> {
         let mut found: Vec<&Installed> =
             self.plugins.called(&reference.name).filter(|installed| self.sees(&installed.source)).collect();

@@ -1,6 +1,7 @@
-//! The markers of running work, as lines of one file. Overwriting a line costs far less than creating and removing a file.
+//! Stores a marker for each piece of running work, as one line of a shared file. Overwriting a line costs far
+//! less than creating and removing a file.
 //!
-//! The file is not synced, because a power failure says nothing about a step.
+//! The file is not synced, because a power failure is no evidence that a step crashes the host.
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -10,14 +11,16 @@ use std::path::Path;
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
-/// The length of every line. It divides the size of a page, so that a crash never tears a line.
+/// The length of every line in bytes. The page size is a multiple of it, so that a crash never leaves a
+/// partly written line.
 const LINE: usize = 128;
 /// The age above which a marker is assumed to belong to work that will not run again.
 const MAX_AGE: TimeSpan = TimeSpan::from_days(30);
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Marker {
-    /// Hosts that crashed while the work ran, including this one if it crashes.
+    /// The number of hosts that crashed while running the work. The count includes this host, in case it
+    /// crashes.
     pub(super) crashes: u32,
     /// Whether the work ran without any other suspect running at the same time.
     pub(super) was_alone: bool,
@@ -25,7 +28,7 @@ pub(super) struct Marker {
 
 pub(super) struct Markers {
     file: File,
-    /// The markers that earlier processes left, with their lines, by the name of the work.
+    /// The markers left by earlier processes, each with its line number, keyed by the name of the work.
     left: HashMap<String, (usize, Marker)>,
     free: Vec<usize>,
     lines: usize,

@@ -23,16 +23,16 @@ use self::markers::{Marker, Markers};
 
 /// Work is given up after this many crashes.
 const MAX_CRASHES: u32 = 2;
-/// How long a suspect runs alone after the first crash.
+/// How long work that is suspected of crashing the host runs alone after the first crash.
 const ALONE: Duration = Duration::from_secs(2);
 /// The maximum number of times that a suspect's time to run alone is doubled.
 const MAX_DOUBLINGS: u32 = 10;
 
-/// Guards the work of one host.
+/// Detects work that crashes this host, and gives up on work that crashes it repeatedly.
 pub struct CrashGuard {
     /// `None` if this host is not restarted automatically.
     markers: Option<Arc<Mutex<Markers>>>,
-    /// One slot, for the suspect that runs alone.
+    /// A single slot, held by the suspected work while it runs alone.
     alone: Shares,
     /// Counts the running suspects: each holds a clone.
     suspects: Arc<()>,
@@ -45,7 +45,7 @@ pub struct Guarded {
     _suspect: Option<(AbortOnDropHandle<()>, Arc<()>)>,
 }
 
-/// The line of a marker, which is removed when this is dropped.
+/// The line of a marker in the marker file. Dropping this value removes the marker.
 struct Line(Arc<Mutex<Markers>>, usize);
 
 impl CrashGuard {
@@ -148,7 +148,7 @@ mod tests {
             crash(host.begin("a", &[step], 0).await.unwrap());
         }
         crash(host.begin("b", &["innocent"], 0).await.unwrap());
-        // `slow` ends the host after 7 seconds, and `innocent` takes as long.
+        // `slow` crashes the host after 7 seconds. `innocent` also runs for 7 seconds.
         let mut restarts = 0;
         let died = loop {
             restarts += 1;

@@ -1,9 +1,10 @@
-//! Keeps sessions open between the rounds of a continuous inquiry if their instruments hold connections. So the host connects to a meter
-//! once, and not every second.
+//! Keeps sessions open between the rounds of a continuous inquiry if their instruments hold connections. The
+//! host then connects to a meter once instead of every second.
 //!
-//! An idle session holds memory, connections and an instance of the sandbox, but no slot for a call. Keeping it only saves time. If there
-//! is no room, or the next round is very late or runs elsewhere, the session is closed and the instrument is opened again.
-//! It is also closed when another step needs a device that takes only one client.
+//! An idle session holds memory, connections and an instance of the sandbox, but no slot for a call. Keeping
+//! a session is only an optimization. If there is no room, or the next round is very late or runs on another
+//! host, the session is closed and the instrument is opened again. A session is also closed when another step
+//! needs a device that accepts only one client.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,7 +18,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::devices::Devices;
 
-/// KiB that the host itself needs for an idle session, beside the memory of the guest.
+/// The memory that the host needs for an idle session in addition to the guest's memory, in KiB.
 pub(super) const HELD: usize = 256;
 
 pub(super) struct IdleSessions {
@@ -25,14 +26,14 @@ pub(super) struct IdleSessions {
     most: usize,
 }
 
-/// Inquiry and step.
+/// The inquiry id and step name that a session belongs to.
 pub(super) type Owner = (InquiryId, String);
 
 /// A session that waits for its next round.
 pub(super) struct Idle {
     pub(super) session: Session,
     pub(super) devices: Devices,
-    /// The memory limit with which it was opened, in bytes.
+    /// The memory limit with which the session was opened, in bytes.
     pub(super) memory: u64,
     pub(super) _shares: [Share; 2],
     /// The deadline for the next round. The session is closed at this time.
@@ -50,7 +51,7 @@ impl IdleSessions {
         Arc::new(Self { sessions: Mutex::default(), most })
     }
 
-    /// Take out the session that the round before left open.
+    /// Removes and returns the session that the previous round left open.
     pub(super) fn take(&self, owner: &Owner) -> Option<Idle> {
         self.sessions().remove(owner).map(|kept| kept.idle)
     }
@@ -88,7 +89,8 @@ impl IdleSessions {
         self.sessions().get(owner).map(|kept| kept.idle.memory)
     }
 
-    /// Closes the sessions of other steps that would keep this step from its devices. Returns whether there were any.
+    /// Closes the sessions of other steps that would block this step's access to its devices. Returns whether
+    /// any session was closed.
     pub(super) fn make_way(&self, owner: &Owner, devices: &Devices) -> bool {
         let mut sessions = self.sessions();
         let before = sessions.len();

@@ -1,4 +1,4 @@
-//! Calls an instrument once the host has the memory and the open files for it.
+//! Calls an instrument once the host has enough memory and file descriptors for the call.
 
 mod idle;
 mod small_first;
@@ -26,8 +26,8 @@ use crate::recording::{Taped, new_tape};
 use crate::request::{Call, Prepared};
 use crate::secrets::redact_report;
 
-/// Longest interval between two rounds for which an instrument stays connected. Many devices serve one client
-/// at a time; one that is observed seldom should be free for others meanwhile.
+/// The longest interval between two rounds for which an instrument stays connected. Many devices serve one
+/// client at a time, so a device that is rarely polled should be free for other clients between rounds.
 pub const LONGEST_IDLE: TimeSpan = TimeSpan::MINUTE;
 
 /// A round may be this late, or one interval if that is longer, and still find its session open. Closing
@@ -35,7 +35,7 @@ pub const LONGEST_IDLE: TimeSpan = TimeSpan::MINUTE;
 /// host that the step has moved to.
 const MAX_LATENESS: Duration = Duration::from_secs(10);
 
-/// The runtime, with what the host remembers from one call to the next.
+/// The WebAssembly runtime, and the state that the host keeps between calls.
 pub(crate) struct Sandbox {
     pub(crate) runtime: Runtime,
     pub(crate) crash_guard: CrashGuard,
@@ -51,9 +51,9 @@ pub(crate) struct Sandbox {
 pub(crate) struct Running {
     /// The call's memory. It is held until the readings are stored, because they occupy memory too.
     memory: Option<Share>,
-    /// When the plugin was called. The wait before does not count as the plugin's time.
+    /// When the plugin was called. Time spent waiting before the call does not count as the plugin's time.
     pub(crate) since: Option<Instant>,
-    /// `None` if the plugin was not called.
+    /// The tape of the call, or `None` if the plugin was not called.
     pub(crate) taped: Option<Taped>,
 }
 
@@ -124,7 +124,7 @@ impl Sandbox {
             if !self.small_first.wants_more(&of, &report, has_overflowed) {
                 return report;
             }
-            // Free the small share before waiting for the large one.
+            // Release the small memory reservation before waiting for the large reservation.
             (running.memory, running.taped) = (None, None);
         }
         let report = self.call_within(limits.clone(), call, plugin, prepared, running).await;
@@ -246,16 +246,17 @@ fn devices(attempt: &Attempt<'_>) -> Devices {
     Devices::of(&attempt.inquiry.plan.capabilities_of_step(attempt.step))
 }
 
-/// MiB that are reserved for a call: its limits for memory and results, and what the host itself holds for it.
+/// Returns the MiB to reserve for a call: its memory limit, its result size limit, and the host's own
+/// overhead for the call.
 fn reserved_mib(limits: &Limits) -> usize {
     const HELD: u64 = 2 << 20;
     let bytes = limits.memory.saturating_add(limits.result_bytes).saturating_add(HELD);
     usize::try_from(bytes >> 20).unwrap_or(usize::MAX)
 }
 
-/// The rounds between which the step keeps its session. `None` if the step runs once, or its interval is longer than
-/// [`LONGEST_IDLE`]. A step that must not be repeated keeps no session either, because a call is made again if its kept
-/// connection has broken.
+/// Returns the schedule of rounds if the step keeps its session between rounds. Returns `None` if the step
+/// runs once, or if its interval is longer than [`LONGEST_IDLE`]. Also returns `None` for a step that must
+/// not be repeated, because a call is repeated when a kept connection turns out to be broken.
 fn kept_rounds(attempt: &Attempt<'_>) -> Option<Rounds> {
     let interval = attempt.inquiry.plan.probe_interval(attempt.step)?;
     if interval > LONGEST_IDLE || attempt.step.at_most_once {

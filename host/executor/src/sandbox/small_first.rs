@@ -1,7 +1,8 @@
-//! Runs a call with little memory first, when memory is scarce.
+//! When memory is scarce, tries a call with a small memory limit first.
 //!
-//! Most instruments need little memory, but most manifests set no limit. If the full limit were reserved for each call, a small host could
-//! run only a few calls at once. A call that needs more runs again with its full limit, and later calls of that plugin get it at once.
+//! Most instruments need little memory, but most manifests set no limit. If the full limit were reserved for
+//! each call, a small host could run only a few calls at once. A call that needs more memory runs again with
+//! its full limit. Later calls of that plugin get the full limit from the start.
 
 use std::num::NonZeroUsize;
 
@@ -12,12 +13,12 @@ use parking_lot::Mutex;
 
 use crate::breaker::PluginUse;
 
-/// Bytes of memory that a call gets first. Instruments in Rust take 1 to 2 MiB.
+/// The memory limit of the first try, in bytes. Instruments written in Rust use 1 to 2 MiB.
 const MEMORY: u64 = 8 << 20;
-/// The most uses of plugins that are remembered as needing more.
+/// The maximum number of plugin and tenant pairs that are remembered as needing more memory.
 const MAX_KNOWN: NonZeroUsize = NonZeroUsize::new(10_000).unwrap();
 
-/// Remembers which uses of plugins need more memory.
+/// Remembers which plugin and tenant pairs need more than the small memory limit.
 pub(super) struct SmallFirst(Mutex<LruCache<PluginUse, ()>>);
 
 impl Default for SmallFirst {

@@ -66,7 +66,8 @@ fn from_consensus(one: &Contribution) -> Option<(f64, f64)> {
     Some((one.difference, one.difference_uncertainty?))
 }
 
-/// The difference of two instruments and its expanded uncertainty. Errors that both share cancel.
+/// Returns the difference between two instruments, and the expanded uncertainty of that difference. Errors
+/// that both instruments share cancel out.
 fn between(one: &Input, reference: &Input) -> Option<(f64, f64)> {
     let shared = match (one.shared, reference.shared) {
         (Some((a, x)), Some((b, y))) if a == b => (x - y).abs(),

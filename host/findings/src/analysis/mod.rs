@@ -29,18 +29,18 @@ use crate::groups::Group;
 use crate::series::{self, TooShort};
 use crate::table::Table;
 
-/// Significance level if a test names none.
+/// The significance level of a test that does not specify `alpha`.
 pub const DEFAULT_ALPHA: f64 = 0.05;
 
 /// The maximum number of groups in a test. There is a limit because all pairs of groups are compared too.
 pub const MAX_GROUPS: usize = 1000;
 
-/// The figures of a test by their usual names, and the result.
+/// The figures and the conclusion of a statistical test.
 #[derive(Debug, Clone, PartialEq)]
 pub struct TestFigures {
-    /// Figures in the order in which they are usually given.
+    /// The figures with their conventional names, in the order in which they are usually reported.
     pub figures: Vec<(String, f64)>,
-    /// What they show.
+    /// The conclusion that follows from the figures.
     pub conclusion: TestConclusion,
 }
 
@@ -167,7 +167,7 @@ pub fn check_parameters(test: &StatisticalTest) -> Vec<ParameterProblem> {
         .collect()
 }
 
-/// Parameters that a test knows.
+/// Returns the names of the parameters that a test accepts.
 pub fn known(test: TestKind) -> &'static [&'static str] {
     match test {
         TestKind::MeanComparison | TestKind::Anova => &["quantity", "alpha"],
@@ -185,7 +185,7 @@ pub struct NamedValues {
     pub name: String,
     /// Its values.
     pub values: Vec<f64>,
-    /// Whether the values follow each other in time, so that each may depend on the one before.
+    /// Whether the values form a time series, in which each value may depend on the previous value.
     pub in_time: bool,
 }
 
@@ -201,7 +201,8 @@ impl NamedValues {
     }
 }
 
-/// The uncertainty of a mean: s/√n, or more if the values are correlated in time. `of` names the values in a refusal.
+/// Returns the uncertainty of a mean: s/√n, or more if the values are correlated in time. `of` identifies the
+/// values in the error.
 fn standard_error(values: &[f64], in_time: bool, of: TestedValues) -> Result<Uncertainty, TestRefusal> {
     match series::of_mean(values, in_time) {
         Ok(Some(error)) => Ok(error),
@@ -233,7 +234,7 @@ fn two_sided_t(t: f64, degrees_of_freedom: f64) -> Result<f64, TestRefusal> {
     Ok(2.0 * student::tail(t.abs(), checked(degrees_of_freedom)?))
 }
 
-/// The t whose magnitude is exceeded with the probability `alpha`.
+/// Returns the two-sided critical value of Student's t, which |t| exceeds with probability `alpha`.
 fn critical_t(alpha: f64, degrees_of_freedom: f64) -> Result<f64, TestRefusal> {
     Ok(student::quantile(1.0 - alpha / 2.0, checked(degrees_of_freedom)?))
 }

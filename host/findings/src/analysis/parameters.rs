@@ -1,4 +1,4 @@
-//! Parameters of a test, checked.
+//! Validates the parameters of a statistical test.
 
 use inquisitor_manifest::spec::Parameters;
 use serde_json::Value;
@@ -15,7 +15,8 @@ fn unknown(test: &str, name: &str, known: &[&str]) -> TestParameterError {
 pub(super) struct TestParameters<'p>(&'p Parameters);
 
 impl<'p> TestParameters<'p> {
-    /// Refuses a parameter that the test does not know, because nothing may be accepted and ignored.
+    /// Wraps the parameters of a test. An unknown parameter is an error, because a parameter must never be
+    /// silently ignored.
     pub(super) fn new(
         test: &str,
         parameters: &'p Parameters,
@@ -29,7 +30,7 @@ impl<'p> TestParameters<'p> {
         Ok(Self(parameters))
     }
 
-    /// Every parameter that is unknown or of the wrong type, with what is wrong.
+    /// Returns the name and the error of each parameter that is unknown or has the wrong type.
     pub(super) fn problems(
         test: &str,
         parameters: &'p Parameters,

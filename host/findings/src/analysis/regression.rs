@@ -1,15 +1,16 @@
 //! The least-squares line y = intercept + slope · x.
 //!
-//! Sums are taken about the means, so that x and y far from zero lose no digits: NIST's certified values are met to nine
-//! digits and more.
+//! Sums are taken about the means, so that no precision is lost when x and y are far from zero. The results
+//! match NIST's certified values to at least nine digits.
 
 use super::{TestFigures, slope_error, two_sided_t};
 use crate::arithmetic::{self, Spread, count};
 use crate::finding::{FittedLine, Regressor, TestConclusion, TestRefusal};
 use crate::series::TooShort;
 
-/// Fit a line. `regressor` says what x is, for the conclusion. Surplus values of the longer side are ignored. `in_time` says
-/// that the points follow each other in time; if the residuals are then correlated, the standard errors are wider.
+/// Fits a line. `regressor` describes x in the conclusion. If `x` and `y` differ in length, the surplus
+/// values are ignored. `in_time` means that the points form a time series. In that case, correlated residuals
+/// widen the standard errors.
 ///
 /// # Errors
 /// When there are fewer than three points, or x does not vary.
@@ -39,7 +40,7 @@ pub fn line(
     let residuals = arithmetic::sum(rest.iter().map(|e| e * e));
     let free = count(n - 2);
     let variance = residuals / free;
-    // Points on a horizontal line are explained in full, by a slope of zero.
+    // If y does not vary, a slope of zero fits the points exactly, so R² is 1.
     let r_squared = if sy.squares > 0.0 { (1.0 - residuals / sy.squares).max(0.0) } else { 1.0 };
     let line = FittedLine { x: regressor, intercept, slope, r_squared };
     let widened = match slope_error(x, &rest, in_time) {

@@ -53,7 +53,8 @@ pub(super) struct Samples<'t, 'a> {
 }
 
 impl<'t, 'a> Samples<'t, 'a> {
-    /// The readings of the named instruments; if none is named, of all that have readings.
+    /// Selects the readings of the instruments in `named`. If `named` is empty, selects all instruments that
+    /// have readings.
     pub(super) fn of(
         table: &'t Table<'a>,
         all: &'t [Group],
@@ -97,12 +98,12 @@ impl<'t, 'a> Samples<'t, 'a> {
             .collect()
     }
 
-    /// Whether the readings follow each other in time.
+    /// Returns whether the readings of every group form a time series.
     pub(super) fn in_time(&self) -> bool {
         self.groups.iter().all(|group| group.interval(self.table).is_some())
     }
 
-    /// The values of the two groups of a t-test in pairs.
+    /// Pairs the values of the two groups for a paired t-test.
     pub(super) fn pairs(&self) -> Result<(Vec<f64>, Vec<f64>), TestRefusal> {
         match self.groups.as_slice() {
             [a, b] => pair(self.table, a, b),
@@ -118,7 +119,8 @@ impl<'t, 'a> Samples<'t, 'a> {
                 return Err(TestRefusal::WrongGroupsForCorrelation { groups: self.groups.len() });
             };
             return match pair(self.table, a, b) {
-                // The test may have been meant for two quantities of one instrument, so this refusal has its own advice.
+                // The user may have meant to correlate two quantities of one instrument, so this case has a
+                // separate error with its own advice.
                 Err(TestRefusal::UnequalCounts { first, second }) => {
                     Err(TestRefusal::UnequalGroupsForCorrelation { first, second })
                 }
@@ -131,7 +133,7 @@ impl<'t, 'a> Samples<'t, 'a> {
         pair(self.table, a, &self.other(Some(with), Some(a.instrument))?)
     }
 
-    /// x and y of a regression, and what x is.
+    /// Returns the x and y values of a regression, and a description of x.
     pub(super) fn regressed(
         &self,
         given: &TestParameters<'_>,
@@ -206,7 +208,8 @@ impl<'t, 'a> Samples<'t, 'a> {
         Ok((x, y, Regressor::Attribute { name: name.to_owned() }))
     }
 
-    /// The readings of an instrument for another quantity, or for the same one if none is named.
+    /// Returns an instrument's readings of `quantity`. If `quantity` is `None`, uses the quantity of these
+    /// samples.
     fn other(&self, quantity: Option<&str>, instrument: Option<u32>) -> Result<Group, TestRefusal> {
         let number = match quantity {
             None => Some(self.quantity),
@@ -227,7 +230,7 @@ impl<'t, 'a> Samples<'t, 'a> {
     }
 }
 
-/// Values in the order of steps and positions.
+/// Returns a group's values, ordered by step and then by position within the step.
 fn values(table: &Table<'_>, group: &Group) -> Vec<f64> {
     let mut rows = group.rows.clone();
     rows.sort_unstable();

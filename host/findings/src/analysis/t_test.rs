@@ -9,7 +9,7 @@ use crate::arithmetic::{self, Squared, count};
 use crate::coverage::Uncertainty;
 use crate::finding::{TestConclusion, TestRefusal, TestedMean, TestedValues};
 
-/// Is the mean of a group `mu`?
+/// Tests whether the mean of a group equals `mu`.
 ///
 /// # Errors
 /// When there are fewer than two values, or all are equal.

@@ -30,7 +30,7 @@ pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
     let lower = first.lower;
     let upper = last.upper;
     let votes = arithmetic::sum(regions.iter().map(|region| count(region.covered_by)));
-    // Relative to the lower end, so that a common offset costs no digits.
+    // Compute the mean relative to the lower end, so that a large common offset does not reduce precision.
     let shift =
         arithmetic::sum(regions.iter().map(|r| count(r.covered_by) * (midpoint(r.lower, r.upper) - lower)))
             / votes;

@@ -1,4 +1,4 @@
-//! How well instruments agree: Cochran's Q and what follows from it.
+//! How well instruments agree: Cochran's Q and the statistics derived from it.
 //!
 //! W. G. Cochran 1954, "The combination of estimates from different experiments", Biometrics 10, 101–129. With
 //! wᵢ = uᵢ⁻² and the inverse-variance mean x̂, Q = Σ wᵢ (xᵢ − x̂)² follows χ² with n − 1 degrees of freedom if the
@@ -10,7 +10,8 @@ use crate::arithmetic::{self, Squared, count};
 use crate::distributions::chi_squared_tail;
 use crate::finding::Heterogeneity;
 
-/// How well the inputs agree; `None` for fewer than two, or if one has no uncertainty above zero.
+/// Measures how well the inputs agree. Returns `None` if there are fewer than two inputs, or if any input
+/// lacks a positive uncertainty.
 pub fn between(inputs: &[Input]) -> Option<Heterogeneity> {
     if inputs.len() < 2 {
         return None;
@@ -26,7 +27,7 @@ pub fn between(inputs: &[Input]) -> Option<Heterogeneity> {
     let nu = count(degrees_of_freedom);
     let total = arithmetic::sum(precisions.iter().copied());
     let squares = arithmetic::sum(precisions.iter().map(|p| p * p));
-    // Calculated in units of the smallest variance, and converted back here.
+    // The sums are in units of the smallest variance, so the result is scaled back here.
     let tau_squared = ((q - nu) / (total - squares / total)).max(0.0) * smallest * smallest;
     let between = Heterogeneity {
         q,

@@ -1,12 +1,14 @@
 //! Huber's M-estimate of location: a mean in which distant values count less.
 //!
-//! P. J. Huber 1964, "Robust estimation of a location parameter", Ann. Math. Statist. 35, 73–101. Solves
-//! Σ ψ((xᵢ − T)/s) = 0 with ψ(r) = max(−k, min(k, r)), k = 1.345 (95 % efficiency for normal errors) and a scale s fixed
-//! beforehand from the median absolute deviation ([`arithmetic::robust_deviation`]), by iteratively reweighted means with
-//! wᵢ = min(1, k/|rᵢ|), starting from the median. The uncertainties of the inputs are not weights here: a liar would
-//! state a small one.
+//! P. J. Huber 1964, "Robust estimation of a location parameter", Ann. Math. Statist. 35, 73–101. The
+//! estimate T solves Σ ψ((xᵢ − T)/s) = 0, with ψ(r) = max(−k, min(k, r)) and k = 1.345 (95 % efficiency for
+//! normal errors). The scale s is fixed beforehand from the median absolute deviation
+//! ([`arithmetic::robust_deviation`]). The equation is solved by iteratively reweighted means with wᵢ =
+//! min(1, k/|rᵢ|), starting from the median. The uncertainties of the inputs are not used as weights, because
+//! a dishonest instrument could claim a small uncertainty.
 //!
-//! Uncertainty: the wider of the propagated one (GUM 5.1.2, where all are known) and the robust scatter about the estimate.
+//! The uncertainty of the estimate is the wider of two values: the propagated uncertainty (GUM 5.1.2, if all
+//! input uncertainties are known), and the robust scatter about the estimate.
 
 use super::median::robust_scatter;
 use super::{Combined, Input, Refusal, at_least, normalized, propagated, weighted};

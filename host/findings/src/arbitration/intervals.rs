@@ -1,4 +1,4 @@
-//! Closed intervals, and how many of them cover each part of the line.
+//! Closed intervals, and the number of intervals that cover each part of the number line.
 
 use inquisitor_manifest::spec::Method;
 

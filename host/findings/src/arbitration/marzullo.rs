@@ -1,12 +1,13 @@
 //! Marzullo's fault-tolerant intersection of intervals.
 //!
-//! K. Marzullo 1990, "Tolerating failures of continuous-valued sensors", ACM Trans. Comput. Syst. 8, 284–304. Each input
-//! is the interval value ± 2u. Of n intervals at least n − f are right, so the true value lies where at least n − f
-//! overlap; the result is the smallest interval that holds all such points. For n ≥ 2f + 1 it is no wider than some
-//! honest interval. The estimate is its middle.
+//! K. Marzullo 1990, "Tolerating failures of continuous-valued sensors", ACM Trans. Comput. Syst. 8, 284–304.
+//! Each input is the interval value ± 2u. At least n − f of the n intervals are correct, so the true value
+//! lies at a point where at least n − f intervals overlap. The result is the smallest interval that contains
+//! all such points. For n ≥ 2f + 1, the result is no wider than the widest correct interval. The estimate is
+//! the midpoint of the result.
 //!
-//! The width of the overlap does not tell the uncertainty: intervals that hardly touch overlap least. The uncertainty
-//! is that of the module `intervals`.
+//! The width of the overlap is not a measure of the uncertainty, because intervals that barely agree have the
+//! narrowest overlap. The module `intervals` computes the uncertainty instead.
 
 use inquisitor_manifest::spec::Method;
 
@@ -55,7 +56,7 @@ mod tests {
 
     #[test]
     fn clocks() {
-        // The intervals by which the algorithm is usually explained for network time: 10 ± 2, 12 ± 1, 11 ± 1.
+        // The usual example for this algorithm in network time synchronization: 10 ± 2, 12 ± 1, 11 ± 1.
         assert_eq!(intersect(&[(8.0, 12.0), (11.0, 13.0), (10.0, 12.0)], 0), Some((11.0, 12.0)));
         // 10 ± 2, 12 ± 1 and a third that agrees with neither.
         assert_eq!(intersect(&[(8.0, 12.0), (11.0, 13.0), (14.0, 15.0)], 1), Some((11.0, 12.0)));

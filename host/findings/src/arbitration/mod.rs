@@ -44,9 +44,10 @@ use crate::finding::{Heterogeneity, Refusal, TauSquaredBy, TooFewInstruments};
 /// The value and uncertainty that one instrument contributes.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Input {
-    /// Its value; finite.
+    /// The instrument's value. It is always finite.
     pub value: f64,
-    /// Its uncertainty without the error that it shares with others; `None` if it is unknown.
+    /// The uncertainty of `value`, excluding any error shared with other instruments. `None` if the
+    /// uncertainty is unknown.
     pub uncertainty: Option<Uncertainty>,
     /// Whether `uncertainty` covers systematic errors, and not only the scatter of readings.
     pub states_accuracy: bool,
@@ -59,7 +60,7 @@ pub struct Input {
 }
 
 impl Input {
-    /// An instrument that states this standard uncertainty.
+    /// Creates the input of an instrument that states the standard uncertainty `standard`.
     pub fn stated(value: f64, standard: f64) -> Self {
         Self {
             value,
@@ -75,7 +76,8 @@ impl Input {
         Self { value, uncertainty: None, states_accuracy: false, shared: None, confidence: 1.0 }
     }
 
-    /// The standard uncertainty if it can give a weight: it must be known and above zero.
+    /// Returns the standard uncertainty if it is usable for weighting, which means that it is known and above
+    /// zero.
     fn weighing(&self) -> Option<f64> {
         self.uncertainty.map(|u| u.standard).filter(|u| *u > 0.0)
     }
@@ -90,23 +92,23 @@ pub struct Combined {
     pub uncertainty: Uncertainty,
     /// The interval, for methods that compute one directly.
     pub interval: Option<(f64, f64)>,
-    /// Share of each input in the estimate, in the order of the inputs; they sum to 1.
+    /// The weight of each input in the estimate, in the order of the inputs. The weights sum to 1.
     pub weights: Vec<f64>,
 }
 
 impl Combined {
-    /// The mean of inputs whose uncertainty is unknown. Its own uncertainty is unknown too, so callers must not
-    /// report an interval from it.
+    /// Returns the mean of inputs whose uncertainty is unknown. The uncertainty of the mean is unknown too,
+    /// so callers must not report an interval for it.
     pub(crate) fn unsure(inputs: &[Input]) -> Self {
         let weights = equal(inputs.len());
         Self { value: weighted(inputs, &weights), uncertainty: Uncertainty::NONE, interval: None, weights }
     }
 }
 
-/// How far an instrument lies from the estimate that it is part of.
+/// The difference between an instrument's value and the combined estimate that includes this value.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Difference {
-    /// Its value minus the estimate.
+    /// The instrument's value minus the estimate.
     pub value: f64,
     /// The uncertainty of `value`, without any variance between instruments.
     pub uncertainty: Uncertainty,
@@ -125,7 +127,7 @@ impl Difference {
 pub struct Quorum {
     /// Instruments that measure the quantity.
     pub listed: usize,
-    /// f: how many of them may be silent, excluded or wrong.
+    /// The number of instruments that may be silent, excluded or wrong. Formulas call it f.
     pub max_faulty: u32,
 }
 
@@ -136,7 +138,7 @@ impl Quorum {
         Self { listed, max_faulty: if listed > 1 { max_faulty } else { 0 } }
     }
 
-    /// Instruments that must give a usable reading.
+    /// Returns the number of instruments that must give a usable reading.
     pub fn needed(self) -> usize {
         self.listed.saturating_sub(self.max_faulty as usize)
     }
@@ -198,11 +200,11 @@ pub fn method_name(method: Method) -> &'static str {
     }
 }
 
-/// Combine by the method.
+/// Combines the inputs into one estimate with `method`.
 ///
 /// # Errors
-/// When there are too few inputs, they lack the uncertainties that the method needs, they contradict each other
-/// beyond what it tolerates, or the result would not be a finite number.
+/// If there are too few inputs, if they lack the uncertainties that the method needs, if they contradict each
+/// other more than the method tolerates, or if the result would not be a finite number.
 pub fn combine(method: Method, inputs: &[Input], quorum: Quorum) -> Result<Combined, Refusal> {
     if inputs.is_empty() {
         return Err(Refusal::Nothing);
@@ -278,7 +280,7 @@ fn with_unknown_accuracy(inputs: &[Input]) -> Vec<Input> {
     inputs.iter().map(filled).collect()
 }
 
-/// Combine the largest consistent subset that is left when at most `liars` are set aside.
+/// Sets aside at most `liars` inconsistent inputs, and combines the largest consistent subset that remains.
 fn consistent(method: Method, inputs: &[Input], liars: usize) -> Result<Combined, Refusal> {
     let mut honest: Vec<usize> = (0..inputs.len()).collect();
     loop {
@@ -320,7 +322,8 @@ fn consistent(method: Method, inputs: &[Input], liars: usize) -> Result<Combined
     Ok(combined)
 }
 
-/// If all instruments with a weight state an accuracy and agree, limit the interval to the widest of their own.
+/// Caps the combined uncertainty at the widest uncertainty of a contributing instrument. The cap applies only
+/// if all instruments with a positive weight state an accuracy and agree.
 fn bound(inputs: &[Input], combined: &mut Combined) {
     let counting = || inputs.iter().zip(&combined.weights).filter(|(_, weight)| **weight > 0.0);
     if counting().count() < 2 || !counting().all(|(input, _)| input.states_accuracy) {
@@ -339,9 +342,9 @@ fn bound(inputs: &[Input], combined: &mut Combined) {
     }
 }
 
-/// The degree of equivalence of each input with the estimate: its difference dᵢ with
-/// u²(dᵢ) = (1 − 2wᵢ) uᵢ² + Σ wⱼ² uⱼ², as the input is part of the estimate itself (M. G. Cox 2002, "The evaluation of
-/// key comparison data", Metrologia 39, 589–595). Errors that inputs share cancel as far as they are common.
+/// Returns the degree of equivalence of each input, which is its difference dᵢ from the estimate. Because the
+/// input is itself part of the estimate, u²(dᵢ) = (1 − 2wᵢ) uᵢ² + Σ wⱼ² uⱼ² (M. G. Cox 2002, "The evaluation
+/// of key comparison data", Metrologia 39, 589–595). The common part of any shared error cancels out.
 pub fn differences(inputs: &[Input], combined: &Combined) -> Vec<Difference> {
     let known = |input: &Input| input.uncertainty.unwrap_or(Uncertainty::NONE);
     let pairs = || inputs.iter().zip(&combined.weights);
@@ -408,7 +411,8 @@ fn alone(input: &Input) -> Result<Combined, Refusal> {
     Ok(Combined { value: input.value, uncertainty, interval: None, weights: vec![1.0] })
 }
 
-/// Uncertainty of Σ wᵢ xᵢ for independent inputs (GUM 5.1.2); `None` if that of an input is unknown.
+/// Returns the uncertainty of Σ wᵢ xᵢ for independent inputs (GUM 5.1.2), or `None` if the uncertainty of any
+/// input is unknown.
 fn propagated(inputs: &[Input], weights: &[f64]) -> Option<Uncertainty> {
     let parts = inputs.iter().zip(weights).map(|(input, w)| input.uncertainty.map(|u| u.scaled(*w)));
     Some(Uncertainty::combined(parts.collect::<Option<Vec<_>>>()?))
@@ -422,7 +426,8 @@ fn scattered(inputs: &[Input], weights: &[f64], value: f64) -> Uncertainty {
     Uncertainty { standard: (squares / free).sqrt(), degrees_of_freedom: free }
 }
 
-/// The wider of the two uncertainties. An error if the inputs are all the same and one has no known uncertainty.
+/// Returns the wider of the two uncertainties. Fails if the propagated uncertainty is unknown and the inputs
+/// have no scatter.
 fn at_least(propagated: Option<Uncertainty>, scattered: Uncertainty) -> Result<Uncertainty, Refusal> {
     match propagated {
         Some(propagated) => Ok(propagated.wider(scattered)),
@@ -431,11 +436,12 @@ fn at_least(propagated: Option<Uncertainty>, scattered: Uncertainty) -> Result<U
     }
 }
 
-/// Inverse variances, scaled so that they sum to 1; `None` if an input has no uncertainty above zero.
+/// Returns the inverse variances, scaled so that they sum to 1. Returns `None` if any input lacks a positive
+/// uncertainty.
 fn precisions(inputs: &[Input], between: f64) -> Option<Vec<f64>> {
     let totals: Vec<f64> =
         inputs.iter().map(|input| Some(libm::hypot(input.weighing()?, between))).collect::<Option<_>>()?;
-    // Relative to the smallest one, so that squares neither overflow nor underflow.
+    // Scale by the smallest uncertainty, so that the squares neither overflow nor underflow.
     let smallest = totals.iter().copied().fold(f64::INFINITY, f64::min);
     Some(normalized(&totals.iter().map(|u| (smallest / u).squared()).collect::<Vec<_>>()))
 }

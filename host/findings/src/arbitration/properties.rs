@@ -80,7 +80,8 @@ proptest! {
             })
             .collect();
         for method in METHODS {
-            // Where intervals only touch, rounding decides whether they do.
+            // Skip the interval methods. If two intervals barely touch, rounding decides whether they
+            // overlap.
             if matches!(method, Method::Marzullo | Method::BrooksIyengar) {
                 continue;
             }
@@ -146,7 +147,7 @@ proptest! {
         honest in prop::collection::vec((-1.0..1.0_f64, 0.01..3.0_f64), 3..9),
         lies in prop::collection::vec((-10.0..10.0_f64, 0.0..5.0_f64), 0..4),
     ) {
-        // An honest interval contains the truth, which is 0.
+        // The interval of each honest input contains the true value, which is 0.
         let honest: Vec<Input> = honest
             .iter()
             .map(|(value, slack)| Input::stated(*value, (value.abs() + slack) / INTERVAL_COVERAGE))

@@ -1,16 +1,16 @@
 //! Random effects: every instrument has a bias of its own, drawn from a common distribution.
 //!
-//! The variance between instruments, τ², enters the weights, wᵢ ∝ 1 / (uᵢ² + τ²). It is found
-//! - after Mandel and Paule as the one with which Σ (xᵢ − x̂)² / (uᵢ² + τ²) = n − 1 (R. C. Paule and J. Mandel 1982, "Consensus
-//!   values and weighting factors", J. Res. Natl. Bur. Stand. 87, 377–385), or
-//! - after DerSimonian and Laird from Cochran's Q (1986, "Meta-analysis in clinical trials", Controlled Clinical Trials 7,
-//!   177–188).
+//! The weights include τ², the variance between instruments: wᵢ ∝ 1 / (uᵢ² + τ²). τ² is estimated
+//! - by the method of Mandel and Paule, as the value for which Σ (xᵢ − x̂)² / (uᵢ² + τ²) = n − 1 (R. C. Paule
+//!   and J. Mandel 1982, "Consensus values and weighting factors", J. Res. Natl. Bur. Stand. 87, 377–385), or
+//! - by the method of DerSimonian and Laird, from Cochran's Q (1986, "Meta-analysis in clinical trials",
+//!   Controlled Clinical Trials 7, 177–188).
 //!
 //! The uncertainty is that of Hartung and Knapp, √(Σ wᵢ (xᵢ − x̂)² / (n − 1)), with n − 1 degrees of freedom,
 //! and never less than (Σ 1 / (uᵢ² + τ²))^(−1/2) (J. Hartung and G. Knapp 2001, "A refined method for the
 //! meta-analysis of controlled clinical trials with binary outcome", Statist. Med. 20, 3875–3889; the bound
 //! of C. Röver and others 2015, BMC Med. Res. Methodol. 15, 99). When there are few instruments and they
-//! disagree, only this uncertainty keeps its confidence level.
+//! disagree, only this uncertainty achieves its stated confidence level.
 
 use inquisitor_manifest::spec::Method;
 
@@ -56,19 +56,20 @@ fn combine(inputs: &[Input], weights: &[f64], internal: f64) -> Result<Combined,
     Ok(Combined { value, uncertainty, interval: None, weights: weights.to_vec() })
 }
 
-/// (Σ 1 / (uᵢ² + τ²))^(−1/2).
+/// Returns the internal uncertainty of the weighted mean, (Σ 1 / (uᵢ² + τ²))^(−1/2), where τ is `between`.
 fn internal(inputs: &[Input], between: f64) -> f64 {
     let totals = || inputs.iter().filter_map(Input::weighing).map(|u| libm::hypot(u, between));
     let smallest = totals().fold(f64::INFINITY, f64::min);
     smallest / arithmetic::sum(totals().map(|u| (smallest / u).squared())).sqrt()
 }
 
-/// τ after Mandel and Paule; zero if the inputs agree better than their uncertainties predict.
+/// Estimates τ by the method of Mandel and Paule. Returns zero if the inputs agree better than their
+/// uncertainties predict.
 ///
-/// Q(τ²) = Σ (xᵢ − x̂)² / (uᵢ² + τ²) falls as τ² grows, and 1 / Q is concave: it is the harmonic mean of
-/// straight lines, one for each contrast between inputs. So Newton's method on 1 / Q climbs from zero to the
-/// root and never passes it (compare R. DerSimonian and R. Kacker 2007, Contemp. Clin. Trials 28, 105–114,
-/// who apply the method to Q itself).
+/// Q(τ²) = Σ (xᵢ − x̂)² / (uᵢ² + τ²) falls as τ² grows. 1 / Q is concave, because it is the harmonic mean of
+/// straight lines, one for each contrast between inputs. Newton's method on 1 / Q therefore approaches the
+/// root from zero and never overshoots it. Compare R. DerSimonian and R. Kacker 2007, Contemp. Clin. Trials
+/// 28, 105–114, who apply the method to Q itself.
 pub(super) fn between(inputs: &[Input]) -> f64 {
     let values = || inputs.iter().map(|input| input.value);
     let lowest = values().fold(f64::INFINITY, f64::min);
@@ -76,8 +77,8 @@ pub(super) fn between(inputs: &[Input]) -> f64 {
     if range == 0.0 || !range.is_finite() {
         return 0.0;
     }
-    // In units of the range, so that squares neither overflow nor underflow. Uncertainties below the last digit of the
-    // range make no difference.
+    // Divide by the range, so that squares neither overflow nor underflow. An uncertainty below the
+    // floating-point precision of the range does not affect the result.
     let scaled = || {
         inputs.iter().map(|input| {
             let u = input.weighing().unwrap_or_default() / range;
@@ -156,7 +157,7 @@ mod tests {
         assert!((between.tau_squared - 0.3088).abs() < 5e-5, "{}", between.tau_squared);
         assert!((between.i_squared - 0.9212).abs() < 5e-5, "{}", between.i_squared);
         assert!(between.p_value < 1e-20);
-        // Of the same data, for the Paule–Mandel estimator: τ² = 0.3181.
+        // For the same data, the Paule–Mandel estimator gives τ² = 0.3181.
         assert!(
             (super::between(&inputs).powi(2) - 0.3181).abs() < 5e-5,
             "{}",

@@ -55,7 +55,7 @@ fn an_instrument_is_part_of_the_consensus_that_it_is_compared_with() {
 
 #[test]
 fn an_unknown_accuracy_takes_over_nothing() {
-    // Two loggers with a data sheet, and one that only scatters little.
+    // Two loggers state an accuracy. The third states none, and its readings have little scatter.
     let silent = Input {
         uncertainty: Some(Uncertainty { standard: 0.02, degrees_of_freedom: 99.0 }),
         ..Input::bare(7.0)

@@ -1,13 +1,14 @@
 //! Weighted mean: by inverse variance, or by confidence if uncertainties are missing.
 //!
-//! If every input has an uncertainty above zero, wᵢ = uᵢ⁻² / Σ uⱼ⁻² and x̂ = Σ wᵢ xᵢ, the combination of least
-//! variance. Its uncertainty is the wider of the propagated one (GUM 5.1.2) and the external one, which is the
-//! propagated one times the Birge ratio, with n − 1 degrees of freedom (R. T. Birge 1932, "The calculation of errors by
-//! the method of least squares", Phys. Rev. 40, 207–227).
+//! If every input has an uncertainty above zero, wᵢ = uᵢ⁻² / Σ uⱼ⁻² and x̂ = Σ wᵢ xᵢ, which is the
+//! combination of least variance. The uncertainty of x̂ is the wider of the propagated uncertainty (GUM
+//! 5.1.2) and the external uncertainty. The external uncertainty is the propagated uncertainty times the
+//! Birge ratio, with n − 1 degrees of freedom (R. T. Birge 1932, "The calculation of errors by the method of
+//! least squares", Phys. Rev. 40, 207–227).
 //!
 //! Inverse variance would ignore an input without an uncertainty, and would give all weight to an input that
-//! claims zero. In both cases the inputs are weighed by their confidence instead, wᵢ = cᵢ / Σ cⱼ (equally if
-//! every confidence is zero).
+//! claims zero. In both cases the inputs are weighted by their confidence instead, wᵢ = cᵢ / Σ cⱼ. If every
+//! confidence is zero, the weights are equal.
 
 use super::{Combined, Input, Refusal, at_least, normalized, precisions, propagated, scattered, weighted};
 use crate::arithmetic::{self, Squared, count};
@@ -43,7 +44,7 @@ pub fn combine(inputs: &[Input]) -> Result<Combined, Refusal> {
 fn by_confidence(inputs: &[Input], weights: &[f64]) -> Result<Uncertainty, Refusal> {
     let concentration = arithmetic::sum(weights.iter().map(|w| w * w));
     if concentration > 1.0 - 1e-12 {
-        // If one input has all the confidence, there is no scatter to judge by.
+        // If one input has all the weight, there is no scatter from which to estimate the uncertainty.
         return Err(Refusal::NoUncertainty);
     }
     let value = weighted(inputs, weights);

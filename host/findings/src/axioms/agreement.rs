@@ -1,15 +1,15 @@
 //! Agreement: instruments that measure the same thing at the same moment differ by at most a given distance.
 //!
-//! Moments are those of the module `groups`. Each instrument enters a moment with one value, the mean of its
-//! readings in it. The centre is the median or the mean of these values. While some value is farther from the
-//! centre than the axiom allows, the farthest value is excluded (all of them if several are equally far), and
-//! the centre is calculated again from the rest. One faulty instrument thus cannot pull the centre away from
-//! honest instruments and get them excluded, too.
+//! The module `groups` divides the readings into moments. Each instrument enters a moment with one value, the
+//! mean of its readings in it. The centre is the median or the mean of these values. While some value is
+//! farther from the centre than the axiom allows, the farthest value is excluded (all of them if several are
+//! equally far), and the centre is calculated again from the rest. One faulty instrument thus cannot pull the
+//! centre away from honest instruments and get them excluded, too.
 //!
 //! With three or more instruments, the median follows the majority. Two instruments are equally far from the
 //! centre: if they disagree, there is no way to tell which one is wrong, so both are excluded for that
-//! moment. A single instrument has nothing to be compared with, and stays; a manifest that needs more
-//! instruments sets `max_faulty`.
+//! moment. A single instrument has nothing to be compared with, so its readings are kept. A manifest that
+//! needs more instruments sets `max_faulty`.
 //!
 //! The margin of an excluded value is its distance from the centre of that iteration minus the allowed
 //! distance, in the axiom's unit.
@@ -60,7 +60,8 @@ pub(super) fn judge(
     }
 }
 
-/// The positions and margins of the values that do not agree. There is one value for each instrument.
+/// Returns the position and margin of each value that does not agree with the others. `values` has one value
+/// per instrument.
 pub fn disagreeing(values: &[f64], demand: Demand) -> Vec<(usize, f64)> {
     let mut excluded = Vec::new();
     let mut left: Vec<usize> = (0..values.len()).collect();

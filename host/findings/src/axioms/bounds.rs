@@ -23,9 +23,9 @@ impl Bounds {
     }
 }
 
-/// Exclude readings beyond the bounds. They are compared in the bounds' own unit, so that a reading in that unit is
-/// compared as it was given, without the rounding of a conversion. A reading of the quantity that is not a number
-/// violates them.
+/// Excludes readings that lie beyond the bounds. Readings are compared in the unit of the bounds, so a
+/// reading that is already in that unit is not rounded by a conversion. A non-numeric reading of the quantity
+/// violates the bounds.
 pub(super) fn judge<'a>(
     table: &Table<'a>,
     quantity: &str,

@@ -6,8 +6,9 @@ use crate::groups::{Group, group};
 use crate::table::Table;
 use crate::units::Converter;
 
-/// The surviving numeric readings of a quantity by instrument, and the converter from the quantity's unit to the
-/// axiom's. Readings that cannot be expressed in it are excluded.
+/// Returns the numeric readings of a quantity that are not excluded yet, grouped by instrument. Also returns
+/// the converter from the quantity's unit to the axiom's unit. Readings that cannot be expressed in the
+/// axiom's unit are excluded.
 pub(super) fn comparable(
     table: &Table<'_>,
     units: &[Option<&str>],

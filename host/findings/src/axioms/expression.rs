@@ -1,9 +1,10 @@
 //! Expressions: a condition in CEL that a reading and its neighbours must satisfy.
 //!
-//! The names, and the readings to which an expression applies, are described in [`super::language`]. Neighbours are the
-//! readings that earlier axioms left. They stay neighbours if this axiom excludes them, so the order of the readings
-//! does not matter. If an expression ends in an error, or in something other than true or false, the reading is
-//! excluded with the error's text: the axiom was not shown to hold.
+//! [`super::language`] describes the available names, and the readings to which an expression applies.
+//! Neighbours are chosen from the readings that earlier axioms did not exclude. A reading remains a neighbour
+//! even if this axiom excludes it, so the order of evaluation does not matter. If an expression fails or
+//! returns something other than true or false, the axiom was not shown to hold. The reading is then excluded
+//! with the error's text.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -48,7 +49,7 @@ pub(super) fn judge(
     });
     if let Err(error) = done {
         let error = EvaluationError::InvalidExpression { error };
-        // Without a thread nothing was evaluated, so nothing was shown to hold.
+        // The evaluation thread failed, so no expression was shown to hold. Exclude all remaining readings.
         for (at, text) in expressions {
             let rule = judged.rule(Some(*at), Rule::Expression { expression: (*text).to_owned() });
             for row in table.rows() {
@@ -163,7 +164,7 @@ fn evaluate(compiled: &Compiled, scope: &Scope<'_, '_>) -> Result<bool, Evaluati
     }
 }
 
-/// The same instrument's readings of another quantity that the expression names.
+/// The readings of another quantity that the expression refers to, taken by the same instrument.
 struct Neighbour<'g> {
     name: &'g str,
     group: Option<&'g Group>,
@@ -200,7 +201,8 @@ struct Others {
     moment_of: Vec<u32>,
 }
 
-/// The mean of an instrument's readings, or the last one if not all are numbers.
+/// An instrument's value at one moment: the mean of its readings, or its last reading if not all of them are
+/// numbers.
 #[derive(Clone, Copy)]
 enum MomentValue {
     Number(f64),
@@ -247,7 +249,7 @@ impl Others {
     }
 }
 
-/// The values of the names for one reading.
+/// Resolves the variables of an expression for one reading.
 struct Scope<'t, 'a> {
     table: &'t Table<'a>,
     row: Row,
@@ -297,7 +299,7 @@ impl VariableResolver for Scope<'_, '_> {
     }
 }
 
-/// A reading's value; a number in its quantity's unit.
+/// Returns a reading's value. A number is given in the unit of its quantity.
 fn value_of<'b>(table: &'b Table<'_>, row: Row) -> Option<CowVal<'b, 'b>> {
     if table.numeric[row as usize] {
         return Some(CowVal::owned(CelDouble::from(table.value[row as usize])));

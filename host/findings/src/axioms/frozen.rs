@@ -9,7 +9,7 @@ use super::judged::Judged;
 use crate::groups::group;
 use crate::table::Table;
 
-/// Exclude readings of runs that last at least `longest`.
+/// Excludes every run of identical consecutive readings that lasts at least `longest`.
 pub(super) fn judge(table: &Table<'_>, quantity: &str, longest: TimeSpan, rule: u32, judged: &mut Judged) {
     let Some(quantity) = table.quantity_named(quantity) else { return };
     let groups = group(table, |row| {

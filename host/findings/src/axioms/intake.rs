@@ -1,4 +1,5 @@
-//! The host's own rules for single readings, and their conversion to the unit of their quantity.
+//! Applies the host's built-in rules to single readings, and converts the readings to the unit of their
+//! quantity.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +12,8 @@ use crate::finding::{EvaluationError, Rule};
 use crate::table::{MAX_MAGNITUDE, Place, Row, Table};
 use crate::units::check_unit;
 
-/// Exclude malformed readings, and convert the others to the quantity's unit. Runs that pass [`is_final`] are skipped, so
-/// a new check must go there too.
+/// Excludes malformed readings, and converts the other readings to the quantity's unit. Runs that pass
+/// [`is_final`] are skipped, so any new check must also be added to that function.
 pub(super) fn intake<'a>(
     plan: &Plan,
     table: &mut Table<'a>,

@@ -17,12 +17,13 @@ struct AppliedRule {
     rule: Rule,
 }
 
-/// What tells one rule from another. A [`Rule`] has floating-point numbers, so it cannot be the key of a map itself.
+/// The identity of a rule. A [`Rule`] contains floating-point numbers, so it cannot itself be the key of a
+/// map.
 #[derive(Debug, PartialEq, Eq, Hash)]
 enum RuleKey {
     /// The position of an axiom in the manifest.
     Axiom(usize),
-    /// The kind of a rule of the host, with the quantity and the unit that it names.
+    /// A built-in rule of the host, identified by its kind and by the quantity and unit that it names.
     Host { kind: Discriminant<Rule>, quantity: Option<String>, unit: Option<String> },
 }
 
@@ -56,8 +57,9 @@ struct Ruling {
 
 const NO_ERROR: u32 = u32::MAX;
 
-/// Distinct errors of evaluation that are kept; further ones become [`EvaluationError::Other`]. A message can name the
-/// reading's value, so there could be as many errors as readings.
+/// The maximum number of distinct evaluation errors that are kept. Further errors become
+/// [`EvaluationError::Other`]. A message can contain the reading's value, so without a limit there could be
+/// one error per reading.
 const MAX_ERRORS: usize = 100;
 
 /// Which readings remain, and why the others were excluded.
@@ -66,7 +68,8 @@ pub(crate) struct Judged {
     excluded: Vec<bool>,
     rulings: Vec<Ruling>,
     rules: Vec<AppliedRule>,
-    /// Rule → position in `rules`. A plugin chooses its quantities and units, so there may be many.
+    /// The position of each rule in `rules`. A plugin chooses its own quantities and units, so there may be
+    /// many rules.
     rule_numbers: HashMap<RuleKey, u32>,
     errors: Vec<EvaluationError>,
     /// Axioms and calibrations that could not be applied as written.
@@ -93,7 +96,7 @@ impl Judged {
         !self.excluded[row as usize]
     }
 
-    /// How many of these readings are left.
+    /// Returns how many of these readings are not excluded.
     pub(crate) fn survivors(&self, rows: Range<Row>) -> usize {
         self.excluded[rows.start as usize..rows.end as usize]
             .iter()
@@ -181,8 +184,8 @@ impl Judged {
         }
     }
 
-    /// How many readings of each instrument each rule excluded, by instrument, then in the order in which the rules
-    /// were applied.
+    /// Returns how many readings of each instrument each rule excluded. The counts are sorted by instrument,
+    /// and then by the order in which the rules were applied.
     pub(crate) fn counts(&self, table: &Table<'_>) -> Vec<ExclusionCount> {
         let mut counts: BTreeMap<(u32, u32), usize> = BTreeMap::new();
         for ruling in &self.rulings {

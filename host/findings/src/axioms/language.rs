@@ -17,17 +17,17 @@
 //! Every number is a double, even if the instrument gave an integer. Arithmetic therefore needs doubles, too:
 //! `value * 2.0`, not `value * 2`. Comparisons take both.
 //!
-//! # To which readings it applies
-//! Some expressions name quantities, and otherwise use only names that describe a reading's context (`unit`,
-//! `time`, `instrument`, `step`, `attributes`). They apply to readings of these quantities: `humidity <= 100`
-//! says nothing of a temperature. Every other expression applies to every reading. In both cases all names
-//! must have a value: the first reading of a record has no `previous`, and a quantity that the instrument did
-//! not measure at that moment has no value.
+//! # Which readings an expression applies to Some expressions name quantities, and otherwise use only names
+//! that describe a reading's context (`unit`, `time`, `instrument`, `step`, `attributes`). They apply to
+//! readings of these quantities: `humidity <= 100` does not apply to a temperature reading. Every other
+//! expression applies to every reading. In both cases all names must have a value: the first reading of a
+//! record has no `previous`, and a quantity that the instrument did not measure at that moment has no value.
 //!
 //! # Bounds
-//! The parser and the evaluator are recursive with large frames (some 64 KiB for an operator without optimization). An
-//! expression is therefore measured before it is parsed, and both run on a thread whose stack fits the largest
-//! expression. The work of an evaluation is limited in steps, see [`metered`](super::metered).
+//! The parser and the evaluator are recursive with large frames (some 64 KiB for an operator without
+//! optimization). An expression's size is therefore checked before parsing. The parser and the evaluator both
+//! run on a thread whose stack fits the largest expression. The work of an evaluation is limited in steps,
+//! see [`metered`](super::metered).
 
 use std::collections::BTreeSet;
 
@@ -47,11 +47,11 @@ pub const MAX_BRACKETS: usize = 64;
 /// of the syntax tree.
 pub const MAX_OPERATORS: usize = 256;
 
-/// Stack of the thread that parses and evaluates: twice what the largest expression was measured to need without
-/// optimization. Only pages that are touched become memory.
+/// The stack size of the thread that parses and evaluates expressions. It is twice the measured need of the
+/// largest expression in an unoptimized build. Only the pages that are touched use physical memory.
 const STACK_BYTES: usize = 64 << 20;
 
-/// Names for the reading itself. Every other name is a quantity.
+/// The built-in variable names, which describe the reading itself. Every other name refers to a quantity.
 pub const OWN_NAMES: [&str; 11] = [
     "value",
     "quantity",
@@ -70,16 +70,16 @@ pub const OWN_NAMES: [&str; 11] = [
 /// and quantities still applies only to those quantities.
 const PLACING_NAMES: [&str; 5] = ["unit", "time", "instrument", "step", "attributes"];
 
-/// Whether an axiom's expression can be used.
+/// Checks that an axiom's expression is valid.
 ///
 /// # Errors
-/// When it is longer or more nested than allowed, is not CEL, calls an unknown function, nests loops, or gives
-/// something other than true or false.
+/// If the expression is too long or too deeply nested, is not CEL, calls an unknown function, nests loops, or
+/// returns something other than true or false.
 pub fn check_expression(text: &str) -> Result<(), ExpressionError> {
     with_stack(|| Compiled::new(text).map(|_| ()))?
 }
 
-/// Run on a stack that holds the parsing and evaluation of any admitted expression.
+/// Runs `work` on a thread whose stack is large enough to parse and evaluate any allowed expression.
 pub(crate) fn with_stack<T: Send>(work: impl FnOnce() -> T + Send) -> Result<T, ExpressionError> {
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new()
@@ -94,17 +94,18 @@ pub(crate) fn with_stack<T: Send>(work: impl FnOnce() -> T + Send) -> Result<T, 
 #[derive(Debug)]
 pub(crate) struct Compiled {
     pub(super) metered: Metered,
-    /// Names of quantities that it uses, sorted.
+    /// The sorted names of the quantities that the expression uses.
     pub(crate) quantities: Vec<String>,
-    /// Whether it applies to every reading, or only to those of `quantities`.
+    /// Whether the expression applies to every reading. If false, it applies only to readings of
+    /// `quantities`.
     pub(crate) speaks_of_all: bool,
-    /// Whether it uses `others`, which cost more than the rest.
+    /// Whether the expression uses `others`, which is more expensive to compute than the other variables.
     pub(crate) uses_others: bool,
     pub(crate) uses_previous: bool,
 }
 
 impl Compiled {
-    /// Compile; call on the stack of [`with_stack`].
+    /// Compiles an expression. Call this inside [`with_stack`].
     pub(crate) fn new(text: &str) -> Result<Self, ExpressionError> {
         measure(text)?;
         let program = Program::compile(text).map_err(|errors| first_error(&errors))?;
@@ -127,8 +128,9 @@ impl Compiled {
         Ok(compiled)
     }
 
-    /// Evaluate with a number for every quantity, to find mistakes that only an evaluation shows: unknown functions,
-    /// arithmetic of doubles with integers, results that are not true or false. Other errors depend on the reading.
+    /// Evaluates the expression once, with a sample number for every quantity. This finds mistakes that
+    /// appear only during evaluation: unknown functions, arithmetic that mixes doubles and integers, and
+    /// results other than true or false. Other errors are ignored here, because they depend on the reading.
     fn try_out(&self, free: &BTreeSet<String>) -> Result<(), ExpressionError> {
         match self.metered.evaluate(&Sample(free)) {
             Ok(Value::Bool(_)) => Ok(()),
@@ -203,7 +205,7 @@ pub(crate) fn measure(text: &str) -> Result<(), ExpressionError> {
 
 pub(crate) fn first_error(errors: &cel::ParseErrors) -> ExpressionError {
     let Some(error) = errors.errors.first() else { return ExpressionError::NotCel };
-    // The parser's own message may go on with a dump of its state.
+    // Keep only the first line, because the parser's message may continue with a dump of its state.
     let message: String = error.msg.lines().next().unwrap_or_default().chars().take(200).collect();
     let (line, column) = error.pos;
     if line <= 0 {

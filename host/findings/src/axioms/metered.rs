@@ -1,12 +1,12 @@
-//! Expressions with a budget of steps. The number of steps is the same on every machine.
+//! Evaluates expressions with a budget of steps. The number of steps is the same on every machine.
 //!
-//! The interpreter of CEL has no limits of its own. Outside of loops, its work is proportional to the size of the
-//! values that it reads, and nested loops are refused. Reading a name therefore costs steps by the size of its value;
-//! within a loop, constants cost steps, too. This limits time and memory at once, because results are made only of what
-//! was read.
+//! The CEL interpreter has no limits of its own. Outside of loops, its work is proportional to the size of
+//! the values that it reads. Nested loops are refused. Reading a variable therefore costs steps in proportion
+//! to the size of its value. Inside a loop, reading a constant also costs steps. The budget limits both time
+//! and memory, because results are built only from values that were read.
 //!
-//! The interpreter counts the steps itself: before an expression is evaluated, everything that it reads in loops is
-//! wrapped in a call of a function that counts.
+//! The steps are counted during evaluation. Before an expression is evaluated, every read inside a loop is
+//! wrapped in a call to a counting function.
 
 use std::any::Any;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -30,7 +30,8 @@ const MAX_AUTOMATON_BYTES: usize = 512 << 10;
 
 /// Bytes of text that are read in one step.
 const STEP_BYTES: usize = 16;
-/// Bytes of text times bytes of pattern that are compared in one step.
+/// The cost of pattern matching is the text length times the pattern length, in bytes. This much of that cost
+/// counts as one step.
 const STEP_COMPARISONS: usize = 64;
 
 /// Internal names. They begin with `@`, so no expression can refer to them.
@@ -45,8 +46,8 @@ pub(super) struct Metered {
     meter: Meter,
 }
 
-/// Counts steps, and holds the compiled patterns. The interpreter's functions get it as an argument, because they see
-/// nothing else.
+/// Counts steps, and holds the compiled patterns. The functions that the interpreter calls receive the meter
+/// as an argument, because they can access only their arguments.
 #[derive(Debug, Default)]
 struct Meter {
     steps: AtomicU64,
@@ -55,7 +56,7 @@ struct Meter {
 
 #[derive(Debug)]
 pub(super) enum Unevaluated {
-    /// It took more than [`MAX_STEPS`].
+    /// The evaluation took more than [`MAX_STEPS`] steps.
     Steps,
     Error(ExecutionError),
 }
@@ -89,7 +90,8 @@ impl Metered {
         let mut context = Context::with_env(Arc::clone(&ENVIRONMENT));
         context.set_variable_resolver(&names);
         let result = Value::resolve(&self.expression, &context);
-        // `||` and loops go on after an error, so the result alone does not show that there were too many steps.
+        // `||` and loops continue after an error, so the result may hide an exceeded step limit. Check the
+        // counter directly.
         if self.steps() > MAX_STEPS { Err(Unevaluated::Steps) } else { result.map_err(Unevaluated::Error) }
     }
 
@@ -128,7 +130,7 @@ impl VariableResolver for Names<'_> {
     }
 }
 
-/// Steps that it takes to read a value.
+/// Returns the number of steps that reading a value costs.
 fn size(value: &dyn Val) -> usize {
     let of_bytes = |bytes: usize| 1 + bytes / STEP_BYTES;
     if let Some(text) = value.downcast_ref::<CelString<'_>>() {
@@ -167,8 +169,9 @@ fn read<'b, 'v>(mut arguments: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, Ex
     Ok(value)
 }
 
-/// `@ordered(range)`: the sorted keys of a map; any other value as it is. The interpreter would loop over a map in an
-/// order that changes from run to run, and the order decides results, errors and the number of steps.
+/// Implements `@ordered(range)`, which returns the sorted keys of a map, or any other value unchanged.
+/// Without it, the interpreter would loop over a map in an order that changes from run to run. The order
+/// affects results, errors and the number of steps.
 fn ordered<'b, 'v>(mut arguments: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, ExecutionError> {
     let range = arguments.pop().ok_or_else(|| ExecutionError::invalid_argument_count(1, 0))?;
     let Some(map) = range.downcast_ref::<CelMap<'_>>() else { return Ok(range) };
@@ -196,7 +199,8 @@ fn matches<'b, 'v>(arguments: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, Exe
     Ok(CowVal::owned(CelBool::from(pattern.is_match(text.inner()))))
 }
 
-/// Make everything that is read in a loop cost steps, fix the order of loops, and compile the patterns.
+/// Rewrites an expression for evaluation. Every read inside a loop is made to cost steps, loops get a
+/// deterministic order, and the patterns are compiled.
 fn prepare(
     node: &mut IdedExpr,
     in_loop: bool,
@@ -205,7 +209,7 @@ fn prepare(
     let is_read = match &mut node.expr {
         Expr::Unspecified => false,
         Expr::Literal(_) => true,
-        // Names with `@` are the interpreter's own; they gather the result of a loop.
+        // Names that begin with `@` are internal to the interpreter. They accumulate the result of a loop.
         Expr::Ident(name) => !name.starts_with('@'),
         Expr::Call(call) => {
             if call.func_name == "matches" {
@@ -281,7 +285,8 @@ fn expression(expr: Expr) -> IdedExpr {
     IdedExpr { id: 0, expr }
 }
 
-/// A pattern is compiled once, so it has to be a constant.
+/// Compiles the pattern argument of `matches`. The pattern must be a constant, because it is compiled only
+/// once.
 fn pattern(argument: Option<IdedExpr>) -> Result<(Regex, usize), ExpressionError> {
     let Some(Expr::Literal(LiteralValue::String(pattern))) = argument.map(|node| node.expr) else {
         return Err(ExpressionError::PatternNotConstant);

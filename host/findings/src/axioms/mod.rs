@@ -1,9 +1,9 @@
 //! Falsification: finds readings that cannot be true.
 //!
-//! A reading counts only if it satisfies every axiom that applies to it. The axioms are applied in a fixed order, each
-//! to the readings that the ones before have left:
-//! 1. intake: numbers are finite, uncertainties and confidences are in range, units convert to the quantity's unit, and
-//!    the value is possible at all (module `nature`);
+//! A reading counts only if it satisfies every axiom that applies to it. The axioms are applied in a fixed
+//! order, each to the readings that the earlier axioms have not excluded:
+//! 1. intake: numbers are finite, uncertainties and confidences are in range, units convert to the quantity's
+//!    unit, and the value is physically possible (module `nature`);
 //! 2. the manifest's minimum confidence;
 //! 3. [`bounds`]; 4. [`expression`]; 5. [`frozen`]; 6. [`rate`]; 7. [`agreement`]; within each kind in the manifest's order.
 //!
@@ -107,7 +107,7 @@ fn confidence(minimum: f64, table: &Table<'_>, judged: &mut Judged) {
     }
 }
 
-/// Note each axiom whose quantity has no reading.
+/// Adds a note for each axiom whose quantity has no readings.
 fn notes(plan: &Plan, table: &Table<'_>, judged: &mut Judged) {
     for (at, axiom) in plan.falsification.axioms.iter().enumerate() {
         let (Axiom::Bounds { quantity, .. }

@@ -1,10 +1,12 @@
-//! Values that no reading can have, whatever the manifest says. Devices report such values for a broken sensor.
+//! Physically impossible values, which are excluded regardless of the manifest. Devices report such values
+//! when a sensor is broken.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::finding::Rule;
 
-/// How far a device's clock may be ahead of the host's: a day, as some have a wrong time zone.
+/// How far a device's clock may be ahead of the host's clock. The limit is a day, because some devices are
+/// set to the wrong time zone.
 const AHEAD: TimeSpan = TimeSpan::DAY;
 
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -6,19 +6,21 @@
 //!
 //! - The *anchor* is the last reading that was accepted. A reading that is reachable from it within the limit is
 //!   accepted and becomes the anchor; suspects that were waiting are excluded.
-//! - A reading that is not reachable becomes a *suspect*. Suspects form a run while each is reachable from the one
-//!   before; one that is not begins a new run, and the run before is excluded.
-//! - When [`REANCHOR`] suspects in a row agree with each other, they are no spike. If fewer readings than
-//!   that support the anchor (it was a bad start), those are excluded and the whole run is accepted.
-//!   Otherwise both segments are consistent in themselves and only the jump between them is impossible: the
-//!   reading that made it, the first of the run, is excluded, and the rest is accepted. So every jump is
-//!   detected, and no more readings are excluded than necessary.
-//! - At the end of the record a waiting run is excluded, unless it has more readings than support the anchor.
+//! - A reading that is not reachable becomes a *suspect*. Suspects form a run while each is reachable from
+//!   the one before; a suspect that is not reachable begins a new run, and the previous run is excluded.
+//! - When [`REANCHOR`] suspects in a row agree with each other, they are not a spike. If fewer readings than
+//!   that support the anchor (a bad start), the supporting readings are excluded and the whole run is
+//!   accepted. Otherwise both segments are consistent in themselves and only the jump between them is
+//!   impossible: the first reading of the run, which made the jump, is excluded, and the rest is accepted. So
+//!   every jump is detected, and no more readings are excluded than necessary.
+//! - At the end of the record a waiting run is excluded, unless the run has more readings than the anchor has
+//!   supporting readings.
 //!
-//! The allowed change grows with the time between two readings, so a gap in the record widens what is reachable.
-//! Readings of the same time are not compared with each other. Those that are reachable from the anchor are accepted,
-//! and the others are excluded. If none is reachable, they wait as one suspect with their mean. The margin of an
-//! excluded reading is the excess over the allowed change from the anchor it was compared with, in the axiom's unit.
+//! The allowed change grows with the time between two readings, so a gap in the record widens what is
+//! reachable. Readings with the same timestamp are not compared with each other. Such readings that are
+//! reachable from the anchor are accepted, and the others are excluded. If none is reachable, they become a
+//! single suspect whose value is their mean. The margin of an excluded reading is the excess over the allowed
+//! change from the anchor it was compared with, in the axiom's unit.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -34,9 +36,9 @@ pub const REANCHOR: usize = 5;
 /// A limit on change.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Limit {
-    /// Largest change, zero or more.
+    /// The largest allowed change within `per`. It is zero or more.
     pub max_rate: f64,
-    /// The time in which this change is allowed above zero.
+    /// The time over which a change of `max_rate` is allowed. It is above zero.
     pub per: TimeSpan,
 }
 
@@ -86,8 +88,8 @@ struct Instant {
     at: (Timestamp, f64),
 }
 
-/// The positions and margins of an instrument's readings that changed too fast. `points` are (time, value) in time
-/// order. The module describes the algorithm.
+/// Returns the position and margin of each reading of an instrument that changed too fast. `points` are
+/// (time, value) pairs in time order. The module documentation describes the algorithm.
 pub fn judge_times(points: &[(Timestamp, f64)], limit: Limit) -> Vec<(usize, f64)> {
     let mut walk =
         Walk { limit, anchor: None, accepted: Vec::new(), suspects: Vec::new(), excluded: Vec::new() };
@@ -97,7 +99,8 @@ pub fn judge_times(points: &[(Timestamp, f64)], limit: Limit) -> Vec<(usize, f64
         from += instant.len();
     }
     walk.end(points);
-    // A reading may be excluded twice, first alone and then with the others of its time. The first margin stays.
+    // A reading may be excluded twice: first alone, and then together with the other readings of the same
+    // timestamp. Keep the first margin.
     walk.excluded.sort_by_key(|(position, _)| *position);
     walk.excluded.dedup_by_key(|(position, _)| *position);
     walk.excluded

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::Believed;
 use crate::finding::{BeliefFinding, Departure};
 
-/// Departures that are remembered one by one; the others are counted.
+/// The maximum number of departures that are stored individually. Further departures are only counted.
 const MAX_KEPT: usize = 100;
 
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]

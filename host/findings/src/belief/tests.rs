@@ -74,7 +74,7 @@ fn an_excursion_is_found_with_its_extreme() {
 
 #[test]
 fn what_is_not_sure_is_not_decided() {
-    // On the limit, so either state is as likely at that moment.
+    // The value lies exactly on the limit, so both states are equally likely at that moment.
     let believed = believe(&cold_chain(), "Cel", &course(&[8.0], 0.5), TimeSpan::ZERO).unwrap().finding;
     assert_eq!(believed.decision, None);
     assert!((believed.held_throughout - 0.5).abs() < 1e-9);

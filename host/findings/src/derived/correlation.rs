@@ -1,14 +1,14 @@
-//! Correlations of the errors of measured quantities (GUM 5.2).
+//! Correlations between the errors of measured quantities (GUM 5.2).
 //!
-//! It is not always known how two quantities are correlated. A correlation is therefore a range, and the end that
-//! widens the result counts:
+//! It is not always known how two quantities are correlated. A correlation is therefore a range, and the
+//! calculation uses the end of the range that gives the larger uncertainty.
 //!
-//! - Quantities that were read together (those with the same times, and those of one instrument) have the correlation
-//!   of their readings, in the part of their uncertainty that is scatter (5.2.3). Different instruments that read
-//!   without times may have read together.
-//! - Quantities whose instruments share a reference are correlated by it (5.2.4).
-//! - The accuracy that one instrument states may be the same error in all quantities of one kind. It widens a sum, but
-//!   is not assumed to cancel in a difference.
+//! - Quantities were read together if they have the same timestamps or come from one instrument. The part of
+//!   their uncertainty that is due to scatter has the same correlation as their readings (5.2.3). Different
+//!   instruments whose readings have no timestamps may also have been read together.
+//! - Quantities whose instruments share a reference are correlated through that reference (5.2.4).
+//! - An instrument's stated accuracy may describe one error that is common to all its quantities of one kind.
+//!   That error widens a sum, but is not assumed to cancel in a difference.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ const MIN_PAIRS: usize = 3;
 /// A measured quantity with the components of its error.
 pub(super) struct Measured<'a> {
     pub(super) estimate: &'a Estimate,
-    /// `None` if no interval can be stated.
+    /// The uncertainty of the estimate, or `None` if no interval can be stated.
     pub(super) uncertainty: Option<Uncertainty>,
     /// The uncertainty without the scatter over the record.
     pub(super) lasting: Uncertainty,
@@ -79,7 +79,8 @@ impl<'a> Measured<'a> {
         }
     }
 
-    /// The correlation of all errors, or only of those that last over the whole record.
+    /// Returns the range of the correlation between the errors of two quantities. If `of_lasting` is true,
+    /// only errors that persist over the whole record are considered.
     fn correlation(&self, other: &Self, of_lasting: bool) -> Range {
         let both = match of_lasting {
             true => self.lasting.standard * other.lasting.standard,
@@ -105,7 +106,8 @@ impl<'a> Measured<'a> {
     }
 }
 
-/// The values of `y` nearest in time to the moments of `x`, within half of the shorter interval.
+/// For each moment of `x`, returns the value of `y` that is nearest in time. An entry is `None` if no value
+/// of `y` lies within half of the shorter sampling interval.
 pub(super) fn at_the_moments_of(x: &[Moment], y: &[Moment]) -> Vec<Option<f64>> {
     let interval =
         |of: &[Moment]| trace::interval(of.iter().map(|moment| moment.time)).unwrap_or(TimeSpan::ZERO);
@@ -121,7 +123,7 @@ pub(super) fn at_the_moments_of(x: &[Moment], y: &[Moment]) -> Vec<Option<f64>> 
     x.iter().map(nearest).collect()
 }
 
-/// The covariance of two quantities that comes from errors that both have.
+/// Returns the covariance of two quantities that results from their shared errors.
 fn in_common(one: &BTreeMap<u32, f64>, other: &BTreeMap<u32, f64>) -> f64 {
     one.iter().filter_map(|(name, part)| Some(part * other.get(name)?)).sum()
 }
@@ -154,7 +156,8 @@ fn of_pairs(x: &[f64], y: &[f64]) -> Option<f64> {
     (x.len() >= MIN_PAIRS).then(|| if r.is_finite() { r } else { 0.0 })
 }
 
-/// The correlation at the moments that both have, reduced by the share of these moments in the two records.
+/// Returns the correlation of two time series at their common moments, scaled down by the fraction of both
+/// records that these moments make up.
 fn of_courses(x: &[Moment], y: &[Moment]) -> f64 {
     let pairs = x.iter().zip(at_the_moments_of(x, y)).filter_map(|(x, y)| Some((x.value, y?)));
     let (in_x, in_y): (Vec<f64>, Vec<f64>) = pairs.unzip();

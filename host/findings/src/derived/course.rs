@@ -16,7 +16,7 @@ use crate::over_time::{mean_over_time, timed, weights_over_time, widening};
 use crate::series::{self, TooShort};
 use crate::trace::LONGEST_GAP;
 
-/// Most cells that the moments of a course are sorted into.
+/// The maximum number of cells (bins) into which the moments of a course are grouped.
 const CELLS: usize = 64;
 /// The maximum number of operations for one result, over all cells. It is limited because a result is
 /// calculated up to a million times.
@@ -27,18 +27,18 @@ const FAR: f64 = 2.0;
 /// result.
 const STRAIGHT: f64 = 0.02;
 
-/// The results of a formula over the course of its quantities.
+/// The results of a formula that is evaluated over the time series of its quantities.
 pub(super) struct OverTime {
-    /// The mean of the results minus the result of the means.
+    /// The mean of the formula's results, minus the formula's result for the mean inputs.
     shift: f64,
     /// The uncertainty of the mean of the results.
     pub(super) scatter: Uncertainty,
     cells: Vec<Cell>,
 }
 
-/// Moments with nearly the same values.
+/// A bin of moments that have nearly the same values.
 struct Cell {
-    /// Share of the time.
+    /// The fraction of the total time that the cell's moments cover.
     share: f64,
     /// How far the value of each quantity lies from its mean.
     distances: Vec<f64>,
@@ -125,19 +125,19 @@ fn cells(rows: &[Vec<f64>], means: &[f64], weights: &[f64], operations: usize) -
     sums.into_iter().filter(|(whole, _)| *whole > 0.0).map(cell).collect()
 }
 
-/// A quantity as it enters the formula.
+/// The value and uncertainty of one input quantity of a formula.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Input {
     pub(super) value: f64,
     pub(super) uncertainty: Uncertainty,
 }
 
-/// Evaluates a formula. The errors of its quantities are the same over the whole course.
+/// Evaluates a formula, assuming that the error of each quantity is constant over the whole time series.
 pub(super) struct Results<'f> {
     formula: &'f Formula,
-    /// The cells of the course; empty if the result of the means is accurate enough.
+    /// The cells of the course. Empty if evaluating the formula at the mean inputs is accurate enough.
     cells: &'f [Cell],
-    /// Added to each result.
+    /// A constant offset that is added to each result.
     rest: f64,
     stack: Vec<f64>,
     moved: Vec<f64>,

@@ -1,13 +1,13 @@
 //! Formulas of derived quantities: arithmetic in the syntax of CEL, compiled for many evaluations.
 //!
-//! Names are quantities. Functions are `sqrt`, `exp`, `ln`, `log10`, `sin`, `cos`, `tan`, `asin`, `acos`, `atan`,
-//! `abs`, `min`, `max` and `pow(x, y)`; `pi` is the number.
+//! Names are quantities. Functions are `sqrt`, `exp`, `ln`, `log10`, `sin`, `cos`, `tan`, `asin`, `acos`,
+//! `atan`, `abs`, `min`, `max` and `pow(x, y)`; `pi` is the constant π.
 //!
 //! # Units
-//! If the terms of a formula fit together, as in `mass / volume`, its quantities may have any units: the
-//! [`Dimensions`] tell how to scale them. A temperature in °C or °F then counts from absolute zero. If the
-//! terms do not fit, as in empirical formulas with constants, each name is the plain number in its own unit,
-//! and the result is taken to be in the declared unit.
+//! If a formula is dimensionally consistent, as in `mass / volume`, its quantities may have any units: the
+//! [`Dimensions`] tell how to scale them. A temperature in °C or °F is then measured from absolute zero. If
+//! the formula is not consistent, as with empirical formulas that contain constants, each name stands for the
+//! plain number in its own unit, and the result is taken to be in the declared unit.
 
 use cel::Program;
 use cel::common::ast::{Expr, IdedExpr, LiteralValue};
@@ -20,18 +20,18 @@ use crate::units::Converter;
 #[derive(Debug, Clone)]
 pub(crate) struct Formula {
     operations: Vec<Operation>,
-    /// Quantities that it uses, each once.
+    /// The quantities that the formula uses, without duplicates.
     pub(crate) names: Vec<String>,
 }
 
-/// Most operations of a formula, including those of the formulas that it uses. A finding evaluates it up to a million
-/// times.
+/// The maximum number of operations in a formula, including the operations of the formulas that it uses. A
+/// finding evaluates a formula up to a million times.
 const MAX_OPERATIONS: usize = 2000;
 
 #[derive(Debug, Clone, Copy)]
 enum Operation {
     Number(f64),
-    /// Position in the names.
+    /// A quantity, given by its position in `names`.
     Name(usize),
     Add,
     Subtract,
@@ -43,11 +43,12 @@ enum Operation {
     Greatest,
     Root,
     Magnitude,
-    /// A function that takes a number without a unit and gives one.
+    /// A function whose argument and result are dimensionless.
     Function(fn(f64) -> f64),
 }
 
-/// Exponents of the base units, doubled so that square roots have whole ones. Angles are plain numbers.
+/// The exponents of the base units. They are stored doubled, so that a square root still has integer
+/// exponents. Angles count as dimensionless.
 type Dimensions = [i32; 7];
 
 /// Position of the plane angle among the base units of UCUM.
@@ -80,15 +81,15 @@ impl Formula {
         Self { operations: vec![Operation::Name(0)], names: vec![name.to_owned()] }
     }
 
-    /// How many operations it has.
+    /// Returns the number of operations in the formula.
     pub(super) fn size(&self) -> usize {
         self.operations.len()
     }
 
-    /// The formula with each name replaced by one of `parts`.
+    /// Returns the formula with each name replaced by the corresponding formula in `parts`.
     ///
     /// # Errors
-    /// When the whole is longer than allowed.
+    /// If the resulting formula is longer than allowed.
     pub(super) fn substitute(&self, parts: &[Self]) -> Result<Self, FormulaError> {
         let mut whole = Self { operations: Vec::new(), names: Vec::new() };
         for operation in &self.operations {
@@ -196,7 +197,7 @@ impl Formula {
             (!is_curved).then_some((dimensions, analysis.factor))
         };
         let known: Vec<(Dimensions, f64)> = units.iter().map(|unit| of(unit)).collect::<Option<_>>()?;
-        // Decibels and pH may be the result of a formula over plain numbers.
+        // A formula with a dimensionless result may declare a special unit, such as decibels or pH.
         let (expected, factor) = match of(result) {
             Some(known) => known,
             None => (ucum::analyze(result).ok()?.is_special.then_some([0; 7])?, 1.0),
@@ -206,7 +207,7 @@ impl Formula {
             .then(|| (known.into_iter().map(|(_, factor)| factor).collect(), factor))
     }
 
-    /// The dimensions of the result; `None` if the terms do not fit together.
+    /// Returns the dimensions of the result, or `None` if the formula is not dimensionally consistent.
     fn dimensions(&self, names: &[Dimensions]) -> Option<Dimensions> {
         const NUMBER: Dimensions = [0; 7];
         let mut stack: Vec<(Dimensions, Option<f64>)> = Vec::new();
@@ -238,7 +239,8 @@ impl Formula {
                                     plain(last)?;
                                     match constant {
                                         Some(power) if power.fract() == 0.0 && power.abs() <= 16.0 => {
-                                            // A small whole number, as just checked.
+                                            // The cast is safe, because the power was just checked to be a
+                                            // small whole number.
                                             #[allow(clippy::cast_possible_truncation)]
                                             let power = power as i32;
                                             (first.map(|exponent| exponent * power), None)

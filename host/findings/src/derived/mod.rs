@@ -1,9 +1,10 @@
 //! Derived quantities: formulas over measured quantities, with the uncertainty of the result.
 //!
-//! The uncertainty is calculated in two ways. The law of propagation (GUM 5.1.2, and 5.2.2 for quantities that were
-//! read together) takes each sensitivity from the change of the result when a quantity moves by a part of its
-//! uncertainty. Monte Carlo also holds for nonlinear formulas. If the two differ, the result is that of Monte Carlo
-//! (JCGM 101, 8.1), and the finding says so.
+//! The uncertainty is calculated in two ways. The first is the law of propagation (GUM 5.1.2, and 5.2.2 for
+//! quantities that were read together). Each of its sensitivities is found by changing one quantity by a
+//! fraction of its uncertainty and observing the change of the result. The second is Monte Carlo, which is
+//! also valid for nonlinear formulas. If the two disagree, the Monte Carlo result is used (JCGM 101, 8.1),
+//! and the finding notes this.
 
 mod correlation;
 mod course;
@@ -36,10 +37,10 @@ use crate::table::Table;
 /// The fraction of its uncertainty by which a quantity is shifted to find a sensitivity coefficient.
 const STEP: f64 = 0.01;
 
-/// The quantities that a formula uses.
+/// Parses a formula and returns the quantities that it uses.
 ///
 /// # Errors
-/// When the text is no formula.
+/// If the text is not a valid formula.
 pub fn check_formula(text: &str) -> Result<Vec<String>, FormulaError> {
     Formula::new(text).map(|formula| formula.names)
 }
@@ -49,14 +50,15 @@ struct Known<'a> {
     name: &'a str,
     unit: &'a str,
     value: f64,
-    /// Zero point of its scale in the base unit, such as 273.15 K for °C. For the difference of two temperatures it is
-    /// 0, whatever the unit.
+    /// The zero point of the quantity's scale in the base unit, such as 273.15 K for °C. It is 0 for a
+    /// temperature difference in any unit.
     zero: f64,
     /// The quantity in terms of measured quantities.
     formula: Formula,
 }
 
-/// Calculates every derived quantity of the plan. Each may use those before it. Stops early once `stop` is set.
+/// Calculates every derived quantity of the plan. A derived quantity may use the derived quantities listed
+/// before it. Stops early once `stop` is set.
 pub(crate) fn calculate(
     plan: &Plan,
     table: &Table<'_>,
@@ -149,7 +151,8 @@ fn without_interval(estimate: &Estimate) -> NoResult {
     NoResult::InputWithoutInterval { quantity: estimate.quantity.clone(), cause: estimate.no_interval_detail }
 }
 
-/// A formula in terms of measured quantities, each in its own unit, with the result in the declared one.
+/// A formula rewritten in terms of measured quantities. Each input is in its own unit, and the result is in
+/// the declared unit.
 struct Converted {
     formula: Formula,
     /// Zero point of the result's scale.
@@ -171,7 +174,7 @@ fn in_measured(derived: &Derived, known: &[Known<'_>]) -> Result<Converted, NoRe
         let zero = formula::zero_point(&derived.unit);
         return Ok(Converted { formula: formula.substitute(&parts)?, zero, notes: vec![note] });
     };
-    // If the terms fit together, temperatures count from absolute zero.
+    // The formula is dimensionally consistent, so temperatures are measured from absolute zero.
     let mut stack = Vec::new();
     let mut result = |zero: f64, rise: f64| {
         let value = |(known, scale): (&&Known<'_>, &f64)| {
@@ -180,7 +183,8 @@ fn in_measured(derived: &Derived, known: &[Known<'_>]) -> Result<Converted, NoRe
         };
         formula.evaluate(&used.iter().zip(&scales).map(value).collect::<Vec<_>>(), &mut stack)
     };
-    // The difference of two temperatures has no zero point: it stays the same when both rise.
+    // A temperature difference has no zero point. Such a result is recognized by staying the same when all
+    // temperatures rise equally.
     let zero = match formula::zero_point(&derived.unit) {
         zero if zero != 0.0 && result(1.0, 1.0) - result(1.0, 0.0) > 0.5 => zero,
         _ => 0.0,
@@ -318,7 +322,7 @@ fn calculate_one(
     Ok((formula, result))
 }
 
-/// The result of Monte Carlo in figures.
+/// The summary figures of a Monte Carlo result.
 struct MonteCarloFigures {
     value: f64,
     standard: f64,
@@ -349,8 +353,8 @@ impl MonteCarloFigures {
     }
 }
 
-/// √(Σᵢ Σⱼ cᵢuᵢ cⱼuⱼ rᵢⱼ) (GUM formula 16). Quantities that are correlated are one component, with the fewest degrees of freedom
-/// among them.
+/// Applies the law of propagation, √(Σᵢ Σⱼ cᵢuᵢ cⱼuⱼ rᵢⱼ) (GUM formula 16). A group of correlated quantities
+/// counts as one component, which has the lowest degrees of freedom in the group.
 fn propagated(
     parts: &[f64],
     inputs: &[Input],
@@ -364,12 +368,12 @@ fn propagated(
     }))
 }
 
-/// The fewest degrees of freedom of some quantities.
+/// Returns the lowest degrees of freedom among the inputs at the positions `of`.
 fn fewest(of: &[usize], inputs: &[Input]) -> f64 {
     of.iter().map(|i| inputs[*i].uncertainty.degrees_of_freedom).fold(f64::INFINITY, f64::min)
 }
 
-/// The quantities, in groups of those that are correlated.
+/// Partitions the quantities into groups that are connected by correlations.
 fn components(correlations: &[Vec<f64>]) -> Vec<Vec<usize>> {
     let mut open: Vec<usize> = (0..correlations.len()).collect();
     let mut components = Vec::new();

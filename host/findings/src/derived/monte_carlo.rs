@@ -13,11 +13,11 @@ use crate::arithmetic::{Spread, Squared, count};
 use crate::coverage::{LEVEL, Uncertainty};
 use crate::finding::MonteCarlo;
 
-/// Trials of a block.
+/// The number of trials in a block.
 const BLOCK: usize = 10_000;
 /// The tolerance to which a result must be stable, as a fraction of its uncertainty.
 const STABLE: f64 = 0.01;
-/// Degrees of freedom beyond which Student's t is the normal distribution to two digits.
+/// Above these degrees of freedom, Student's t matches the normal distribution to two digits.
 const MOST_FREEDOM: f64 = 100.0;
 /// The maximum number of blocks, after which the result is used even if it is not stable. Distributions with
 /// heavy tails never stabilize.
@@ -25,16 +25,18 @@ const MAX_BLOCKS: usize = 100;
 
 /// Which quantities are correlated, and how.
 pub(super) struct Correlated {
-    /// The lower triangle of the correlations (Cholesky).
+    /// The lower triangular Cholesky factor of the correlation matrix.
     pub(super) factor: Vec<Vec<f64>>,
-    /// The quantities, in groups of those that are correlated.
+    /// The positions of the quantities, partitioned into correlated groups.
     pub(super) components: Vec<Vec<usize>>,
 }
 
-/// Draws results until they are stable. `parts` is how much one standard uncertainty of each quantity changes the
-/// result by the law of propagation. The same draws also go through this linear model, so the two differ only if the
-/// formula is nonlinear. `scatter` is added to each result; `seed` makes the draws repeatable. `None` if the formula
-/// has no result for some possible values.
+/// Runs Monte Carlo trials until the results are stable. Returns `None` if the formula has no result for some
+/// possible input values.
+///
+/// `parts` gives, for each quantity, how much one standard uncertainty changes the result under the law of
+/// propagation. The same draws also go through that linear model, so the two results differ only if the
+/// formula is nonlinear. `scatter` is added to each result. `seed` makes the draws repeatable.
 pub(super) fn propagate(
     result: &mut Results<'_>,
     inputs: &[Input],
@@ -110,7 +112,7 @@ fn summary(results: &mut [f64]) -> Option<[f64; 4]> {
     let spread = Spread::of(results)?;
     results.sort_unstable_by(f64::total_cmp);
     let at = |share: f64| {
-        // Within the list, for a share between 0 and 1.
+        // The cast is safe, because `share` is between 0 and 1.
         #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
         let index = (share * count(results.len())) as usize;
         results[index.min(results.len() - 1)]
@@ -144,8 +146,9 @@ impl Random {
         self.student(f64::INFINITY)
     }
 
-    /// Student's t, for infinitely many degrees of freedom the normal distribution, by the polar method (R. W. Bailey 1994,
-    /// "Polar generation of random variates with the t-distribution", Math. Comput. 62, 779–781).
+    /// Draws from Student's t by the polar method (R. W. Bailey 1994, "Polar generation of random variates
+    /// with the t-distribution", Math. Comput. 62, 779–781). With infinite degrees of freedom, this draws
+    /// from the normal distribution.
     fn student(&mut self, degrees_of_freedom: f64) -> f64 {
         loop {
             let u = self.uniform();
@@ -168,7 +171,7 @@ impl Random {
             return 1.0;
         }
         let whole = degrees_of_freedom.floor().max(1.0);
-        // At most `MOST_FREEDOM`, as just checked.
+        // The cast is safe, because `whole` is at most `MOST_FREEDOM`.
         #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
         let squares: f64 = (0..whole as usize).map(|_| self.normal().squared()).sum();
         (whole / squares).sqrt()

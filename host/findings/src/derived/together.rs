@@ -1,8 +1,9 @@
 //! The moments at which all quantities of a formula were read.
 //!
-//! Quantities may have gaps at different times. Their means are then those of different periods, and do not belong
-//! together: if one of two temperatures is missing while both are low, their difference would seem larger than it ever
-//! was. A formula over courses is therefore calculated at common moments alone.
+//! Quantities may have gaps at different times. Their means then cover different periods and must not be
+//! combined. For example, if one of two temperatures is missing while both are low, the difference of their
+//! means would be larger than the real difference ever was. A formula over time series is therefore
+//! calculated only at the moments that all of them share.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -12,9 +13,9 @@ use crate::finding::{Moment, NoResult};
 use crate::over_time::{mean_over_time, timed};
 use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP};
 
-/// Common moments of several courses.
+/// The moments that several time series have in common.
 pub(super) struct Together {
-    /// In order.
+    /// The times of the common moments, in ascending order.
     pub(super) times: Vec<Timestamp>,
     /// The values of all quantities at each moment.
     pub(super) rows: Vec<Vec<f64>>,
@@ -27,10 +28,11 @@ pub(super) struct Together {
 }
 
 impl Together {
-    /// `None` if a quantity has no course. Its estimate is then taken for the whole record.
+    /// Finds the common moments of the quantities. Returns `None` if a quantity has no time series. That
+    /// quantity's estimate then applies to the whole record.
     ///
     /// # Errors
-    /// When the quantities were read at different times, and not within [`LONGEST_GAP`].
+    /// If the quantities were read at different times that are not within [`LONGEST_GAP`] of each other.
     pub(super) fn of(used: &[&Measured<'_>]) -> Result<Option<Self>, NoResult> {
         let courses: Option<Vec<&[Moment]>> = used.iter().map(|one| one.course()).collect();
         let Some(courses) = courses else { return Ok(None) };
@@ -77,13 +79,14 @@ fn missed(times: &[Timestamp], courses: &[&[Moment]], (first, last): (Timestamp,
             course.get(next).is_some_and(|moment| moment.time < until)
         })
     };
-    // Instruments do not read at exactly the same time.
+    // Allow a margin, because instruments do not read at exactly the same time.
     let margin = interval / 2;
     let is_missed = |from: Timestamp, until: Timestamp| {
         from.abs_diff(until) > INTERVALS_SEEN * interval && was_read(from + margin, until - margin)
     };
     let ends = [times.first().map(|start| (first, *start)), times.last().map(|end| (*end, last))];
-    // At the ends of the record, some quantity was read by definition.
+    // The gaps at the ends need no `was_read` check, because the record begins and ends with a reading of
+    // some quantity.
     let at_ends = ends.into_iter().flatten().map(|(from, until)| from.abs_diff(until));
     let at_ends = at_ends.filter(|gap| *gap > INTERVALS_SEEN * interval);
     let between =

@@ -1,7 +1,8 @@
 //! The regularized incomplete beta function Iₓ(a, b).
 //!
-//! The continued fraction is that of DiDonato and Morris (1992, ACM Trans. Math. Softw. 18, 360–373). It is written in
-//! λ = a y − b x, with y = 1 − x, and so keeps its digits when a is in the millions and x is nearly one.
+//! The continued fraction is that of DiDonato and Morris (1992, ACM Trans. Math. Softw. 18, 360–373). It is
+//! written in λ = a y − b x, with y = 1 − x, and so stays accurate when a is in the millions and x is nearly
+//! one.
 
 use std::f64::consts::TAU;
 
@@ -13,7 +14,8 @@ use super::gamma::{ln_ratio, stirling_rest};
 pub(super) struct Incomplete {
     /// ln Iₓ(a, b).
     pub(super) ln_value: f64,
-    /// ln (xᵃ yᵇ / B(a, b)). The factor is the slope of Iₓ(a, b) over ln (x/y).
+    /// ln (xᵃ yᵇ / B(a, b)). The factor inside the logarithm is the derivative of Iₓ(a, b) with respect to ln
+    /// (x/y).
     pub(super) ln_factor: f64,
 }
 

@@ -1,7 +1,7 @@
 //! Continued fractions, by the method of Lentz (1976, Applied Optics 15, 668–671).
 
-/// Most terms of a fraction or a series. The slowest, the series of χ² at its mean, needs 20,000 for ten million
-/// degrees of freedom.
+/// The maximum number of terms of a continued fraction or a series. The slowest case is the series of χ² at
+/// its mean, which needs 20,000 terms for ten million degrees of freedom.
 pub(super) const MAX_TERMS: u32 = 200_000;
 
 /// b₀ + a₁/(b₁ + a₂/(b₂ + …)), where `term(m)` is (aₘ, bₘ). NaN if it does not converge.

@@ -10,7 +10,7 @@ pub(super) struct Tails {
     pub(super) upper: f64,
 }
 
-/// Both functions, for `a` above zero.
+/// Returns P(a, x) and Q(a, x). `a` must be above zero.
 pub(super) fn tails(a: f64, x: f64) -> Tails {
     if x == f64::INFINITY {
         return Tails { lower: 1.0, upper: 0.0 };

@@ -1,7 +1,8 @@
 //! Tails and quantiles of the normal, Student's t, F and χ² distributions.
 //!
-//! They use only `libm` and the arithmetic that IEEE 754 fixes, so they give the same bits on every machine. Degrees of
-//! freedom may be fractions. An argument that is NaN or out of range gives NaN, and every loop has a bound.
+//! The functions use only `libm` and the arithmetic that IEEE 754 specifies exactly, so their results are
+//! bit-identical on every machine. Degrees of freedom may be fractional. An argument that is NaN or out of
+//! range gives NaN. Every loop has an iteration limit.
 
 mod beta;
 mod fraction;

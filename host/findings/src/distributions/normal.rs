@@ -2,7 +2,8 @@
 
 use std::f64::consts::{FRAC_1_SQRT_2, TAU};
 
-/// Steps of Halley's method. Each triples the correct digits, and the first guess has three.
+/// The number of iterations of Halley's method. The first guess has three correct digits, and each iteration
+/// triples that number.
 const STEPS: usize = 2;
 
 /// The probability of a value above `x`.

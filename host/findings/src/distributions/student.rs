@@ -4,9 +4,9 @@ use std::f64::consts::PI;
 
 use super::{AS_INFINITE, beta, is_valid, normal};
 
-/// The t from which the tail is a pure power of t. The square of a much larger t would overflow.
+/// Above this t, the tail is computed as a pure power of t. The square of a much larger t would overflow.
 const POWER_FROM: f64 = 1e100;
-/// Most steps of Newton's method. Usual arguments need one to four.
+/// The maximum number of iterations of Newton's method. Typical arguments need one to four.
 const MAX_STEPS: usize = 100;
 /// After a relative step below this, the remaining error is about the step's square, which is below double
 /// precision.
@@ -50,7 +50,7 @@ pub(crate) fn quantile(probability: f64, degrees_of_freedom: f64) -> f64 {
     t.copysign(z)
 }
 
-/// The logarithm of the probability of a magnitude above `t`, and its slope over ln t.
+/// Returns ln P(|T| > `t`) and its derivative with respect to ln t.
 fn ln_both_tails(t: f64, nu: f64) -> (f64, f64) {
     if t > POWER_FROM {
         return (ln_both_tails(POWER_FROM, nu).0 - nu * libm::log(t / POWER_FROM), -nu);
@@ -73,7 +73,7 @@ fn first_guess(z: f64, target: f64, nu: f64) -> f64 {
         ];
         return z * (1.0 + terms.iter().rev().fold(0.0, |sum, term| (sum + term) / nu));
     }
-    // Far out, the tails are (√ν / t)^ν / (a B(a, ½)) with a = ν/2.
+    // For large t, the two tails together are (√ν / t)^ν / (a B(a, ½)) with a = ν/2.
     let a = nu / 2.0;
     let ln_divisor = libm::lgamma(a + 1.0) - libm::lgamma(a + 0.5) + 0.5 * libm::log(PI);
     libm::exp(0.5 * libm::log(nu) - (target + ln_divisor) / nu)

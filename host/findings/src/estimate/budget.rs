@@ -7,7 +7,7 @@ use crate::coverage::Uncertainty;
 use crate::finding::{BudgetLine, BudgetSource, Contribution, Source};
 use crate::trace::Trace;
 
-/// Instruments whose parts a budget lists one by one.
+/// The maximum number of instruments that an uncertainty budget lists individually.
 const MAX_BUDGET: usize = 20;
 
 impl Estimator<'_, '_> {
@@ -93,7 +93,8 @@ impl Estimator<'_, '_> {
                 - arithmetic::sum(lines.iter().map(|line| line.standard_uncertainty.squared()))
         };
         if unexplained(&lines) < -1e-9 * combined.uncertainty.standard.squared() {
-            // The scatter between few instruments gave the wider interval, so it replaced their own uncertainties.
+            // With few instruments, the scatter between them gave the wider interval and replaced their own
+            // uncertainties. Remove the lines for those uncertainties.
             lines.drain(..of_instruments);
         }
         let rest = unexplained(&lines).max(0.0).sqrt();
@@ -110,7 +111,7 @@ impl Estimator<'_, '_> {
     }
 }
 
-/// An uncertainty that is at least that of the display. An exact value stays exact.
+/// Widens an uncertainty to at least the display's rounding uncertainty. An uncertainty of zero stays zero.
 pub(super) fn with_rounding(uncertainty: Uncertainty, rounding: f64) -> Uncertainty {
     if uncertainty.standard > 0.0 { uncertainty.wider(Uncertainty::known(rounding)) } else { uncertainty }
 }

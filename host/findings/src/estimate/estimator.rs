@@ -14,14 +14,15 @@ pub(crate) struct Estimator<'t, 'a> {
     pub(crate) table: &'t Table<'a>,
     pub(crate) calibrations: &'t Calibrations<'t>,
     pub(crate) arbitration: &'t Arbitration,
-    /// Whether [`super::Estimated::course`] is needed. It takes more memory than the readings.
+    /// Whether to keep [`super::Estimated::course`], which takes more memory than the readings themselves.
     pub(crate) keeps_course: bool,
 }
 
-/// The errors of one instrument, as a mean over its readings.
+/// The error components of one instrument, averaged over its readings.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Errors {
-    /// Standard uncertainty that all its readings share; `None` if no accuracy is known.
+    /// The standard uncertainty that is common to all readings of the instrument, or `None` if no accuracy is
+    /// known.
     pub(crate) stated: Option<f64>,
     /// The calibration reference that the instrument shares with others, and the reference's standard
     /// uncertainty.
@@ -69,7 +70,8 @@ impl Estimator<'_, '_> {
         }
     }
 
-    /// Standard uncertainties of one reading: the instrument's own, and that of the reference it shares.
+    /// Returns two standard uncertainties of one reading: the instrument's own, and the uncertainty of the
+    /// shared calibration reference.
     pub(crate) fn uncertainties(&self, row: Row, errors: &Errors) -> (f64, f64) {
         let own = self.table.uncertainty[row as usize];
         let own = if own.is_nan() { errors.stated.unwrap_or(0.0) } else { own };

@@ -11,7 +11,8 @@ use crate::over_time::{mean_over_time, widening};
 use crate::series::{self, TooShort};
 use crate::trace::{Aligned, Trace};
 
-/// Most iterations of [`common_course`]. Each one removes only a part of the remaining error.
+/// The maximum number of iterations in [`common_course`]. Each iteration removes only part of the remaining
+/// error.
 const MAX_SWEEPS: usize = 100;
 
 /// The minimum number of moments that make a course.
@@ -26,7 +27,8 @@ pub(crate) enum Meaning {
     Record,
 }
 
-/// Each instrument's input from its own readings, taken as repeated readings of the same thing.
+/// Computes each instrument's input from its own readings, which are treated as repeated measurements of one
+/// value.
 pub(super) fn repeated(traces: &[Trace<'_>], errors: &[Errors]) -> Vec<Input> {
     let input = |(trace, errors): (&Trace<'_>, &Errors)| {
         let values: Vec<f64> = trace.points().iter().map(|point| point.value).collect();
@@ -37,7 +39,8 @@ pub(super) fn repeated(traces: &[Trace<'_>], errors: &[Errors]) -> Vec<Input> {
     traces.iter().zip(errors).map(input).collect()
 }
 
-/// Each instrument's input from its distance to the common course, and the uncertainty of that course's mean.
+/// Computes each instrument's input from its offset from the common course. Also returns the uncertainty of
+/// that course's mean.
 pub(super) fn distances(
     traces: &[Trace<'_>],
     errors: &[Errors],
@@ -107,8 +110,9 @@ pub(super) fn distances(
     }
 }
 
-/// The common course: at each moment the mean of the instruments, after each is moved by its mean distance from the
-/// others. A plain mean would jump whenever an instrument pauses.
+/// Computes the time series that the instruments have in common. Its value at each moment is the mean of the
+/// instruments, after each instrument's mean offset from the others is subtracted. A plain mean would jump
+/// whenever an instrument pauses.
 fn common_course<'a>(aligned: &'a Aligned<'_>) -> Column<'a, f64> {
     let values = &aligned.values;
     if let [only] = values.as_slice() {

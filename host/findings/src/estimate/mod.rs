@@ -1,16 +1,17 @@
-//! The estimate of one quantity: its mean over the record, the uncertainty, and what that is made of.
+//! The estimate of one quantity: its mean over the record, its uncertainty, and the components of that
+//! uncertainty.
 //!
-//! An instrument's own value is the mean of its readings. The accuracy that it states, or that its certificate gives,
-//! is an error that all its readings share: more readings do not reduce it (GUM 5.2.2, note 1). Scatter does shrink
-//! with their number, as far as the readings are independent ([`crate::series`]).
+//! An instrument's own value is the mean of its readings. The accuracy from the instrument or from its
+//! certificate is an error that all its readings share: more readings do not reduce it (GUM 5.2.2, note 1).
+//! Scatter does shrink with more readings, to the extent that they are independent ([`crate::series`]).
 //!
 //! # Readings over time
-//! Instruments that follow the same course see its changes together. These changes are not disagreement, and
-//! do not average out between instruments. If there are at least [`MIN_COURSE`] moments, the instruments are
-//! therefore compared moment by moment:
+//! Instruments that measure the same changing quantity all see the same changes. These changes are not
+//! disagreement, and do not average out between instruments. If there are at least [`MIN_COURSE`] moments,
+//! the instruments are therefore compared moment by moment:
 //! - the *course* is the arbitration of the instruments at each common moment (module `trace`);
-//! - an instrument's value is the mean of the common course plus its own mean distance from it; its scatter is that of
-//!   this distance;
+//! - an instrument's value is the mean of the common course plus the instrument's mean distance from that
+//!   course; the instrument's scatter is the scatter of this distance;
 //! - the scatter of the course itself is added at the end.
 //!
 //! The estimate is the mean over the record. It has no interval if the course still drifts, or if no accuracy is stated
@@ -54,13 +55,15 @@ pub(crate) struct Estimated {
     pub(crate) uncertainty: Option<Uncertainty>,
     /// The uncertainty without the scatter over the record.
     pub(crate) lasting: Uncertainty,
-    /// Reference → its part of the value's standard uncertainty, for references that instruments share.
+    /// For each calibration reference that instruments share, its contribution to the value's standard
+    /// uncertainty.
     pub(crate) shared: BTreeMap<u32, f64>,
-    /// Instrument → the part of the value's standard uncertainty that its stated accuracy causes.
+    /// For each instrument, the contribution of its stated accuracy to the value's standard uncertainty.
     pub(crate) accuracies: BTreeMap<u32, f64>,
-    /// The input behind each of the estimate's contributions, in the same order.
+    /// The arbitration input for each of the estimate's contributions, in the same order.
     pub(crate) inputs: Vec<Input>,
-    /// Every moment that could be arbitrated, in time order. Empty without [`Estimator::keeps_course`].
+    /// Every moment at which arbitration produced an estimate, in time order. Empty unless
+    /// [`Estimator::keeps_course`] is set.
     pub(crate) course: Vec<Moment>,
     /// Number of moments that could be arbitrated.
     pub(crate) moments: usize,
@@ -122,8 +125,9 @@ impl Estimator<'_, '_> {
         if no_interval.is_none() && in_time.is_err() {
             no_interval = Some(NoInterval::RecordTooShort);
         }
-        // Two instruments may agree by chance, so their one degree of freedom must keep the interval wide, however well
-        // the course is known. Welch and Satterthwaite's formula alone would let the better known part dominate.
+        // Never let the interval become narrower than the instruments alone give. Two instruments may agree
+        // by chance, so their single degree of freedom must keep the interval wide, even if the course is
+        // well known. The Welch–Satterthwaite formula alone would let the better known component dominate.
         let with_course = |in_time| combined.uncertainty.and(in_time).wider(combined.uncertainty);
         let uncertainty = match (in_time, no_interval) {
             (Ok(in_time), None) => Some(with_course(in_time)),
@@ -138,7 +142,8 @@ impl Estimator<'_, '_> {
             let moments = of_course.then(|| course.points()).into_iter().flatten();
             moments.chain(points.map(|point| (point.time, point.value)))
         };
-        // The extremes of a record are those of its readings. The first of equal values is taken.
+        // For `Meaning::Record`, the extremes come from the individual readings instead of the course. Among
+        // equal values, the earliest is taken.
         let of_course = !course.is_empty() && meaning == Meaning::Constant;
         let least = seen(of_course).min_by(|a, b| a.1.total_cmp(&b.1).then(a.0.cmp(&b.0)));
         let greatest = seen(of_course).max_by(|a, b| a.1.total_cmp(&b.1).then(b.0.cmp(&a.0)));

@@ -14,7 +14,7 @@ use crate::series;
 use crate::trace::{Aligned, Trace};
 
 impl Estimator<'_, '_> {
-    /// The moments that can be arbitrated.
+    /// Arbitrates the instruments at each moment, and returns the moments that have an estimate.
     pub(super) fn course<'c>(
         &self,
         aligned: &'c Aligned<'_>,
@@ -23,7 +23,8 @@ impl Estimator<'_, '_> {
         quorum: Quorum,
     ) -> Course<'c> {
         let mut moments = self.moments(aligned, traces, errors, quorum, 0).peekable();
-        // The arbitration of one instrument passes its value on, and otherwise depends only on the errors.
+        // Fast path for a single instrument: arbitration returns its value unchanged, and the rest of the
+        // result depends only on its errors.
         if let ([only], [values]) = (traces, aligned.values.as_slice())
             && !self.stated_varies(only)
             && values.iter().all(f64::is_finite)
@@ -36,7 +37,8 @@ impl Estimator<'_, '_> {
         course
     }
 
-    /// The arbitration of each moment; `None` if fewer than `needed` instruments have a value, or if arbitration fails.
+    /// Arbitrates each moment. An item is `None` if fewer than `needed` instruments have a value, or if
+    /// arbitration fails.
     fn moments(
         &self,
         aligned: &Aligned<'_>,
@@ -92,7 +94,8 @@ impl Estimator<'_, '_> {
         })
     }
 
-    /// The standard uncertainty that an instrument states at each of the times; `None` if it is constant.
+    /// Returns the standard uncertainty that an instrument states at each of the times, or `None` if that
+    /// uncertainty is constant.
     fn stated_at(&self, trace: &Trace<'_>, times: &Column<'_, Timestamp>) -> Option<Column<'static, f64>> {
         self.stated_varies(trace).then(|| trace.at(times, |point| self.table.uncertainty[point.row as usize]))
     }
@@ -119,9 +122,10 @@ impl Estimator<'_, '_> {
     }
 }
 
-/// Standard deviation of a single reading from the differences of successive ones, √(Σ (xᵢ₊₁ − xᵢ)² / (2 (n − 1))).
-/// Unlike the standard deviation, it does not mistake a slow course for scatter (J. von Neumann and others 1941, "The
-/// mean square successive difference", Ann. Math. Statist. 12, 153–162). `None` for fewer than three readings.
+/// Estimates the standard deviation of a single reading from the differences between successive readings, √(Σ
+/// (xᵢ₊₁ − xᵢ)² / (2 (n − 1))). Unlike the ordinary standard deviation, this estimate does not mistake a slow
+/// trend for scatter (J. von Neumann and others 1941, "The mean square successive difference", Ann. Math.
+/// Statist. 12, 153–162). Returns `None` for fewer than three readings.
 fn repeatability(values: &Column<'_, f64>) -> Option<Uncertainty> {
     let pairs =
         (1..values.len()).map(|at| (values[at] - values[at - 1]).squared()).filter(|square| !square.is_nan());

@@ -11,7 +11,7 @@ use super::subject_reason::Side;
 pub struct Advice {
     /// Name of the field, such as `max_gap`.
     pub field: String,
-    /// Its value in YAML, such as `2h`.
+    /// The suggested value in YAML, such as `2h`.
     pub value: String,
     /// The condition under which it is correct to add the line. The text begins with "if".
     pub condition: String,
@@ -23,95 +23,96 @@ pub struct Advice {
 pub enum Remedy {
     /// State the accuracy of the instruments.
     StateAccuracy {
-        /// The widest accuracy that decides, in the unit of the readings; `None` if that cannot be told.
+        /// The widest accuracy with which the requirement can be decided, in the unit of the readings. `None`
+        /// if it cannot be determined.
         widest: Option<f64>,
     },
-    /// Take the readings as shown, without a guard band.
+    /// Compare the readings directly with the limits, without a guard band.
     SimpleAcceptance,
-    /// Let the duration of an allowance hold for each excursion.
+    /// Apply the allowed duration to each excursion separately.
     AllowPerExcursion {
-        /// The duration.
+        /// The allowed duration of each excursion.
         duration: TimeSpan,
     },
-    /// Let the duration of an allowance hold for all excursions together.
+    /// Apply the allowed duration to the total of all excursions.
     AllowInTotal {
-        /// The duration.
+        /// The allowed total duration of all excursions.
         duration: TimeSpan,
     },
     /// Tolerate a loss of data.
     AcceptLoss {
-        /// A `max_loss` that tolerates it.
+        /// A `max_loss` that would tolerate the loss.
         max_loss: TimeSpan,
     },
     /// Tolerate unreadable rows or messages.
     AcceptUnreadableRows {
-        /// A `max_loss` that tolerates them.
+        /// A `max_loss` that would tolerate the unreadable rows or messages.
         max_loss: TimeSpan,
     },
-    /// Take the texts of unreadable cells as missing readings.
+    /// Treat the texts in the unreadable cells as markers for missing readings.
     DeclareNullValues {
-        /// The texts.
+        /// The texts in the unreadable cells.
         values: Vec<String>,
     },
-    /// Tolerate a time without a reading.
+    /// Tolerate a gap between readings.
     AcceptGap {
-        /// The longest such time.
+        /// The length of the longest gap.
         gap: TimeSpan,
-        /// A round `max_gap` that tolerates it.
+        /// A round value for `max_gap` that would tolerate the gap.
         max_gap: TimeSpan,
     },
-    /// Say that the sensor writes a row only when its value changes.
+    /// Declare that the sensor writes a row only when its value changes.
     OnChange,
-    /// Name the time zone of a clock that follows summer time.
+    /// Specify the time zone of a clock that observes daylight saving time.
     StateTimeZone,
-    /// Begin the period when all records have begun.
+    /// Start the period later, at a time when all records have started.
     BeginLater {
         /// The new start.
         from: Timestamp,
     },
-    /// End the period with the first record that ends.
+    /// End the period earlier, when the first of the records ends.
     EndEarlier {
         /// The new end.
         until: Timestamp,
     },
-    /// Begin a period that has no readings with the record.
+    /// The period has no readings. Move its start to the start of the record.
     BeginWithRecord {
         /// The new start.
         from: Timestamp,
     },
-    /// End a period that has no readings with the record.
+    /// The period has no readings. Move its end to the end of the record.
     EndWithRecord {
         /// The new end.
         until: Timestamp,
     },
     /// Limit the requirement to the instruments that have readings.
     ListInstruments {
-        /// Their ids.
+        /// The ids of the instruments that have readings.
         instruments: Vec<String>,
     },
-    /// Judge each instrument by itself, and not their consensus.
+    /// Judge each instrument separately instead of judging their consensus.
     JudgeEachInstrument,
-    /// Let more instruments of a consensus be wrong.
+    /// Tolerate more faulty instruments in a consensus.
     TolerateFaulty {
-        /// How many.
+        /// The number of faulty instruments to tolerate.
         max_faulty: usize,
     },
     /// Read the rows without their times.
     IgnoreTimes,
     /// Select the rows of one logger from a file that holds several.
     SelectRows,
-    /// Let a `frozen` axiom permit one value for longer.
+    /// Lengthen the time for which a `frozen` axiom allows a value to stay the same.
     LengthenFrozen {
         /// The new duration.
         frozen: TimeSpan,
     },
-    /// Add a bounds axiom that refutes an excluded reading.
+    /// Add a bounds axiom that shows an excluded reading to be impossible.
     AddBounds {
         /// Name of the quantity.
         quantity: String,
         /// UCUM code of the bound.
         unit: String,
-        /// Which bound.
+        /// Whether the bound is the lower or the upper bound.
         side: Side,
         /// The bound.
         bound: f64,
@@ -121,9 +122,9 @@ pub enum Remedy {
     Sentence {
         /// The advice as it was stored.
         advice: Advice,
-        /// Its line; `None` if this program does not know the field.
+        /// The manifest setting that the advice suggests, or `None` if this program does not know the field.
         setting: Option<Setting>,
-        /// Its condition without the place in a manifest where the line goes.
+        /// The advice's condition, without the words that say where in the manifest the setting belongs.
         condition: String,
     },
 }

@@ -22,9 +22,10 @@ pub struct BeliefFinding {
     pub final_probabilities: Vec<(String, f64)>,
     /// The time intervals in which a state other than the asserted one is decided.
     pub departures: Vec<Departure>,
-    /// Moments that were used.
+    /// The number of moments that the model used.
     pub moments: usize,
-    /// Nanoseconds without usable readings. If there are any, the asserted state cannot be decided.
+    /// The time without usable readings, in nanoseconds. If it is above zero, the asserted state cannot be
+    /// decided.
     #[serde(default)]
     pub unassessed: TimeSpan,
 }
@@ -48,14 +49,14 @@ pub struct Departure {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum InvalidBelief {
-    /// It has no state, or too many.
+    /// The model has no states, or too many.
     StateCount {
-        /// Its states.
+        /// The number of states in the model.
         states: usize,
-        /// Most states allowed.
+        /// The maximum number of states.
         limit: usize,
     },
-    /// A transition from a state does not lie between 0 and 1.
+    /// A transition probability of a state is not between 0 and 1.
     NotProbabilities {
         /// The state.
         state: String,
@@ -64,17 +65,17 @@ pub enum InvalidBelief {
     LeavingAboveOne {
         /// The state.
         state: String,
-        /// Their sum.
+        /// The sum of the probabilities of leaving the state.
         sum: f64,
     },
-    /// The unit of a state's range does not convert to that of the quantity.
+    /// The unit of a state's range cannot be converted to the quantity's unit.
     RangeInWrongUnit {
         /// The state.
         state: String,
-        /// Why it does not convert.
+        /// The conversion error.
         error: UnitError,
     },
-    /// An end of a state's range has no counterpart in the unit of the quantity.
+    /// A bound of a state's range cannot be expressed in the quantity's unit.
     RangeWithoutCounterpart {
         /// The state.
         state: String,
@@ -83,54 +84,56 @@ pub enum InvalidBelief {
     },
 }
 
-/// Why no state is decided, whatever the probabilities say.
+/// The reason why no state is decided, regardless of the probabilities.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum Withheld {
-    /// An instrument that counts states no accuracy.
+    /// An instrument that contributes to the result states no accuracy.
     NoAccuracy {
         /// Name of the quantity.
         quantity: String,
     },
     /// Too few instruments measure the quantity to outvote the faulty ones.
     TooFewInstruments(TooFewInstruments),
-    /// More instruments gave no usable reading than may be faulty.
+    /// More than `max_faulty` instruments gave no usable reading.
     Silent {
-        /// Their ids.
+        /// The ids of the instruments without a usable reading.
         instruments: Vec<String>,
     },
     /// Some data could not be judged.
     Unjudged {
-        /// Which data, and why not.
+        /// The data that could not be judged, and the reason.
         cause: Unjudged,
     },
-    /// More instruments lost data than may be faulty.
+    /// More than `max_faulty` instruments lost data.
     Lost {
-        /// Id of one of them.
+        /// The id of one of the instruments that lost data.
         instrument: String,
-        /// Its first loss that the belief does not tolerate.
+        /// That instrument's first loss that the belief does not tolerate.
         lost: LostData,
-        /// The `max_loss` that would tolerate all losses; `None` if there is none.
+        /// The `max_loss` that would tolerate all losses, or `None` if no value would.
         max_loss: Option<TimeSpan>,
     },
     /// Instruments read values outside of the asserted state's range, and were not outvoted.
     Dissent {
-        /// The first such reading of the first few instruments.
+        /// The first out-of-range reading of each dissenting instrument. Only the first few instruments are
+        /// listed.
         readings: Vec<DissentingReading>,
         /// How many instruments dissent.
         instruments: usize,
-        /// Whether enough others contradict each such reading. If so, more instruments dissent than may be faulty.
+        /// Whether enough other instruments contradict every out-of-range reading. If true, the decision is
+        /// withheld because more than `max_faulty` instruments dissent.
         all_contradicted: bool,
-        /// Faulty instruments to tolerate.
+        /// The number of faulty instruments that are tolerated.
         max_faulty: usize,
         /// UCUM code of the values.
         unit: String,
     },
     /// An excluded reading outside of the asserted state's range may be true, and no other instrument contradicts it.
     ExcludedMayBeTrue {
-        /// Its time.
+        /// The time of the excluded reading.
         time: Timestamp,
-        /// Its value.
+        /// The value of the excluded reading.
         value: f64,
         /// UCUM code of the value.
         unit: String,

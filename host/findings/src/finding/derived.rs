@@ -15,26 +15,27 @@ use super::estimate::{BudgetLine, NoInterval};
 pub struct DerivedFinding {
     /// Its name.
     pub quantity: String,
-    /// UCUM code of every figure here.
+    /// The UCUM code of the unit of all values in this result.
     pub unit: String,
     /// The formula.
     pub expression: String,
-    /// Why there is no result; then `result` is `None`.
+    /// The reason why there is no result. If this is set, `result` is `None`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
-    /// `refused` as a code with fields.
+    /// The reason in `refused`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub refused_detail: Option<NoResult>,
     /// The result.
     pub result: Option<DerivedResult>,
 }
 
-/// A derived quantity in figures.
+/// The value of a derived quantity and its uncertainty.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct DerivedResult {
     /// The value.
     pub value: f64,
-    /// Standard uncertainty (k = 1): by the law of propagation if Monte Carlo agrees with it, else by Monte Carlo.
+    /// The standard uncertainty (k = 1). It comes from the law of propagation if Monte Carlo agrees with that
+    /// law, and otherwise from Monte Carlo.
     pub standard_uncertainty: f64,
     /// Effective degrees of freedom; `None` if they are infinite.
     pub degrees_of_freedom: Option<f64>,
@@ -44,27 +45,27 @@ pub struct DerivedResult {
     pub expanded_uncertainty: f64,
     /// The result by Monte Carlo.
     pub monte_carlo: MonteCarlo,
-    /// What the uncertainty is made of, the largest part first.
+    /// The components of the uncertainty, largest first.
     pub budget: Vec<BudgetLine>,
     /// Remarks on how units were treated, and on the time that the result covers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
-    /// Each of `notes` as a code with fields.
+    /// Each entry of `notes`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Vec::is_empty")]
     pub notes_details: Vec<DerivedNote>,
 }
 
-/// Propagation of distributions (JCGM 101:2008).
+/// The result of propagating the input distributions by Monte Carlo (JCGM 101:2008).
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct MonteCarlo {
     /// Trials made.
     pub trials: usize,
     /// Mean of the results.
     pub value: f64,
-    /// Their median.
+    /// The median of the results.
     #[serde(default)]
     pub median: f64,
-    /// Their standard deviation.
+    /// The standard deviation of the results.
     pub standard_uncertainty: f64,
     /// The interval of the middle 95 % of the results.
     pub interval: (f64, f64),
@@ -76,9 +77,9 @@ pub struct MonteCarlo {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum NoResult {
-    /// Its formula cannot be used.
+    /// The formula is invalid.
     InvalidFormula {
-        /// What is wrong with it.
+        /// The error in the formula.
         error: FormulaError,
     },
     /// A quantity of the formula has no value.
@@ -90,19 +91,20 @@ pub enum NoResult {
     InputWithoutInterval {
         /// Name of that quantity.
         quantity: String,
-        /// Why not; `None` if it has only scatter, and that leaves the result without any uncertainty.
+        /// The reason why the quantity has no uncertainty. `None` if scatter is the quantity's only
+        /// uncertainty, and this leaves the result without any uncertainty.
         cause: Option<NoInterval>,
     },
     /// The quantities of the formula were read at different times.
     NotReadTogether {
-        /// Their names.
+        /// The names of the quantities.
         quantities: Vec<String>,
     },
-    /// The record is too short to tell the scatter of the results from slow errors.
+    /// The record is too short to distinguish the scatter of the results from slowly changing errors.
     RecordTooShort,
-    /// The formula has no value at the estimates of its quantities.
+    /// The formula is undefined at the estimated values of its quantities.
     UndefinedAtEstimates,
-    /// The formula has no value somewhere within the uncertainties of its quantities.
+    /// The formula is undefined for some values within the uncertainties of its quantities.
     UndefinedWithinUncertainty,
     /// The results have no mean, because a divisor may be zero.
     NoMean,
@@ -118,12 +120,13 @@ impl From<FormulaError> for NoResult {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum DerivedNote {
-    /// The units of the terms do not fit together, so each quantity is taken as the number in its own unit.
+    /// The formula is not dimensionally consistent, so each quantity is used as a plain number in its own
+    /// unit.
     PlainNumbers {
         /// The quantities of the formula.
         terms: Vec<FormulaTerm>,
     },
-    /// Temperatures count from absolute zero, and that changes the result.
+    /// Temperatures are measured from absolute zero in the formula, and this changes the result.
     AbsoluteTemperatures {
         /// Name of the derived quantity.
         quantity: String,
@@ -132,7 +135,7 @@ pub enum DerivedNote {
         /// UCUM code of that result.
         unit: String,
     },
-    /// A percentage enters the formula as a share of 1.
+    /// The formula uses a percentage as a fraction of 1.
     PercentAsShare {
         /// Name of the derived quantity.
         quantity: String,
@@ -146,12 +149,13 @@ pub enum DerivedNote {
     PartOfRecord {
         /// Name of the derived quantity.
         quantity: String,
-        /// That time.
+        /// The time in which all quantities were read.
         covered: TimeSpan,
-        /// The time from the first to the last reading of any of them.
+        /// The time from the first to the last reading of any quantity of the formula.
         whole: TimeSpan,
     },
-    /// The value is the median of Monte Carlo's results, because a few extreme ones would decide their mean.
+    /// The value is the median of the Monte Carlo results, because a few extreme results would dominate their
+    /// mean.
     Median {
         /// Name of the derived quantity.
         quantity: String,

@@ -1,13 +1,14 @@
-//! Reads the typed details that stand beside the sentences of a finding.
+//! Deserializes the machine-readable details that accompany the sentences of a finding.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
-/// A detail or a list of details; none if it has a code that this program does not know.
+/// Deserializes a detail or a list of details. Returns the empty default if a detail has a code that this
+/// program does not know.
 ///
-/// A newer program may have written the finding. Its sentence says the same as the detail, so the finding then shows like one
-/// that was stored without details.
+/// A newer program may have written the finding. Each sentence has the same information as its detail, so the
+/// finding is then displayed like a finding that was stored without details.
 ///
 /// # Errors
 /// If the input is not well-formed.

@@ -18,14 +18,14 @@ use crate::coverage::Uncertainty;
 pub struct Estimate {
     /// Name of the quantity.
     pub quantity: String,
-    /// UCUM code of every figure here.
+    /// The UCUM code of the unit of all values in this estimate.
     pub unit: String,
     /// The mean over the record, or over repeated readings.
     pub value: f64,
-    /// Why no interval can be stated; then the uncertainties are `None`.
+    /// The reason why no interval can be stated. If this is set, the uncertainties are `None`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_interval: Option<String>,
-    /// `no_interval` as a code with fields.
+    /// The reason in `no_interval`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub no_interval_detail: Option<NoInterval>,
     /// Standard uncertainty (k = 1).
@@ -40,17 +40,17 @@ pub struct Estimate {
     /// Lower and upper end of the method's own interval. Only Marzullo and Brooks–Iyengar give one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub interval: Option<(f64, f64)>,
-    /// Name of the method.
+    /// The name of the arbitration method.
     pub method: String,
-    /// Readings that were used.
+    /// The number of readings that were used.
     pub readings: usize,
     /// The latest value.
     #[serde(default)]
     pub latest: Spot,
-    /// The least value; the first of equal ones.
+    /// The lowest value. If it occurs several times, this is the first occurrence.
     #[serde(default)]
     pub least: Spot,
-    /// The greatest value; the first of equal ones.
+    /// The highest value. If it occurs several times, this is the first occurrence.
     #[serde(default)]
     pub greatest: Spot,
     /// Whether every instrument with a weight above zero states an accuracy. If not, the uncertainty covers scatter
@@ -61,15 +61,15 @@ pub struct Estimate {
     pub contributions: Vec<Contribution>,
     /// How well the instruments agree; `None` if only one contributed.
     pub heterogeneity: Option<Heterogeneity>,
-    /// What the uncertainty is made of, the largest part first.
+    /// The components of the uncertainty, largest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub budget: Vec<BudgetLine>,
-    /// The estimate over time, at most [`MAX_COURSE`](crate::estimate::MAX_COURSE) moments; empty if the readings show
-    /// no course.
+    /// The estimate over time, with at most [`MAX_COURSE`](crate::estimate::MAX_COURSE) moments. Empty if the
+    /// readings do not form a time series.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub course: Vec<Moment>,
-    /// Set if a continuous inquiry has forgotten older readings: the figures here begin at this time, in nanoseconds since the
-    /// Unix epoch.
+    /// The start of the time that this estimate covers, in nanoseconds since the Unix epoch. Set only if a
+    /// continuous inquiry has dropped older readings from its history.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
 }
@@ -92,7 +92,7 @@ pub struct Moment {
     pub value: f64,
     /// Standard uncertainty.
     pub standard_uncertainty: f64,
-    /// Its degrees of freedom; `None` if they are infinite.
+    /// The degrees of freedom of the uncertainty, or `None` if they are infinite.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub degrees_of_freedom: Option<f64>,
     /// Number of instruments that contributed.
@@ -120,14 +120,14 @@ pub struct Contribution {
     /// Its expanded uncertainty, 95 %.
     #[serde(default)]
     pub expanded_uncertainty: Option<f64>,
-    /// Whether it states an accuracy. If not, its uncertainty covers scatter only.
+    /// Whether the instrument states an accuracy. If not, its uncertainty covers only scatter.
     #[serde(default)]
     pub states_accuracy: bool,
-    /// Its share of the estimate; the shares sum to 1. Zero if the instrument was set aside.
+    /// The instrument's weight in the estimate. The weights sum to 1. Zero if the instrument was set aside.
     pub weight: f64,
-    /// Its readings that were used.
+    /// The number of the instrument's readings that were used.
     pub readings: usize,
-    /// Its value minus the estimate: its degree of equivalence.
+    /// The instrument's value minus the estimate, also called its degree of equivalence.
     #[serde(default)]
     pub difference: f64,
     /// Expanded uncertainty of `difference`, 95 %; `None` if there is nothing to compare with.
@@ -136,7 +136,7 @@ pub struct Contribution {
     /// E_n: the magnitude of `difference` divided by `difference_uncertainty`. At most 1 if the instrument agrees.
     #[serde(default)]
     pub score: Option<f64>,
-    /// Whether it agrees with the estimate.
+    /// Whether the instrument agrees with the estimate.
     pub agrees: bool,
 }
 
@@ -147,16 +147,16 @@ pub struct Heterogeneity {
     pub q: f64,
     /// Degrees of freedom.
     pub degrees_of_freedom: usize,
-    /// Probability of a Q as large or larger if the instruments agree.
+    /// The probability of a Q at least this large, assuming that the instruments agree.
     pub p_value: f64,
-    /// Share of the variation that is between instruments, 0 to 1.
+    /// I², the fraction of the total variation that is due to differences between instruments, from 0 to 1.
     pub i_squared: f64,
     /// Variance between instruments.
     pub tau_squared: f64,
     /// How `tau_squared` was estimated, and whether the weights use it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tau_squared_by: Option<String>,
-    /// `tau_squared_by` as a code.
+    /// The content of `tau_squared_by`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub tau_squared_by_detail: Option<TauSquaredBy>,
     /// Birge ratio, √(Q / ν).
@@ -167,11 +167,11 @@ pub struct Heterogeneity {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum TauSquaredBy {
-    /// After Paule and Mandel. The weights use it.
+    /// Estimated by the method of Paule and Mandel. The weights use this variance.
     MandelPaule,
-    /// After DerSimonian and Laird. The weights use it.
+    /// Estimated by the method of DerSimonian and Laird. The weights use this variance.
     DersimonianLaird,
-    /// After DerSimonian and Laird. The weights do not use it.
+    /// Estimated by the method of DerSimonian and Laird. The weights do not use this variance.
     DersimonianLairdUnused,
 }
 
@@ -182,7 +182,7 @@ pub struct Undetermined {
     pub quantity: String,
     /// Why there is no estimate.
     pub reason: String,
-    /// `reason` as a code with fields.
+    /// The content of `reason`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub reason_detail: Option<NoEstimate>,
 }

@@ -35,14 +35,15 @@ pub struct Exclusion {
     pub axiom: Option<usize>,
     /// The rule in words, such as `temperature within [-273.15, 100] °C`.
     pub rule: String,
-    /// A rule of the host as a code with fields. An axiom may be long, so it stands only in the [`ExclusionCount`] with the
-    /// same `axiom`.
+    /// The rule in machine-readable form, if it is a built-in rule of the host. An axiom may be long, so it
+    /// appears only in the [`ExclusionCount`] with the same `axiom`.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub rule_detail: Option<Rule>,
     /// Why the rule could not be evaluated for this reading; `None` if the reading violated it.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub error_detail: Option<EvaluationError>,
-    /// How far beyond the rule the reading lies, in the axiom's unit; `None` if the rule has no distance.
+    /// The amount by which the reading violates the rule, in the axiom's unit. `None` if the rule has no
+    /// numeric distance.
     pub margin: Option<f64>,
 }
 
@@ -55,7 +56,7 @@ pub struct ExclusionCount {
     pub axiom: Option<usize>,
     /// The rule in words.
     pub rule: String,
-    /// `rule` as a code with fields.
+    /// The content of `rule`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub rule_detail: Option<Rule>,
     /// Readings excluded.
@@ -71,7 +72,7 @@ pub struct RuleCount {
     pub rule: Rule,
     /// Readings excluded.
     pub readings: usize,
-    /// If the rule could not be evaluated for some of them, the error of the first.
+    /// The first evaluation error, if the rule could not be evaluated for some of the readings.
     pub error: Option<EvaluationError>,
 }
 
@@ -79,9 +80,10 @@ pub struct RuleCount {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum EvaluationError {
-    /// The value has no counterpart in the axiom's unit, such as a negative number in decibels.
+    /// The value cannot be expressed in the axiom's unit. For example, a negative number cannot be converted
+    /// to decibels.
     NoCounterpart,
-    /// The reading's unit is no UCUM code, or does not convert to the axiom's.
+    /// The reading's unit is not a UCUM code, or cannot be converted to the axiom's unit.
     InvalidUnit {
         /// What is wrong.
         error: UnitError,
@@ -98,7 +100,7 @@ pub enum EvaluationError {
     },
     /// The result of the expression is not true or false.
     NotBoolean {
-        /// Its type in CEL.
+        /// The CEL type of the result.
         result_type: String,
     },
     /// The expression takes too many steps for this reading.
@@ -106,9 +108,9 @@ pub enum EvaluationError {
         /// Most steps allowed for one reading.
         limit: u64,
     },
-    /// The expressions of the finding have taken all steps that they may take together.
+    /// The expressions have used up the step budget that they share for the whole finding.
     StepsUsedUp {
-        /// These steps.
+        /// The maximum total number of steps for one finding.
         limit: u64,
     },
     /// The expression ended in an error.
@@ -116,6 +118,6 @@ pub enum EvaluationError {
         /// The interpreter's message.
         message: String,
     },
-    /// The finding has too many distinct errors to keep this one.
+    /// A placeholder for an error that was not kept, because the finding has too many distinct errors.
     Other,
 }

@@ -1,7 +1,8 @@
-//! The finding: the answer to an inquiry, with how sure it is and why.
+//! The finding: the answer to an inquiry, with its uncertainty and its reasons.
 //!
-//! Each field with sentences has a typed sibling whose name ends in `_detail` or `_details`. This crate fills only the siblings, and the
-//! crate `report` words them. The `code` of a detail is a stable interface.
+//! Each field that holds sentences has a typed counterpart whose name ends in `_detail` or `_details`. This
+//! crate fills in only the typed fields. The `report` crate turns them into sentences. The `code` of a detail
+//! is a stable interface.
 
 mod advice;
 mod belief;
@@ -41,25 +42,27 @@ pub use self::unjudged::*;
 
 /// The answer to an inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-// `legacy::findings` implements the traits of serde with the derived functions, so that every finding that is read has details.
+// `legacy::findings` implements serde's traits by wrapping the derived functions, so that every deserialized
+// finding has details.
 #[serde(remote = "Self")]
 #[schemars(rename = "Finding")]
 pub struct Finding {
-    /// The answer in a word.
+    /// The overall result of the inquiry.
     pub verdict: Verdict,
-    /// Why, in sentences; the most important first. Never empty.
+    /// The reasons for the verdict as sentences, most important first. Never empty.
     pub reasons: Vec<String>,
-    /// The code and the fields of each item of `reasons`. Findings of earlier releases have none.
+    /// Each item of `reasons` in machine-readable form. Empty in findings from earlier releases.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "lacks_reasons")]
     pub reasons_details: Vec<Reason>,
     /// Remarks that need attention regardless of the verdict: losses, overdue calibrations, and instruments
     /// that read the same data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remarks: Vec<String>,
-    /// The code and the fields of each item of `remarks`. Findings of earlier releases have none.
+    /// Each item of `remarks` in machine-readable form. Empty in findings from earlier releases.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "lacks_remarks")]
     pub remarks_details: Vec<Remark>,
-    /// One for each quantity that could be estimated, in the order of first appearance.
+    /// An estimate for each quantity that could be estimated, in the order in which the quantities first
+    /// appear.
     pub estimates: Vec<Estimate>,
     /// Quantities that have readings but no estimate, with the reason.
     pub undetermined: Vec<Undetermined>,
@@ -72,14 +75,17 @@ pub struct Finding {
     /// Instruments of a running inquiry that have been silent for too long.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub silent: Vec<Silence>,
-    /// Up to 100 losses of data, whether or not they affect the verdict: the first unreadable rows of each instrument, and the latest losses.
+    /// Up to 100 data losses, whether or not they affect the verdict. The list has the first unreadable rows
+    /// of each instrument, and the latest losses.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub losses: Vec<InstrumentLoss>,
     /// Readings that violated an axiom; at most [`MAX_LISTED_EXCLUSIONS`], in order of instrument, step and position.
     pub exclusions: Vec<Exclusion>,
-    /// For each axiom and instrument, how many readings it excluded. Complete even if `exclusions` is cut.
+    /// The number of readings that each axiom excluded, per instrument. The counts are complete even if
+    /// `exclusions` is truncated.
     pub exclusion_counts: Vec<ExclusionCount>,
-    /// The probabilities of the states over time; `None` if the manifest has no belief, or none that can be used.
+    /// The probabilities of the states over time. `None` if the manifest has no belief, or if its belief is
+    /// invalid.
     pub belief: Option<BeliefFinding>,
     /// Results of the statistical tests, in the manifest's order.
     pub tests: Vec<TestResult>,
@@ -92,19 +98,22 @@ pub struct Finding {
     pub rules: Option<u32>,
 }
 
-/// Whether a list of reasons has no details that could be written.
+/// Returns whether a list of reasons has no typed details to serialize, because it contains only plain
+/// sentences.
 pub fn lacks_reasons(reasons: &[Reason]) -> bool {
     reasons.iter().all(|reason| matches!(reason, Reason::Sentence { .. }))
 }
 
-/// Whether a list of remarks has no details that could be written. A period of an earlier release that is drawn again has remarks of both
-/// kinds.
+/// Returns whether a list of remarks is left out of serialization, because it is empty or contains a plain
+/// sentence. A list mixes plain sentences and typed remarks when a period from an earlier release is
+/// recomputed.
 pub fn lacks_remarks(remarks: &[Remark]) -> bool {
     remarks.is_empty() || remarks.iter().any(|remark| matches!(remark, Remark::Sentence { .. }))
 }
 
-/// The version of the rules of this program. Raise it with every change after which the same manifest and the same files give another
-/// plan, other rows or another figure, detail or decision. The wording of a sentence does not count.
+/// The version of this program's evaluation rules. Increase it whenever a change makes the same manifest and
+/// files give a different plan, rows, figure, detail or decision. A change in the wording of a sentence does
+/// not count.
 pub const RULES: u32 = 5;
 
 /// The oldest version of the rules that gives the same plans, rows, figures and decisions as [`RULES`]. Version 5 only added the details.
@@ -124,10 +133,11 @@ pub fn has_times(requirements: &[RequirementFinding], instrument: &str) -> bool 
     !records.any(|record| record.instrument == instrument && record.max_gap.is_none())
 }
 
-/// How many excluded readings a finding lists one by one; the rest are counted.
+/// The maximum number of excluded readings that a finding lists individually. Further exclusions are only
+/// counted.
 pub const MAX_LISTED_EXCLUSIONS: usize = 1000;
 
-/// The answer in a word.
+/// The overall result of an inquiry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Verdict {
@@ -141,7 +151,8 @@ pub enum Verdict {
     Falsified,
 }
 
-/// The same word as in JSON, such as `VERIFIED`. The ledger stores it, so it must not change.
+/// Displays the same word as the JSON form, such as `VERIFIED`. The ledger stores this text, so it must not
+/// change.
 impl std::fmt::Display for Verdict {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.pad(match self {
@@ -158,7 +169,8 @@ impl std::fmt::Display for Verdict {
 pub struct Silence {
     /// Id of the instrument.
     pub instrument: String,
-    /// Time of its last reading, nanoseconds since the Unix epoch; `None` if it gave none.
+    /// The time of the instrument's last reading, in nanoseconds since the Unix epoch. `None` if the
+    /// instrument gave no reading.
     pub since: Option<Timestamp>,
 }
 
@@ -167,11 +179,12 @@ pub struct Silence {
 pub struct InstrumentSummary {
     /// Id of the instrument.
     pub instrument: String,
-    /// Readings it gave.
+    /// The number of readings that the instrument gave.
     pub readings: usize,
-    /// Readings excluded.
+    /// The number of these readings that were excluded.
     pub excluded: usize,
-    /// The last number that it gave of each quantity, in the order of their first readings.
+    /// The instrument's last numeric reading of each quantity. The quantities are in the order of their first
+    /// readings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub latest: Vec<LatestReading>,
     /// In a running inquiry, the nanoseconds by which the instrument's clock is ahead of the host's.
@@ -184,15 +197,15 @@ pub struct InstrumentSummary {
 pub struct LatestReading {
     /// Name of the quantity.
     pub quantity: String,
-    /// UCUM code of both values.
+    /// The UCUM code of the unit of `last` and `usable`.
     pub unit: String,
     /// The last reading, even if it was excluded.
     pub last: Spot,
-    /// The last reading that was not excluded; `None` if all were.
+    /// The last reading that was not excluded, or `None` if all readings were excluded.
     pub usable: Option<Spot>,
 }
 
-/// Readings that are not numbers.
+/// A summary of one instrument's non-numeric readings of one quantity.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Categorical {
     /// Id of the instrument.

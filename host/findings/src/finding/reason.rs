@@ -7,10 +7,12 @@ use serde::{Deserialize, Serialize};
 use super::belief::{InvalidBelief, Withheld};
 use super::exclusion::{EvaluationError, NotApplied, Rule};
 
-/// How many reasons or remarks of one kind a finding gives one by one. The rest are counted.
+/// The maximum number of reasons or remarks of one kind that a finding lists individually. Further items are
+/// only counted.
 pub const MAX_OF_ONE_KIND: usize = 20;
 
-/// One reason for a verdict. A reason about another part of the finding gives that part's position in its list, from 0.
+/// One reason for a verdict. A reason that refers to another part of the finding holds that part's zero-based
+/// position in its list.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum Reason {
@@ -18,19 +20,20 @@ pub enum Reason {
     TooManyReadings {
         /// The number of readings.
         readings: usize,
-        /// The most that a finding takes in.
+        /// The maximum number of readings for one finding.
         max_readings: usize,
     },
     /// An instrument of a running inquiry has been silent for too long.
     SilentInstrument {
         /// Id of the instrument.
         instrument: String,
-        /// Nanoseconds since its last reading; `None` if it gave none.
+        /// The time since the instrument's last reading, in nanoseconds. `None` if the instrument gave no
+        /// reading.
         silent_for: Option<TimeSpan>,
     },
     /// There is no reading.
     NoReading,
-    /// A running inquiry had readings, but the rounds that it keeps have none.
+    /// A running inquiry had readings earlier, but the rounds that remain in its history have none.
     NoKeptReading,
     /// The answer to a requirement.
     Requirement {
@@ -48,10 +51,10 @@ pub enum Reason {
     StateHeld {
         /// The belief's quantity.
         quantity: String,
-        /// The probability from which a state is decided.
+        /// The minimum probability at which a state is decided.
         decide_at: f64,
     },
-    /// Another state than the asserted one is decided.
+    /// A state other than the asserted state was decided.
     StateDidNotHold {
         /// The belief's quantity.
         quantity: String,
@@ -68,9 +71,9 @@ pub enum Reason {
         /// What prevents a decision.
         cause: Withheld,
     },
-    /// No state is probable enough, or a part of the time was not seen.
+    /// No state is probable enough, or part of the time is not covered by readings.
     StateUndecided {
-        /// The probability from which a state is decided.
+        /// The minimum probability at which a state is decided.
         decide_at: f64,
     },
     /// A setting that would settle an undecided requirement.
@@ -91,7 +94,7 @@ pub enum Reason {
         estimate: usize,
         /// How many instruments gave readings of the quantity, including those whose readings were all excluded.
         instruments: usize,
-        /// Whether the readings show a course over time.
+        /// Whether the readings form a time series.
         has_course: bool,
     },
     /// The interval of an estimate covers only scatter, because some instruments state no accuracy.
@@ -109,11 +112,11 @@ pub enum Reason {
         /// Position in `estimates`.
         estimate: usize,
     },
-    /// The course of an estimate lists only some of its moments.
+    /// The time series in an estimate's `course` was thinned, so it lists only some of the moments.
     CourseThinned {
         /// Position in `estimates`.
         estimate: usize,
-        /// The number of all moments.
+        /// The total number of moments before thinning.
         moments: usize,
     },
     /// Some moments are missing from the course of an estimate, because they had too few instruments or no uncertainty.
@@ -128,7 +131,7 @@ pub enum Reason {
         /// Position in `derived`.
         derived: usize,
     },
-    /// The formula of a derived quantity is curved, so its uncertainty comes from Monte Carlo trials.
+    /// The formula of a derived quantity is nonlinear, so its uncertainty comes from Monte Carlo trials.
     CurvedFormula {
         /// Position in `derived`.
         derived: usize,
@@ -142,7 +145,7 @@ pub enum Reason {
     },
     /// A rule excluded readings.
     Excluded {
-        /// How many readings it excluded.
+        /// The number of readings that the rule excluded.
         readings: usize,
         /// The number of all readings.
         total: usize,
@@ -154,7 +157,7 @@ pub enum Reason {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         error: Option<EvaluationError>,
     },
-    /// A measuring step brought no readings.
+    /// A measuring step produced no readings.
     StepFailed {
         /// Name of the step.
         step: String,
@@ -170,7 +173,7 @@ pub enum Reason {
     },
     /// An axiom or a calibration was not applied.
     NotApplied {
-        /// Which one, and why.
+        /// The axiom or calibration that was not applied, and the reason.
         cause: NotApplied,
     },
     /// Readings were taken, but none is a number.
@@ -178,9 +181,9 @@ pub enum Reason {
         /// The number of readings.
         readings: usize,
     },
-    /// A list is longer than the finding shows.
+    /// A list in the finding was truncated.
     More {
-        /// The list.
+        /// The list that was truncated.
         list: ShortenedList,
         /// How many items are left out.
         count: usize,
@@ -190,12 +193,12 @@ pub enum Reason {
     Sentence {
         /// The sentence.
         text: String,
-        /// What it is about.
+        /// The topic of the sentence.
         kind: ReasonKind,
     },
 }
 
-/// A list of which a finding gives only the first items.
+/// Identifies a list that a finding truncates to its first items.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ShortenedList {
@@ -209,11 +212,11 @@ pub enum ShortenedList {
     Estimates,
     /// Rules that excluded readings.
     Rules,
-    /// Steps that brought no readings.
+    /// Steps that produced no readings.
     FailedSteps,
 }
 
-/// What a reason is about, as far as that decides where a report shows it.
+/// The topic of a reason. A report uses it to decide where to show the reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ReasonKind {
     /// Silent instruments.
@@ -226,7 +229,7 @@ pub enum ReasonKind {
     Remark,
     /// The estimate of a quantity that has a requirement.
     RequiredEstimate,
-    /// The number of readings that a rule excluded, and nothing else.
+    /// A reason that only states how many readings a rule excluded.
     ExclusionCount,
     /// Anything else.
     Other,

@@ -15,34 +15,34 @@ pub enum Remark {
     ClockAhead {
         /// Id of the instrument.
         instrument: String,
-        /// By how much.
+        /// How far the instrument's clock is ahead, in nanoseconds.
         ahead: TimeSpan,
     },
-    /// An instrument lost data, or has not read them yet.
+    /// An instrument lost data, or has not yet read some of its data.
     DataLost {
         /// Id of the instrument.
         instrument: String,
         /// Its latest loss.
         latest: Loss,
-        /// Whether it had earlier losses.
+        /// Whether the instrument had earlier losses.
         has_earlier: bool,
     },
     /// An instrument could not read some rows or messages.
     UnreadableRows {
         /// Id of the instrument.
         instrument: String,
-        /// How many.
+        /// The number of unreadable rows or messages.
         rows: u64,
-        /// The first of them.
+        /// The loss for the first unreadable row or message.
         first: Loss,
-        /// Whether the rows have times. If not, the time of `first` means nothing.
+        /// Whether the rows have timestamps. If not, the time in `first` is meaningless.
         has_times: bool,
     },
-    /// Two instruments read the same data, so they count as one witness.
+    /// Two instruments read the same data, so they count as a single instrument.
     SameData {
-        /// Id of the second instrument.
+        /// The id of the instrument that duplicates `original`.
         instrument: String,
-        /// Id of the first.
+        /// The id of the instrument whose data are duplicated.
         original: String,
     },
     /// An instrument was read after its calibration was due.
@@ -51,11 +51,11 @@ pub enum Remark {
     OutsidePeriod {
         /// Position in `requirements`, from 0.
         requirement: usize,
-        /// How many.
+        /// The number of readings outside the period.
         readings: usize,
-        /// The least of them, in the requirement's unit.
+        /// The lowest reading outside the period, in the requirement's unit.
         least: f64,
-        /// The greatest of them.
+        /// The highest reading outside the period, in the requirement's unit.
         greatest: f64,
     },
     /// A quantity looks like a difference of temperatures, but its limits are written as temperatures.
@@ -65,27 +65,27 @@ pub enum Remark {
         /// UCUM code of its readings.
         unit: String,
     },
-    /// The least reading is a number that many loggers write for a missing probe.
+    /// The lowest reading is a value that many loggers write when the probe is missing.
     ErrorCode {
-        /// The subject that read it.
+        /// The subject that reported the value.
         subject: String,
-        /// The number.
+        /// The suspected error value.
         value: f64,
     },
-    /// No record covers a time between the records.
+    /// There is a gap between the records that no record covers.
     Uncovered {
-        /// The start of the longest such time.
+        /// The start of the longest such gap.
         from: Timestamp,
-        /// Its end.
+        /// The end of that gap.
         until: Timestamp,
     },
     /// A record starts late or ends early.
     ShortRecord {
-        /// The subject that it belongs to.
+        /// The subject that the record belongs to.
         subject: String,
-        /// Its start, if that is late.
+        /// The start of the record, if it starts late.
         start: Option<RecordEnd>,
-        /// Its end, if that is early.
+        /// The end of the record, if it ends early.
         end: Option<RecordEnd>,
     },
     /// An instrument showed one value for a long time.
@@ -96,25 +96,25 @@ pub enum Remark {
         quantity: String,
         /// The time of the first equal reading.
         from: Timestamp,
-        /// How long the value stayed.
+        /// How long the value stayed the same.
         duration: TimeSpan,
-        /// A duration with which a `frozen` axiom excludes these readings.
+        /// A duration for a `frozen` axiom that would exclude these readings.
         frozen: TimeSpan,
     },
-    /// An instrument has different readings for one moment.
+    /// An instrument has different readings with the same timestamp.
     RepeatedMoments {
         /// Id of the instrument.
         instrument: String,
-        /// The number of such moments.
+        /// The number of timestamps with differing readings.
         moments: usize,
-        /// The first of them.
+        /// The first timestamp with differing readings.
         first: Timestamp,
     },
-    /// Two records are equal, although their values change.
+    /// Two instruments have identical readings, although the values vary.
     SameReadings {
-        /// Id of the second instrument.
+        /// The id of the instrument whose readings equal those of `original`.
         instrument: String,
-        /// Id of the first.
+        /// The id of the other instrument.
         original: String,
     },
     /// Readings are missing, but `max_gap` accepts the gap.
@@ -125,7 +125,7 @@ pub enum Remark {
         from: Timestamp,
         /// Its length.
         duration: TimeSpan,
-        /// The instrument's usual interval.
+        /// The instrument's usual interval between readings.
         interval: TimeSpan,
     },
     /// Only one instrument measured a quantity, so `max_faulty` does not protect the estimate.
@@ -139,34 +139,34 @@ pub enum Remark {
     PeriodOpen,
     /// The period was closed early, because it has too many readings.
     PeriodFull {
-        /// The most readings of a period.
+        /// The maximum number of readings in a period.
         max_readings: u64,
     },
     /// The inquiry ended before the period did.
     InquiryEnded,
     /// The record covers only a part of the range that was asked for.
     RangePartlyCovered {
-        /// The start of that part.
+        /// The start of the covered part.
         from: Timestamp,
-        /// Its end.
+        /// The end of the covered part.
         until: Timestamp,
     },
     /// An excursion began before the period.
     ExcursionCarriedOver,
     /// Some readings belong to no open period, and could not be judged.
     StrayReadings {
-        /// How many.
+        /// The number of readings that could not be judged.
         readings: usize,
-        /// The time of the first.
+        /// The time of the first such reading.
         from: Timestamp,
-        /// The time of the last.
+        /// The time of the last such reading.
         until: Timestamp,
     },
-    /// The period begins where a manifest was replaced.
+    /// The period begins at the time when a manifest was replaced.
     PeriodBeginsWithEdit {
         /// Id of the inquiry whose manifest was replaced.
         predecessor: String,
-        /// Who replaced it.
+        /// The editor who replaced the manifest.
         editor: Editor,
         /// The changes, as the ledger lists them.
         changes: Vec<String>,
@@ -175,9 +175,9 @@ pub enum Remark {
     Edit {
         /// The number of the edit within the period, from 1.
         number: usize,
-        /// When, to the second.
+        /// The time of the edit, to the second.
         at: Timestamp,
-        /// Who edited it.
+        /// The editor who changed the manifest.
         editor: Editor,
         /// The changes, as the ledger lists them.
         changes: Vec<String>,
@@ -195,16 +195,16 @@ pub enum Remark {
     },
 }
 
-/// One end of a record that is shorter than its requirement's period.
+/// The start or the end of a record that is shorter than its requirement's period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RecordEnd {
     /// Nanoseconds since the Unix epoch.
     pub at: Timestamp,
-    /// Nanoseconds between this end and the same end of the period.
+    /// The time by which the record starts late or ends early, in nanoseconds.
     pub missing: TimeSpan,
 }
 
-/// Who edited a manifest.
+/// The source of an edit to a manifest.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum Editor {

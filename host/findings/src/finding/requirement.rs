@@ -10,35 +10,38 @@ use super::estimate::{BudgetLine, Spot};
 use super::state::{Present, State, SubjectState};
 use super::subject_reason::SubjectReason;
 
-/// The activation energy of every mean kinetic temperature, in kJ/mol. USP <1079.2> takes it for all drug products.
+/// The activation energy used for every mean kinetic temperature, in kJ/mol. USP <1079.2> uses this value for
+/// all drug products.
 pub const ACTIVATION_ENERGY: f64 = 83.144;
 
 /// Whether a requirement was met.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RequirementFinding {
-    /// Its id in the manifest.
+    /// The requirement's id in the manifest.
     pub id: String,
     /// Name of the quantity.
     pub quantity: String,
-    /// The instruments that it lists; empty if it holds for all that measure the quantity.
+    /// The instruments that the requirement lists. Empty if the requirement applies to all instruments that
+    /// measure the quantity.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub instruments: Vec<String>,
-    /// UCUM code of every figure here.
+    /// The UCUM code of the unit of all values in this result.
     pub unit: String,
     /// Smallest value that conforms.
     pub min: Option<f64>,
     /// Largest value that conforms.
     pub max: Option<f64>,
-    /// Largest mean kinetic temperature of the whole period that conforms.
+    /// The upper limit for the mean kinetic temperature of the whole period.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_mkt: Option<f64>,
     /// Beginning of the period, nanoseconds since the Unix epoch.
     pub from: Timestamp,
-    /// Its end.
+    /// The end of the period, in nanoseconds since the Unix epoch.
     pub until: Timestamp,
-    /// Largest probability of a false statement; `None` for simple acceptance, which does not bound it.
+    /// The maximum probability of a wrong decision. `None` for simple acceptance, which does not limit that
+    /// probability.
     pub risk: Option<f64>,
-    /// The worst answer of `subjects`; undecided if there are none.
+    /// The worst decision among `subjects`. Undecided if there are no subjects.
     pub decision: Decision,
     /// The answer for each instrument, or for the consensus.
     pub subjects: Vec<SubjectFinding>,
@@ -57,13 +60,13 @@ pub struct RequirementFinding {
     /// The records that were judged.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub records: Vec<RecordFinding>,
-    /// How several instruments are combined, if they are.
+    /// How the instruments are combined, or `None` if they are not combined.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub combination: Option<Combination>,
     /// Lines that could be added to the manifest to make an undecided requirement decidable.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<Advice>,
-    /// The code and the fields of each item of `advice`. Findings of earlier releases have none.
+    /// Each item of `advice` in machine-readable form. Empty in findings from earlier releases.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "lacks_remedies")]
     pub advice_details: Vec<Remedy>,
 }
@@ -88,11 +91,12 @@ impl RequirementFinding {
     }
 }
 
-/// An allowance in figures. Durations are in nanoseconds.
+/// The limits of an allowance, which permits certain excursions. Durations are in nanoseconds.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Permitted {
-    /// The allowance counts the time above this value: the limit, or the `up_to` of the next milder allowance.
+    /// The value above which time counts against the allowance. It is the requirement's upper limit, or the
+    /// `up_to` of the next milder allowance.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub above: Option<f64>,
     /// The greatest value that the allowance covers. If `above` is set and this is not, there is no upper
@@ -102,7 +106,7 @@ pub struct Permitted {
     /// As `above`, for the lower limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub below: Option<f64>,
-    /// The least value that it covers.
+    /// The lowest value that the allowance covers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub down_to: Option<f64>,
     /// Longest duration of each excursion.
@@ -114,7 +118,7 @@ pub struct Permitted {
     /// A duration that may mean either per excursion or in total.
     #[serde(rename = "for", skip_serializing_if = "Option::is_none")]
     pub either: Option<TimeSpan>,
-    /// The greatest mean kinetic temperature, and the window over which it is taken.
+    /// The highest permitted mean kinetic temperature, and the time window over which it is calculated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mean_kinetic_temperature: Option<(f64, TimeSpan)>,
 }
@@ -132,7 +136,8 @@ pub struct RecordFinding {
     /// Whether each reading holds until the next one, because the sensor reports only changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub holds: bool,
-    /// The standard uncertainty of its readings in the unit of their quantity, if all have the same.
+    /// The standard uncertainty of the instrument's readings, in the unit of their quantity. Set only if all
+    /// readings have the same uncertainty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub standard_uncertainty: Option<f64>,
     /// The answer for this instrument alone, if it is part of a consensus.
@@ -143,7 +148,7 @@ pub struct RecordFinding {
 /// How the instruments of a consensus are combined at each moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Combination {
-    /// Whether the value is their median. If not, it is their weighted mean.
+    /// Whether the consensus is the median of the instruments. If false, it is their weighted mean.
     pub is_median: bool,
     /// How many instruments may be missing or wrong at one moment.
     pub max_faulty: usize,
@@ -152,14 +157,14 @@ pub struct Combination {
 /// An answer to a requirement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize, JsonSchema)]
 pub enum Decision {
-    /// It was met.
+    /// The requirement was met.
     #[serde(rename = "conforms")]
     Conforms,
     /// Neither answer can be given within the allowed risk, or part of the period has no usable readings.
     #[default]
     #[serde(rename = "undecided")]
     Undecided,
-    /// It was not met.
+    /// The requirement was not met.
     #[serde(rename = "does not conform")]
     DoesNotConform,
 }
@@ -187,7 +192,7 @@ pub struct SubjectFinding {
     pub present: Option<Present>,
     /// Reasons for the answer. May be empty if the requirement was met.
     pub reasons: Vec<String>,
-    /// The code and the fields of each item of `reasons`. Findings of earlier releases have none.
+    /// Each item of `reasons` in machine-readable form. Empty in findings from earlier releases.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "lacks_reasons")]
     pub reasons_details: Vec<SubjectReason>,
     /// Start of the subject's own period, in nanoseconds since the Unix epoch, if its record starts late.
@@ -196,30 +201,32 @@ pub struct SubjectFinding {
     /// End of the subject's own period, if its record ends early.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Timestamp>,
-    /// Probability that, while it was seen, the value was always within the limits or the widest permitted excursion.
-    /// `None` if nothing was seen or the accuracy is unknown.
+    /// The probability that the value always stayed within the limits, or within the widest permitted
+    /// excursion, during the time that readings cover. `None` if there are no usable readings or the accuracy
+    /// is unknown.
     pub probability: Option<f64>,
     /// Width of the guard band at the limits.
     pub guard_band: Option<f64>,
     /// The last value that was seen.
     #[serde(default)]
     pub latest: Option<f64>,
-    /// In a running inquiry, the time of that value, in nanoseconds since the Unix epoch.
+    /// The time of `latest`, in nanoseconds since the Unix epoch. Set only in a running inquiry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub latest_time: Option<Timestamp>,
     /// The least value that was seen.
     pub least: Option<Extreme>,
     /// The greatest value that was seen.
     pub greatest: Option<Extreme>,
-    /// Nanoseconds with usable readings.
+    /// The time covered by usable readings, in nanoseconds.
     pub assessed: TimeSpan,
-    /// Nanoseconds without usable readings.
+    /// The time not covered by usable readings, in nanoseconds.
     pub unassessed: TimeSpan,
-    /// Nanoseconds beyond the limits, as measured.
+    /// The time for which the measured values were beyond the limits, in nanoseconds.
     pub out_of_range: TimeSpan,
     /// The longest intervals without usable readings, at most [`MAX_STRETCHES`], in time order.
     pub gaps: Vec<Gap>,
-    /// The latest times in which its alarms were paused, at most [`MAX_STRETCHES`]. The answer does not depend on them.
+    /// The latest intervals in which the subject's alarms were paused, at most [`MAX_STRETCHES`]. Pauses do
+    /// not affect the decision.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paused: Vec<Gap>,
     /// Number of all gaps, listed or not.
@@ -231,10 +238,10 @@ pub struct SubjectFinding {
     /// The highest mean kinetic temperature over the window of a permitted excursion.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mean_kinetic_temperature: Option<f64>,
-    /// Excluded readings that lie beyond the limits.
+    /// The number of excluded readings that lie beyond the limits.
     pub contradicting: usize,
-    /// What the uncertainty of the instrument's readings is made of, the largest part first. Empty for the consensus:
-    /// see the `budget` of its estimate.
+    /// The components of the uncertainty of the instrument's readings, largest first. Empty for the
+    /// consensus, whose components are in the `budget` of its estimate.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub budget: Vec<BudgetLine>,
     /// The decisive fact in a few words, such as `6 h 17 min above 8 °C, peak 13.0 °C`.
@@ -253,7 +260,7 @@ pub struct SubjectFinding {
     /// The means over the period.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mean: Option<Mean>,
-    /// How much of each allowance with a duration was used.
+    /// For each allowance that has a duration, how much of that duration was used.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub allowances: Vec<AllowanceUse>,
     /// The course of a derived quantity for charts: the extremes of each of several equal time intervals.
@@ -283,15 +290,15 @@ pub struct Mean {
     pub since: Option<Timestamp>,
 }
 
-/// The time that counts against an allowance, in nanoseconds. Each pair has the duration beyond limit + guard band, and then
-/// the duration beyond limit − guard band.
+/// The time that counts against an allowance, in nanoseconds. In each pair, the first value is the time
+/// beyond the limit plus the guard band. The second value is the time beyond the limit minus the guard band.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AllowanceUse {
     /// Position in [`RequirementFinding::allowances`], from 0.
     pub allowance: usize,
-    /// The longest excursion.
+    /// The duration of the longest excursion.
     pub longest: (TimeSpan, TimeSpan),
-    /// All excursions together.
+    /// The total duration of all excursions.
     pub total: (TimeSpan, TimeSpan),
 }
 
@@ -299,7 +306,7 @@ pub struct AllowanceUse {
 /// counted.
 pub const MAX_STRETCHES: usize = 100;
 
-/// An extreme with its uncertainty.
+/// A lowest or highest value, with its time and uncertainty.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Extreme {
     /// Nanoseconds since the Unix epoch.
@@ -313,7 +320,7 @@ pub struct Extreme {
 /// A time interval without usable readings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Gap {
-    /// Nanoseconds since the Unix epoch.
+    /// The start of the gap, in nanoseconds since the Unix epoch.
     pub from: Timestamp,
     /// End, nanoseconds since the Unix epoch.
     pub until: Timestamp,
@@ -322,7 +329,7 @@ pub struct Gap {
 /// A time interval in which the value was beyond the limits.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Excursion {
-    /// Nanoseconds since the Unix epoch.
+    /// The start of the excursion, in nanoseconds since the Unix epoch.
     pub from: Timestamp,
     /// End, nanoseconds since the Unix epoch.
     pub until: Timestamp,

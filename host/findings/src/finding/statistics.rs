@@ -21,15 +21,15 @@ pub struct TestResult {
     pub groups: Vec<String>,
     /// Figures by their usual names (`f`, `p_value`, `df_between`, …), in the order in which they are usually given.
     pub figures: Vec<(String, f64)>,
-    /// Why the test could not be run; then `figures` is empty.
+    /// The reason why the test could not be run. If this is set, `figures` is empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
-    /// `refused` as a code with fields.
+    /// The reason in `refused`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub refused_detail: Option<TestRefusal>,
     /// The result in a sentence.
     pub conclusion: String,
-    /// `conclusion` as a code with fields.
+    /// The content of `conclusion`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub conclusion_detail: Option<TestConclusion>,
 }

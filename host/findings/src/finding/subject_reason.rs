@@ -1,4 +1,5 @@
-//! The reasons for the answer at one subject of a requirement.
+//! The reasons for a requirement's decision on one subject. A subject is an instrument, the consensus or a
+//! derived quantity.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 use schemars::JsonSchema;
@@ -11,19 +12,20 @@ use super::unjudged::Unjudged;
 use crate::loss::LostData;
 use crate::units::UnitError;
 
-/// One reason for the answer at a subject. Values are in the requirement's `unit`, times are nanoseconds since the Unix epoch, and
-/// durations are nanoseconds. An optional time is `None` if the rows have no times.
+/// One reason for a requirement's decision on a subject. Values are in the requirement's `unit`, times are
+/// nanoseconds since the Unix epoch, and durations are nanoseconds. An optional time is `None` if the rows
+/// have no timestamps.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum SubjectReason {
-    /// A reading lies beyond all that is permitted, by more than its guard band.
+    /// A reading exceeds the limit, and the range of every allowance, by more than its guard band.
     BeyondLimit {
         /// The readings beyond the limit.
         exceedance: Exceedance,
         /// The farthest value that an allowance covers, if there is one.
         permitted: Option<f64>,
     },
-    /// Readings lie beyond a limit, but something else decides.
+    /// Readings lie beyond a limit, but another reason determines the decision.
     Excursion {
         /// The readings beyond the limit.
         exceedance: Exceedance,
@@ -46,33 +48,33 @@ pub enum SubjectReason {
     },
     /// Excursions lasted longer than an allowance permits.
     TooLong {
-        /// What the allowance counts.
+        /// Whether the allowance applies to each excursion or to their total.
         counted: Counted,
-        /// How long it permits.
+        /// The duration that the allowance permits.
         permitted: TimeSpan,
-        /// How long the excursions lasted at least.
+        /// The minimum time that the excursions lasted.
         lasted: TimeSpan,
-        /// Whether they cannot have lasted longer than that.
+        /// Whether `lasted` is exact instead of a lower bound.
         is_exact: bool,
     },
     /// Excursions may have lasted longer than an allowance permits.
     MayBeTooLong {
-        /// What the allowance counts.
+        /// Whether the allowance applies to each excursion or to their total.
         counted: Counted,
-        /// How long it permits.
+        /// The duration that the allowance permits.
         permitted: TimeSpan,
-        /// How long the excursions lasted at least, and at most.
+        /// The minimum and the maximum time that the excursions lasted.
         lasted: (TimeSpan, TimeSpan),
-        /// Whether a moment has several readings, so that nobody knows how long each lasted.
+        /// Whether several readings share a timestamp, so that the duration of each of them is unknown.
         has_repeated_moments: bool,
     },
-    /// The duration of an allowance gives one answer per excursion, and another in total.
+    /// The decision depends on whether the allowance's duration applies to each excursion or to their total.
     AmbiguousAllowance {
-        /// The duration.
+        /// The duration that the allowance permits.
         permitted: TimeSpan,
-        /// How long the longest excursion lasted at least, and at most.
+        /// The minimum and the maximum duration of the longest excursion.
         longest: (TimeSpan, TimeSpan),
-        /// The same for all excursions together.
+        /// The minimum and the maximum total duration of all excursions.
         total: (TimeSpan, TimeSpan),
     },
     /// The mean kinetic temperature over the window of an allowance is above its limit, or within the guard band.
@@ -83,7 +85,7 @@ pub enum SubjectReason {
         window: TimeSpan,
         /// The limit.
         limit: f64,
-        /// Whether it is above the limit by more than the guard band.
+        /// Whether `reached` is above the limit by more than the guard band.
         is_certain: bool,
     },
     /// The mean kinetic temperature of the whole period is above its limit, or may be.
@@ -92,32 +94,35 @@ pub enum SubjectReason {
         reached: f64,
         /// The limit.
         limit: f64,
-        /// Whether it is above the limit by more than the guard band, and all of the period was seen.
+        /// Whether `reached` is above the limit by more than the guard band, and readings cover the whole
+        /// period.
         is_certain: bool,
     },
-    /// The readings have no duration, so no allowance for a time can cover them.
+    /// The readings have no duration, so an allowance with a time limit cannot cover them.
     NoDuration,
     /// No accuracy is stated for some readings, so there is no guard band.
     NoAccuracy,
     /// There is no usable reading.
     NoReading {
-        /// Why, if that is known.
+        /// The reason why there is no usable reading, if it is known.
         cause: Option<NoReadingCause>,
         /// The rule that excluded the most readings.
         excluded_by: Option<ExcludedBy>,
     },
-    /// A part of the period was not seen. The subject's `unassessed` and `gaps` say which.
+    /// Part of the period is not covered by usable readings. The subject's `unassessed` and `gaps` give the
+    /// details.
     Unseen {
-        /// The longest gap that counts as seen, if the subject has a single record.
+        /// The longest gap between readings that still counts as covered. Set only if the subject has a
+        /// single record.
         max_gap: Option<TimeSpan>,
         /// The rule that excluded the most readings.
         excluded_by: Option<ExcludedBy>,
     },
-    /// An instrument was overloaded.
+    /// An instrument reported values beyond its measuring range.
     Overloaded {
-        /// When it first was.
+        /// The time of the first overload.
         first: Option<Timestamp>,
-        /// For how long, if the subject is a single instrument with a finished record.
+        /// The extent of the overload. Set only if the subject is a single instrument with a finished record.
         overload: Option<Overload>,
     },
     /// Excluded readings of a formula's inputs may be true. The subject's `contradicting` counts them.
@@ -127,24 +132,24 @@ pub enum SubjectReason {
     },
     /// Excluded readings lie beyond the limits. The subject's `contradicting` counts them.
     ExcludedBeyondLimits {
-        /// One of them.
+        /// One of the excluded readings beyond the limits.
         example: Option<JudgedReading>,
-        /// Whether any of them may be true.
+        /// Whether any of these excluded readings may be true.
         may_be_true: bool,
     },
     /// The mean of repeated readings is within the limits, but one of the readings is not.
     HiddenInMean {
-        /// Such a reading of each of the first instruments.
+        /// One out-of-limit reading per instrument. Only the first few instruments are listed.
         readings: Vec<InstrumentReading>,
     },
-    /// Instruments contradict the consensus, and too few others outvote them.
+    /// Some instruments contradict the consensus, and there are too few other instruments to outvote them.
     Contradicted {
-        /// Such a reading of each of the first instruments.
+        /// One contradicting reading per instrument. Only the first few instruments are listed.
         readings: Vec<InstrumentReading>,
     },
     /// Instruments contradict the consensus, and were outvoted.
     Outvoted {
-        /// Such a reading of each of the first instruments.
+        /// One contradicting reading per instrument. Only the first few instruments are listed.
         readings: Vec<InstrumentReading>,
     },
     /// An input of a formula has two different rows for one moment.
@@ -154,9 +159,9 @@ pub enum SubjectReason {
     },
     /// Rows or messages could not be read.
     UnreadableRows {
-        /// How many.
+        /// The number of unreadable rows or messages.
         rows: u64,
-        /// The first of them, if the rows have times.
+        /// The first unreadable row or message, if the rows have timestamps.
         first: Option<LostData>,
     },
     /// Data were lost for longer than the requirement tolerates.
@@ -166,29 +171,30 @@ pub enum SubjectReason {
     },
     /// Data were not judged.
     Unjudged {
-        /// Which data, and why.
+        /// The data that were not judged, and the reason.
         cause: Unjudged,
     },
-    /// So many instruments of a consensus fail alone that the consensus fails.
+    /// The consensus does not conform, because too many of its instruments do not conform when judged
+    /// individually.
     InstrumentsFailAlone {
-        /// How many fail.
+        /// The number of instruments that do not conform individually.
         failing: usize,
-        /// How many there are.
+        /// The number of instruments in the consensus.
         instruments: usize,
     },
     /// Some of the subject's instruments gave no usable reading.
     SilentInstruments {
-        /// These instruments.
+        /// The instruments without a usable reading.
         instruments: Vec<SilentInput>,
     },
     /// The limits cannot be expressed in the unit of the readings.
     WrongUnit {
-        /// Why not.
+        /// The conversion error.
         cause: UnitError,
     },
     /// The formula of a derived quantity cannot be used.
     InvalidFormula {
-        /// Why not.
+        /// The reason why the formula cannot be used.
         cause: NoResult,
     },
     /// A consensus has too few instruments for `max_faulty`.
@@ -232,7 +238,7 @@ pub enum Side {
     Lower,
 }
 
-/// What the duration of an allowance counts.
+/// Whether the duration of an allowance applies to each excursion or to their total.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Counted {
@@ -242,14 +248,14 @@ pub enum Counted {
     InTotal,
 }
 
-/// All readings beyond one limit.
+/// A summary of all readings beyond one limit.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Exceedance {
     /// Which limit.
     pub side: Side,
     /// The limit.
     pub limit: f64,
-    /// The reading farthest beyond it.
+    /// The reading that is farthest beyond the limit.
     pub extreme: JudgedReading,
     /// Nanoseconds beyond the limit. Zero if the readings have no duration.
     pub duration: TimeSpan,
@@ -257,7 +263,7 @@ pub struct Exceedance {
     pub readings: u64,
 }
 
-/// A value that a requirement was judged by.
+/// A value that was compared with the limits of a requirement.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct JudgedReading {
     /// The value, in the requirement's unit.
@@ -266,7 +272,7 @@ pub struct JudgedReading {
     pub at: Option<Timestamp>,
 }
 
-/// A reading that contradicts the value of its moment.
+/// One instrument's reading that contradicts the combined value at the same moment.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct InstrumentReading {
     /// Id of the instrument.
@@ -290,16 +296,16 @@ pub struct SilentInput {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum NoReadingCause {
-    /// Some of its instruments gave none.
+    /// Some of the subject's instruments gave no usable reading.
     SilentInstruments {
-        /// These instruments.
+        /// The instruments without a usable reading.
         instruments: Vec<SilentInput>,
     },
     /// All readings are dated after the period.
     AllAfterPeriod,
     /// No reading lies in the period.
     NoneInPeriod,
-    /// At no moment did enough instruments give a value.
+    /// There was no moment at which enough instruments gave a value.
     TooFewAtOnce,
 }
 
@@ -308,18 +314,18 @@ pub enum NoReadingCause {
 pub struct ExcludedBy {
     /// The axiom; `None` for a rule of the host.
     pub axiom: Option<NumberedAxiom>,
-    /// How many readings it excluded.
+    /// The number of readings that the rule excluded.
     pub readings: u64,
     /// Whether the subject has no reading left.
     pub is_all: bool,
 }
 
-/// An axiom with its place in the manifest.
+/// An axiom with its position in the manifest.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct NumberedAxiom {
     /// Its position, from 0.
     pub position: usize,
-    /// What it says.
+    /// The rule that the axiom states.
     pub rule: Rule,
 }
 
@@ -330,6 +336,7 @@ pub struct Overload {
     pub side: Side,
     /// The number of these readings.
     pub readings: usize,
-    /// The nanoseconds that they stand for; `None` if the instrument has no usual interval.
+    /// The time that these readings cover, in nanoseconds. `None` if the instrument has no usual interval
+    /// between readings.
     pub duration: Option<TimeSpan>,
 }

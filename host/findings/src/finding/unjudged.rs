@@ -1,4 +1,5 @@
-//! Data that exist or existed, and were not judged. They might refute whatever the other data confirm.
+//! Data that were not judged, whether or not they still exist. Such data might refute a result that the other
+//! data confirm.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 use schemars::JsonSchema;
@@ -13,7 +14,7 @@ pub enum Unjudged {
         /// Id of the instrument.
         instrument: String,
     },
-    /// A round failed to read some rows, which still wait.
+    /// A round failed to read some rows, and these rows are still waiting to be read.
     RowsWaiting {
         /// Id of the instrument.
         instrument: String,
@@ -24,7 +25,7 @@ pub enum Unjudged {
         instrument: String,
         /// Nanoseconds by which its clock is ahead.
         ahead: TimeSpan,
-        /// Nanoseconds by which a clock may be ahead.
+        /// How far a clock is allowed to be ahead, in nanoseconds.
         tolerance: TimeSpan,
     },
     /// A measuring step failed.
@@ -32,7 +33,7 @@ pub enum Unjudged {
         /// Name of the step.
         step: String,
     },
-    /// A reading is no number, or its unit does not convert.
+    /// A reading is not a number, or its unit cannot be converted.
     IncomparableReading {
         /// Id of the instrument.
         instrument: String,
@@ -43,17 +44,18 @@ pub enum Unjudged {
     NoTimesForGaps,
     /// The rows have no times, so a formula cannot tell which values belong together.
     NoTimesForFormula,
-    /// Doubtful readings arrived after their time had been judged.
+    /// Readings near or beyond the limits arrived after the interval that they belong to had already been
+    /// judged.
     LateReadings {
         /// The number of moments with such readings.
         moments: usize,
     },
-    /// A doubtful reading arrived before its time.
+    /// A reading near or beyond the limits arrived earlier than its own timestamp.
     EarlyReading {
         /// Its time, in nanoseconds since the Unix epoch.
         at: Timestamp,
     },
-    /// A new doubtful reading is dated before the inquiry.
+    /// A new reading near or beyond the limits is dated before the start of the inquiry.
     BackdatedReading {
         /// Its time, in nanoseconds since the Unix epoch.
         at: Timestamp,

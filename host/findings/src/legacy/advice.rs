@@ -1,4 +1,4 @@
-//! Finds the advice in stored sentences, in which only backticks mark a parameter.
+//! Finds the advice in stored sentences. These sentences mark a parameter only by putting it in backticks.
 
 use inquisitor_values::{Parameter, Setting, TimeSpan, Timestamp};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -6,10 +6,10 @@ use serde_json::Value;
 
 use crate::explanation::{Explanation, Piece};
 
-/// Parameters whose bare name is no advice that a user of `check` could follow.
+/// Parameters whose name alone is not enough advice for a user of `check`, who would also need a value.
 const NEEDS_VALUE: [&str; 4] = ["null_values", "timestamp_format", "types", "where"];
 
-/// A stored sentence with its advice as types. The result displays as the same sentence.
+/// Parses a stored sentence into an explanation with typed advice. The result displays as the same sentence.
 pub fn parse(sentence: &str) -> Explanation {
     let Some((fact, clause)) = sentence.rsplit_once("; ") else { return parse_backticks(sentence) };
     let mut quoted = clause.split('`').skip(1).step_by(2);
@@ -40,7 +40,7 @@ fn parse_backticks(sentence: &str) -> Explanation {
     explanation.then(rest)
 }
 
-/// The setting of a stored line such as `max_gap: 2h`. `None` if no release wrote such a line.
+/// Parses a stored line such as `max_gap: 2h` into a setting. Returns `None` if no release wrote such a line.
 pub fn setting(field: &str, value: &str) -> Option<Setting> {
     let setting = match Parameter::from_name(field)? {
         Parameter::Accuracy => Setting::Accuracy { value: value.parse().ok() },
@@ -81,7 +81,7 @@ pub fn setting(field: &str, value: &str) -> Option<Setting> {
         },
         _ => return None,
     };
-    // The arms above only guess. The guess is right if it is written as the same line.
+    // The match above only guesses the setting. The guess is right if formatting it gives the original value.
     if setting.value() == value { Some(setting) } else { None }
 }
 
@@ -116,12 +116,13 @@ fn bound_axiom(value: &str) -> Option<Setting> {
     })
 }
 
-/// The assumptions about a file as JSON has them.
+/// The JSON form of the assumptions about a file.
 #[derive(Serialize, Deserialize)]
 struct StoredAssumptions {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     assumptions: Vec<String>,
-    /// The pieces of each sentence, if any of them has advice. Pieces of a later version leave the sentences.
+    /// The pieces of each sentence. Present only if at least one sentence has advice. If a later version
+    /// wrote pieces that this version cannot read, the plain sentences are used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     assumptions_details: Option<Value>,
 }

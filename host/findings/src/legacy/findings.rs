@@ -11,7 +11,8 @@ use crate::finding::{
     Advice, Finding, Reason, ReasonKind, Remark, Remedy, RequirementFinding, SubjectReason,
 };
 
-/// A finding listed 20 silent instruments, and counted the others in one more sentence.
+/// The maximum number of sentences about silence in a stored finding: one each for 20 silent instruments, and
+/// one that counts the others.
 const MAX_SILENCE_SENTENCES: usize = 21;
 
 impl Serialize for Finding {
@@ -48,12 +49,13 @@ fn add_missing_details(finding: &mut Finding) {
     }
 }
 
-/// The details of remarks that were stored only as sentences.
+/// Builds the details for remarks that were stored only as sentences.
 pub fn remarks(sentences: &[String]) -> Vec<Remark> {
     sentences.iter().map(|text| Remark::Sentence { text: text.clone() }).collect()
 }
 
-/// The reasons began with silent instruments. Missing readings could follow, and then came one answer for each requirement.
+/// Infers the kind of each stored reason from its position. Earlier releases listed silent instruments first,
+/// then any missing readings, and then one answer for each requirement.
 fn classify_reasons(finding: &Finding) -> Vec<Reason> {
     let silences = finding.silent.len().min(MAX_SILENCE_SENTENCES);
     let first_answer = finding
@@ -113,7 +115,7 @@ fn remedy(advice: &Advice) -> Remedy {
     }
 }
 
-/// A condition without its last clause, if that says where the line goes in a manifest.
+/// Removes the last clause of a condition if that clause says where to put the line in a manifest.
 fn without_place(condition: &str) -> &str {
     match condition.rsplit_once(", ") {
         Some((rest, last))
@@ -125,7 +127,8 @@ fn without_place(condition: &str) -> &str {
     }
 }
 
-/// A stored sentence in which `write` has replaced each RFC 3339 time. Lines to copy stand in backticks, and stay as they are.
+/// Replaces each RFC 3339 time in a stored sentence with the result of `write`. Text in backticks is a line
+/// for the user to copy, and is left unchanged.
 pub fn replace_times(sentence: &str, write: impl Fn(Timestamp) -> String) -> String {
     let mut words = Vec::new();
     let mut is_quoted = false;

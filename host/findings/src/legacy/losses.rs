@@ -16,17 +16,19 @@ use crate::loss::cause::{Cause, MAX_WHY, MessageProblem, SkipReason};
 use crate::loss::excerpt::Excerpt;
 use crate::loss::paging::PagingProblem;
 
-/// After a handover, released programs take the broker's expiry from what follows these words.
+/// The start of the sentence for messages that the broker keeps. After a handover, released programs parse
+/// the broker's expiry from the text after this prefix.
 const KEPT: &str = "the broker keeps the messages";
-/// Released programs do not archive a round as failed if it was skipped with these words.
+/// The skip reason of a stopped inquiry. Released programs do not archive a round as failed if it was skipped
+/// with exactly this text.
 const INQUIRY_STOPPED: &str = "the inquiry was stopped before it ended";
-/// How the message of a source's failure begins.
+/// The prefix of the error message of a failed source.
 pub const SOURCE_FAILED: &str = "substrate: ";
 
 const ALL_AT_ONCE: &str = "request all rows at once";
 const ONE_PAGE: &str = "write `next: false` to read only the first page";
 
-/// A cause as JSON has it.
+/// The JSON form of a cause.
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub(crate) struct StoredCause {
     /// The cause, such as `mqtt://broker closed the connection`.
@@ -36,7 +38,7 @@ pub(crate) struct StoredCause {
     why_detail: Option<Cause>,
 }
 
-/// `None` for a code of a later version.
+/// Deserializes a cause. Returns `None` for an unknown code, which a later version may have written.
 fn if_known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Cause>, D::Error> {
     Ok(serde_json::from_value(Value::deserialize(deserializer)?).ok())
 }
@@ -44,7 +46,7 @@ fn if_known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Cause>,
 /// Writes a cause as `why` and `why_detail`, for `#[serde(flatten, with)]`.
 ///
 /// # Errors
-/// Those of the serializer.
+/// Returns the serializer's errors.
 pub fn serialize<S: Serializer>(cause: &Cause, serializer: S) -> Result<S::Ok, S::Error> {
     let why_detail = match cause {
         Cause::Sentence { .. } => None,
@@ -67,12 +69,12 @@ pub fn stored_sentence(cause: &Cause) -> String {
     escape(&sentence(cause), MAX_WHY)
 }
 
-/// Whether released programs take two causes for the same. One of them may have been stored without its fields.
+/// Whether released programs treat two causes as equal. Either cause may have been stored without its fields.
 pub(crate) fn is_same(one: &Cause, other: &Cause) -> bool {
     one == other || stored_sentence(one) == stored_sentence(other)
 }
 
-/// The whole sentence of a cause.
+/// Returns the sentence that describes a cause, without shortening it.
 pub fn sentence(cause: &Cause) -> String {
     match cause {
         Cause::UnreadableRow(row) => rows::sentence(row),
@@ -200,11 +202,12 @@ fn named(sign: &str) -> String {
     if sign.starts_with('/') { format!("the member `{sign}`") } else { format!("the header `{sign}`") }
 }
 
-/// The cause that a stored sentence states. Only the causes on which something depends are recognized.
+/// Parses a stored sentence into a cause. Only causes that affect the program's behavior are recognized. Any
+/// other text becomes `Cause::Sentence`.
 fn parse(why: String) -> Cause {
     let cause = parse_kept(&why).or_else(|| rows::parse_placeholder(&why).map(Cause::from));
     match cause {
-        // The loss may be stored again, and must then keep its words.
+        // The loss may be stored again, so accept the parsed cause only if it produces the same sentence.
         Some(cause) if sentence(&cause) == why => cause,
         _ => Cause::Sentence { text: why },
     }
@@ -218,7 +221,8 @@ fn parse_kept(why: &str) -> Option<Cause> {
     Some(Cause::KeptByBroker { expiry })
 }
 
-/// The failure of a source as the cause of a loss. The stored form of a failure has a prefix in its message, which a cause lacks.
+/// Converts a source's failure into the cause of a loss. This removes the prefix that the message of a stored
+/// failure has.
 pub fn of_failure(failure: &Failure) -> Cause {
     let message = match failure {
         Failure::Unavailable { message, .. } | Failure::Failed { message } => {
@@ -229,7 +233,8 @@ pub fn of_failure(failure: &Failure) -> Cause {
     Cause::Failed { message }
 }
 
-/// A stored sentence without the advice that follows its fact.
+/// Returns the first part of a stored sentence, which states the fact, without the advice after the
+/// semicolon.
 pub fn without_advice(sentence: &str) -> &str {
     sentence.split_once("; ").map_or(sentence, |(fact, _)| fact)
 }

@@ -158,7 +158,8 @@ fn of_point(problem: &PointProblem) -> String {
     }
 }
 
-/// The row of a sentence that proposes a cell for `null_values`. `None` for any other sentence.
+/// Parses a sentence that suggests adding a cell's text to `null_values`, and returns the row that it
+/// describes. Returns `None` for any other sentence.
 pub(super) fn parse_placeholder(why: &str) -> Option<UnreadableRow> {
     let mut rest = why.strip_suffix(NULL_VALUES)?;
     let mut file = None;
@@ -201,7 +202,7 @@ fn take(rest: &mut &str, start: &str) -> bool {
     true
 }
 
-/// Removes the text up to and including `end`, and returns what stood before `end`.
+/// Removes the text up to and including `end`, and returns the text before `end`.
 fn take_until<'a>(rest: &mut &'a str, end: &str) -> Option<&'a str> {
     let (before, after) = rest.split_once(end)?;
     *rest = after;
@@ -225,7 +226,7 @@ fn take_excerpt(rest: &mut &str, end: &str) -> Option<Excerpt> {
     Some(Excerpt { text, is_cut })
 }
 
-/// Reads what follows a backslash in a text that Rust has quoted.
+/// Decodes the escape sequence after a backslash in a string that was quoted in Rust's debug format.
 fn unescape(letters: &mut Chars<'_>) -> Option<char> {
     match letters.next()? {
         '0' => Some('\0'),

@@ -5,12 +5,14 @@ use super::losses::SOURCE_FAILED;
 /// Released programs recognize an unreadable row by these words, which follow [`SOURCE_FAILED`].
 pub const UNREADABLE_ROW: &str = "a row cannot be read: ";
 
-/// Whether a step's message says that the host could not parse a row. Members that knew no losses recorded only this message.
+/// Whether a step's message says that the host could not parse a row. Members of versions without loss
+/// records stored only this message.
 pub fn is_of_unreadable_row(message: &str) -> bool {
     message.strip_prefix(SOURCE_FAILED).is_some_and(|rest| rest.starts_with(UNREADABLE_ROW))
 }
 
-/// A step's message without the name of its outcome, such as `failed`. The API has always put that name first.
+/// Removes the name of the outcome, such as `failed`, from the start of a step's message. The API puts that
+/// name first.
 pub fn without_outcome<'m>(message: &'m str, outcome: &str) -> &'m str {
     match message.split_once(": ") {
         Some((first, rest)) if first == outcome => rest,

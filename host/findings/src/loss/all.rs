@@ -27,19 +27,19 @@ pub struct InstrumentLoss {
     pub loss: Loss,
 }
 
-/// What a loss covers, without its cause.
+/// The kind and time range of a loss, without its cause.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LostData {
-    /// What was not read.
+    /// The part of the data that was not read.
     pub what: Part,
     /// The earliest time that the data may be from, in nanoseconds since the Unix epoch.
     pub from: Timestamp,
-    /// The latest such time.
+    /// The latest time that the data may be from, in nanoseconds since the Unix epoch.
     pub until: Timestamp,
-    /// If the entry sums up several rows or messages, their number.
+    /// The number of rows or messages that this entry summarizes, if it summarizes several.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub count: Option<u64>,
-    /// If the entry sums up several losses, the length of the longest in nanoseconds.
+    /// The length of the longest loss in nanoseconds, if this entry summarizes several losses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub longest: Option<TimeSpan>,
 }
@@ -51,12 +51,13 @@ impl From<&Loss> for LostData {
 }
 
 impl LostData {
-    /// The length of the loss, or of the longest one that the entry sums up.
+    /// Returns the length of the loss. For a summary, returns the length of its longest loss.
     pub fn length(&self) -> TimeSpan {
         self.longest.unwrap_or(self.from.abs_diff(self.until))
     }
 
-    /// Whether the data may be from any time before `until`. No `max_loss` is meant to cover that.
+    /// Whether the loss has no known start, so that the data may be from any time before `until`. `max_loss`
+    /// is not meant to tolerate such a loss.
     pub fn is_open(&self) -> bool {
         self.from <= Timestamp::EPOCH && (self.what != Part::Message || self.length() > YEAR)
     }
@@ -119,7 +120,8 @@ impl Span {
     }
 }
 
-/// The number of unreadable rows among these losses, and the first of them. `None` if there is none.
+/// Returns the number of unreadable rows among these losses, and the earliest loss of rows. Returns `None` if
+/// no row was lost.
 pub(crate) fn unreadable<'l>(spans: impl IntoIterator<Item = &'l Span>) -> Option<(u64, &'l Span)> {
     let rows: Vec<&Span> = spans.into_iter().filter(|span| span.loss.is_of_rows()).collect();
     let first = rows.iter().min_by_key(|span| span.loss.from)?;
@@ -151,7 +153,7 @@ impl Losses {
         }
     }
 
-    /// Keeps only the losses that touch this span of time.
+    /// Keeps only the losses that overlap the time range from `from` to `until`.
     pub fn retain_between(&mut self, from: Timestamp, until: Timestamp) {
         self.0.values_mut().for_each(|spans| spans.retain(|span| span.loss.touches(from, until)));
         self.0.retain(|_, spans| !spans.is_empty());
@@ -191,7 +193,8 @@ impl Losses {
         self.of(instrument).iter().filter(move |span| Some(span.longest()) > max_loss)
     }
 
-    /// The first unreadable rows of each instrument and the latest losses, in time order.
+    /// Returns the losses that a finding lists, in time order: the first unreadable rows of each instrument,
+    /// and the latest losses.
     pub(crate) fn listed(&self) -> Vec<InstrumentLoss> {
         let mut all = Vec::new();
         for (id, spans) in &self.0 {
@@ -314,7 +317,8 @@ mod tests {
         Loss::new(Part::Message, at, at, reported(&format!("line {line}")))
     }
 
-    /// The number of rows, the causes of the first three, and whether the shortest `max_loss` tolerates all.
+    /// Returns the number of lost rows, the causes of the first three, and whether the shortest `max_loss`
+    /// tolerates all of the losses.
     fn outline(losses: &Losses) -> (u64, Vec<Cause>, bool) {
         let listed = losses.listed();
         let first = listed.iter().take(3).map(|one| one.loss.cause.clone()).collect();

@@ -1,4 +1,4 @@
-//! Why data were lost. `report` words a cause for its reader.
+//! The causes of lost data. The `report` crate turns a cause into text for users.
 
 use inquisitor_values::TimeSpan;
 use schemars::JsonSchema;
@@ -8,7 +8,7 @@ use super::excerpt::Excerpt;
 use super::paging::{MAX_SIMILAR, PagingProblem};
 use super::row::{CellProblem, RowFault, UnreadableRow};
 
-/// The most bytes that are kept of a cause's sentence, and of each text in a cause.
+/// The length limit in bytes for a cause's sentence, and for each text in a cause.
 pub const MAX_WHY: usize = 300;
 
 /// Why data were lost.
@@ -18,16 +18,16 @@ pub const MAX_WHY: usize = 300;
 pub enum Cause {
     /// A cell or a row could not be read.
     UnreadableRow(Box<UnreadableRow>),
-    /// Nothing of a broker's message could be read.
+    /// A message from a broker could not be read at all.
     UnreadableMessage {
-        /// Where it was published.
+        /// The topic on which the message was published.
         topic: String,
-        /// What is wrong with it.
+        /// Why the message could not be read.
         problem: MessageProblem,
     },
     /// Pages of an API's answer may be missing.
     MissingPages {
-        /// What shows that.
+        /// The evidence that pages may be missing.
         problem: PagingProblem,
     },
     /// A connection, a server or a step failed.
@@ -37,71 +37,73 @@ pub enum Cause {
     },
     /// The instrument itself reported the loss.
     Reported {
-        /// The instrument's own words.
+        /// The instrument's description of the loss.
         message: String,
     },
-    /// Nobody listened between rounds, because the host stopped or the cluster's leader changed.
+    /// No host was listening between rounds, because the host stopped or the cluster's leader changed.
     DriverChanged,
-    /// A host stopped while it listened for a window.
+    /// A host stopped while it was collecting the messages of a window.
     StoppedWhileListening,
-    /// The messages of a window arrived, and the instrument failed on them.
+    /// The messages of a window arrived, but the instrument failed while processing them.
     InstrumentFailed,
-    /// The host had no memory for all messages between two rounds.
+    /// The host did not have enough memory for all the messages that arrived between two rounds.
     NoRoom,
-    /// The broker delivered as many kept messages as its queue holds, so it may have dropped others.
+    /// The number of stored messages that the broker delivered reached the size of its queue, so the broker
+    /// may have dropped other messages.
     QueueFull,
     /// More messages came at once than the broker's queue holds.
     Burst {
         /// The size of the queue.
         max_queued: u64,
     },
-    /// The host stopped listening in an orderly way, and the broker keeps the messages for the next one. Nothing is lost yet.
+    /// The host stopped listening cleanly, and the broker keeps the messages for the next listener. Nothing
+    /// is lost yet.
     KeptByBroker {
-        /// The nanoseconds after which messages expire at the broker, if they do.
+        /// The time in nanoseconds after which messages expire at the broker. Absent if they do not expire.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         expiry: Option<TimeSpan>,
     },
-    /// Nobody listened for longer than the broker keeps messages.
+    /// The time without a listener was longer than the broker keeps messages.
     Expired {
-        /// The nanoseconds after which messages expire at the broker.
+        /// The time in nanoseconds after which messages expire at the broker.
         expiry: TimeSpan,
     },
     /// Another version stored the cause, and only its sentence is understood.
     Sentence {
-        /// That sentence.
+        /// The stored sentence that describes the cause.
         text: String,
     },
 }
 
-/// Why nothing of a message could be read.
+/// Why a message could not be read at all.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum MessageProblem {
-    /// It is larger than the host accepts.
+    /// The message is larger than the host accepts.
     TooLarge {
-        /// The most bytes of a message.
+        /// The maximum size of a message in bytes.
         max_bytes: usize,
     },
-    /// It is too large once it is unpacked or converted.
+    /// The message is too large after it is unpacked or converted.
     RowsTooLarge {
-        /// The most bytes of its rows.
+        /// The maximum size of a message's rows in bytes.
         max_bytes: usize,
     },
-    /// The values that an instrument selects from it are too large.
+    /// The values that an instrument selects from the message are too large.
     ValuesTooLarge {
-        /// The most bytes of those values.
+        /// The maximum size of the selected values in bytes.
         max_bytes: usize,
     },
-    /// It begins like gzip, and cannot be unpacked.
+    /// The message starts like gzip data but cannot be unpacked.
     BrokenGzip {
         /// The decoder's error.
         message: String,
     },
-    /// It is not UTF-8.
+    /// The message is not valid UTF-8.
     NoText,
-    /// It begins like JSON, and cannot be parsed.
+    /// The message starts like JSON but cannot be parsed.
     BrokenJson {
-        /// Its beginning.
+        /// The beginning of the message.
         text: String,
         /// The parser's error.
         message: String,
@@ -112,9 +114,9 @@ pub enum MessageProblem {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub enum SkipReason {
-    /// The inquiry was stopped before the step had its turn. That is no failure of the instrument.
+    /// The inquiry was stopped before the step could run. This does not count as a failure of the instrument.
     InquiryStopped,
-    /// Any other reason. Nothing depends on its words.
+    /// Any other reason. No logic depends on the text.
     Other(String),
 }
 
@@ -188,10 +190,12 @@ impl Cause {
         }
     }
 
-    /// The text of an unreadable cell, if it may stand for a missing reading and a manifest can name it.
+    /// Returns the text of an unreadable cell, if the text may mean a missing reading and can be written in a
+    /// manifest.
     pub(super) fn placeholder(&self) -> Option<&str> {
         let text = self.cell_without_number()?;
-        // Control characters are damage, and a manifest would take `${` for a secret.
+        // Control characters indicate damaged data. A manifest would interpret `${` as a reference to a
+        // secret.
         if text.is_cut || text.text.contains(char::is_control) || text.text.contains("${") {
             return None;
         }

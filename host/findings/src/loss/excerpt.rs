@@ -1,4 +1,4 @@
-//! The beginning of a text from outside, as a cause quotes it.
+//! Short excerpts of external text, for quoting in the cause of a loss.
 
 use std::fmt;
 
@@ -11,9 +11,9 @@ const MAX_CHARACTERS: usize = 64;
 /// The beginning of a cell, a row or a name. It displays in quotes, with its control characters escaped.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Excerpt {
-    /// The characters.
+    /// The first characters of the original text.
     pub text: String,
-    /// Whether the original goes on.
+    /// Whether the original text is longer than this excerpt.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_cut: bool,
 }

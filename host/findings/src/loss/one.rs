@@ -14,11 +14,11 @@ pub const MAX_LOSSES: usize = 16;
 /// Data that a source or an instrument could not read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Loss {
-    /// What was not read.
+    /// The part of the data that was not read.
     pub what: Part,
     /// The earliest time that the data may be from, in nanoseconds since the Unix epoch.
     pub from: Timestamp,
-    /// The latest such time.
+    /// The latest time that the data may be from, in nanoseconds since the Unix epoch.
     pub until: Timestamp,
     /// Why the data were not read.
     #[serde(flatten, with = "legacy::losses")]
@@ -27,10 +27,11 @@ pub struct Loss {
     /// Whether a later round may still read the data.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_recoverable: bool,
-    /// If the entry sums up several rows or messages, their number. `why` is then that of the first.
+    /// The number of rows or messages that this entry summarizes, if it summarizes several. `why` describes
+    /// the first of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub count: Option<u64>,
-    /// If the entry sums up several losses, the length of the longest in nanoseconds.
+    /// The length of the longest loss in nanoseconds, if this entry summarizes several losses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub longest: Option<TimeSpan>,
 }
@@ -39,7 +40,8 @@ pub struct Loss {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Part {
-    /// The rest of an answer that had begun: a page of an API, or the last rows of a query.
+    /// The remainder of a response that was received in part, such as a page of an API or the last rows of a
+    /// query.
     Page,
     /// The messages of a time during which no listener was connected.
     Window,
@@ -109,12 +111,12 @@ impl Loss {
         self.cause.placeholder().map(str::to_owned)
     }
 
-    /// Whether the span has a moment in common with another one.
+    /// Whether the time range of this loss overlaps the range from `from` to `until`, both inclusive.
     pub(crate) fn touches(&self, from: Timestamp, until: Timestamp) -> bool {
         self.from <= until && from <= self.until
     }
 
-    /// Widens the span to include that of another loss.
+    /// Extends the time range of this loss to include the range of `other`.
     pub(super) fn cover(&mut self, other: &Self) {
         (self.from, self.until) = (self.from.min(other.from), self.until.max(other.until));
         self.is_recoverable &= other.is_recoverable;
@@ -139,7 +141,7 @@ mod tests {
         assert_eq!(stored["why_detail"], json!({ "code": "burst", "max_queued": 9 }));
         assert_eq!(Loss::deserialize(&stored).unwrap(), loss);
 
-        // An older member drops the fields.
+        // A cluster member of an older version drops `why_detail`.
         stored.as_object_mut().unwrap().remove("why_detail");
         let old = Loss::deserialize(&stored).unwrap();
         assert!(old != loss && old.is_same_as(&loss));

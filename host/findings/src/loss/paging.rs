@@ -3,31 +3,32 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The most members that [`PagingProblem::NoNext`] proposes.
+/// The maximum number of JSON members that [`PagingProblem::NoNext`] suggests.
 pub const MAX_SIMILAR: usize = 5;
 
-/// Why the host may not have read all pages of an answer.
+/// Why the host may not have read all pages of a response.
 ///
-/// A `sign` is the JSON Pointer of a member, or the name of a header. Only a pointer begins with a slash.
+/// A `sign` field holds either the JSON Pointer of a member of the response or the name of a header. Only a
+/// pointer begins with a slash.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum PagingProblem {
-    /// The answer states a total of rows that was not reached.
+    /// The host read fewer rows than the total that the response states.
     TooFewRows {
         /// The member or header with the total.
         sign: String,
-        /// The total.
+        /// The total number of rows that the response states.
         announced: u64,
-        /// The rows that were read.
+        /// The number of rows that were read.
         read: u64,
     },
-    /// The answer states a total of pages that was not reached.
+    /// The host read fewer pages than the total that the response states.
     TooFewPages {
         /// The member or header with the total.
         sign: String,
-        /// The total.
+        /// The total number of pages that the response states.
         announced: u64,
-        /// The pages that were read.
+        /// The number of pages that were read.
         read: u64,
     },
     /// A header announces a page that the host cannot request.
@@ -35,24 +36,24 @@ pub enum PagingProblem {
         /// The header.
         sign: String,
     },
-    /// A member announces another page, and the parameter `next` does not lead to it.
+    /// A JSON member announces another page, but the parameter `next` does not lead to that page.
     NotFollowed {
-        /// The member.
+        /// The JSON member that announces the page.
         sign: String,
-        /// Whether that member holds an address, so that `next` could name it.
+        /// Whether the member in `sign` holds an address, so that the parameter `next` could point to it.
         is_address: bool,
-        /// The member that `next` names, if it is set.
+        /// The JSON member that the parameter `next` points to, if the parameter is set.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         next: Option<String>,
     },
-    /// The answer has nothing at the member that `next` names.
+    /// The response has no value at the JSON member that the parameter `next` points to.
     NoNext {
-        /// That member.
+        /// The JSON member that the parameter `next` points to.
         next: String,
         /// Members with a similar name.
         similar: Vec<String>,
     },
-    /// The member that `next` names is no address.
+    /// The JSON member that the parameter `next` points to does not hold an address.
     NextIsNoAddress,
     /// The address of the next page cannot be parsed.
     WrongAddress {
@@ -61,11 +62,11 @@ pub enum PagingProblem {
         /// The parser's error.
         message: String,
     },
-    /// The address of the next page has another scheme.
+    /// The address of the next page has a different URL scheme from the current page.
     OtherScheme {
         /// The address.
         address: String,
-        /// The scheme of the page that names it.
+        /// The URL scheme of the page that links to the address.
         scheme: String,
     },
     /// The server ignores the token with which the host requests the next page.
@@ -77,19 +78,19 @@ pub enum PagingProblem {
     Loop,
     /// Many pages in a row were empty, and the last one announces another.
     EmptyPages {
-        /// Their number.
+        /// The number of consecutive empty pages.
         count: u32,
     },
     /// The answer has too many pages.
     TooManyPages {
-        /// The most pages that are read.
+        /// The maximum number of pages that the host reads.
         max_pages: usize,
     },
     /// The pages are in a format that cannot be joined.
     CannotJoin,
-    /// The answer is a range of the data, and the rest cannot be requested.
+    /// The response holds only a range of the data, and the rest cannot be requested.
     Partial {
-        /// The error of requesting ranges.
+        /// The error from the range request.
         message: String,
     },
     /// The JSON around the rows is damaged.

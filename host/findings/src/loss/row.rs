@@ -18,7 +18,7 @@ pub struct UnreadableRow {
     /// Where the row is in its file or message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
-    /// The row's reading, if the fault is in its time or its label.
+    /// The reading in the row. Present if the fault is in the row's time or label.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reading: Option<Excerpt>,
     /// What is wrong.
@@ -29,11 +29,11 @@ pub struct UnreadableRow {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum Channel {
-    /// A client pushed it.
+    /// A client pushed the message to the host.
     Push,
-    /// A broker passed it on.
+    /// A broker delivered the message.
     Broker {
-        /// Where it was published.
+        /// The topic on which the message was published.
         topic: Excerpt,
     },
 }
@@ -41,9 +41,9 @@ pub enum Channel {
 /// Where a row is in a text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Place {
-    /// The line at which it begins, from 1.
+    /// The line on which the row begins, counted from 1.
     pub line: u64,
-    /// Its position in a JSON list, from 1.
+    /// The row's position in a JSON list, counted from 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub item: Option<u64>,
 }
@@ -52,7 +52,7 @@ pub struct Place {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum RowFault {
-    /// The text of a cell is no value of its column.
+    /// The text of a cell is not a valid value for its column.
     Cell {
         /// The name of the column.
         column: Excerpt,
@@ -76,7 +76,7 @@ pub enum RowFault {
         /// The name of the column.
         column: Excerpt,
     },
-    /// The row is shorter than the others, so its numbers may stand in the wrong columns.
+    /// The row has fewer fields than the other rows, so its numbers may be in the wrong columns.
     TooFewFields {
         /// The row.
         text: Excerpt,
@@ -93,7 +93,7 @@ pub enum RowFault {
         fields: usize,
         /// The number of columns.
         columns: usize,
-        /// Whether commas in numbers are the reason.
+        /// Whether decimal commas explain the wrong number of fields.
         decimal_comma: DecimalComma,
     },
     /// A quote is opened and not closed.
@@ -107,52 +107,52 @@ pub enum RowFault {
     TooDeep {
         /// The object.
         text: Excerpt,
-        /// The most levels that are read.
+        /// The maximum nesting depth that the host reads.
         max_levels: u32,
     },
-    /// The row begins like a JSON object, and is none.
+    /// The row starts like a JSON object but is not a valid object.
     BrokenJson {
         /// The row.
         text: Excerpt,
     },
-    /// Something else than an object stands among JSON rows.
+    /// Something other than an object appears among JSON rows.
     NoObject {
-        /// What stands there.
+        /// The text that appears in place of an object.
         text: Excerpt,
     },
-    /// A point of line protocol is wrong.
+    /// A point in line protocol is invalid.
     Point {
         /// The point.
         text: Excerpt,
-        /// What is wrong with it.
+        /// What is wrong with the point.
         problem: PointProblem,
     },
-    /// A message that is only a value is not UTF-8.
+    /// A message that consists of a single value is not valid UTF-8.
     NoText {
         /// The message.
         text: Excerpt,
     },
-    /// A message is only a value, and no declared column takes it.
+    /// A message consists of a single value, and no declared column can hold that value.
     NoColumn {
         /// The message.
         text: Excerpt,
     },
     /// The first line of a message names no declared column.
     NoHeader {
-        /// That line.
+        /// The first line of the message.
         text: Excerpt,
     },
-    /// A message has several rows of the same thing without times.
+    /// A message has several rows for the same thing, and the rows have no times to tell them apart.
     RepeatedWithoutTime {
         /// The name of the column for the time.
         time_column: String,
     },
     /// The declared columns of the row are too large to store.
     TooLarge {
-        /// The most bytes of a row.
+        /// The maximum size of a row in bytes.
         max_bytes: usize,
     },
-    /// The start from which all times count is not a moment.
+    /// The times are relative to a start time, and the start time is invalid.
     Start {
         /// What is wrong with the start.
         problem: CellProblem,
@@ -168,56 +168,57 @@ pub enum RowFault {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum DecimalComma {
-    /// Nothing suggests it.
+    /// Nothing suggests a decimal comma.
     No,
     /// The row has fields that look like the halves of a number.
     Maybe,
-    /// The file's other rows show it.
+    /// The file's other rows show that the comma is the decimal mark.
     Yes,
 }
 
-/// Why the text of a cell is no value.
+/// Why the text of a cell is not a valid value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum CellProblem {
-    /// It is not a number.
+    /// The text is not a number.
     NoNumber,
     /// The column's quantity cannot have this value.
     Impossible,
-    /// It is not true or false.
+    /// The text is not true or false.
     NoBoolean,
-    /// It is not an integer of 64 bits.
+    /// The text is not a 64-bit integer.
     NoInteger,
-    /// It has a decimal comma, and the file has decimal points.
+    /// The cell has a decimal comma, but the file uses decimal points.
     HasComma,
-    /// It has a decimal point, and the file has decimal commas.
+    /// The cell has a decimal point, but the file uses decimal commas.
     HasPoint,
-    /// Its unit cannot be converted to that of the column.
+    /// The cell's unit cannot be converted to the column's unit.
     OtherUnit {
         /// The unit of the cell.
         unit: Excerpt,
         /// The unit of other rows.
         usual: Excerpt,
     },
-    /// The column has no unit of its own, and the cell is of another quantity than the first.
+    /// The column has no unit of its own, and this cell's unit measures a different quantity than the first
+    /// cell's unit.
     SecondQuantity {
         /// The unit of the cell.
         unit: Excerpt,
         /// The unit of other rows.
         usual: Excerpt,
     },
-    /// It has a unit, and the first rows have none.
+    /// The cell has a unit, but the first rows have none.
     UnexpectedUnit,
-    /// It is not a time.
+    /// The text is not a time.
     NoTime,
-    /// It is a time before 1678 or after 2261.
+    /// The time is before 1678 or after 2261.
     TimeOutOfRange,
-    /// It does not fit the pattern for times.
+    /// The text does not match the pattern in `timestamp_format`.
     OtherPattern {
         /// The value of `timestamp_format`.
         pattern: String,
     },
-    /// It is a time without an offset, and nothing states a zone.
+    /// The time has no UTC offset, and no time zone is specified.
     NoOffset,
     /// The clocks skipped this time when they were put forward.
     SkippedTime {
@@ -229,19 +230,19 @@ pub enum CellProblem {
         /// The zone of the clocks.
         zone: String,
     },
-    /// It is a number, and nothing says what it counts.
+    /// The time is a plain number, and nothing specifies what the number counts.
     CountedTime,
-    /// It may be a time in a form that is not known.
+    /// The text may be a time in an unknown format.
     UnknownTimeForm,
-    /// It is a time of day without a date.
+    /// The text is a time of day without a date.
     NoDate,
-    /// Its date is not a day of the calendar.
+    /// The date does not exist in the calendar.
     NoDay {
-        /// The value of `date_order`, unless the date shows its own order.
+        /// The value of `date_order`. Absent if the order is evident from the date itself.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         order: Option<String>,
     },
-    /// Nothing tells the order of its day, month and year.
+    /// The order of day, month and year in the date cannot be determined.
     NoDateOrder,
 }
 
@@ -249,7 +250,7 @@ pub enum CellProblem {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum PointProblem {
-    /// It has no measurement.
+    /// The point has no measurement name.
     NoMeasurement,
     /// A tag lacks its name or its value.
     BrokenTag,
@@ -263,27 +264,27 @@ pub enum PointProblem {
     UnclosedQuote,
     /// The point lies inside of a string that an earlier point did not close.
     InsideString,
-    /// The value of a field is no number, boolean or string.
+    /// The value of a field is not a number, a boolean or a string.
     WrongValue {
         /// The name of the field.
         field: Excerpt,
     },
-    /// Its fields are followed by something that is no time.
+    /// The text after the point's fields is not a time.
     WrongTime,
-    /// Its time is beyond the year 2262.
+    /// The point's time is after the year 2262.
     TooLate {
         /// The time as it was sent.
         count: i64,
     },
-    /// Its time is in 1970, so it probably counts a larger unit than the sender stated.
+    /// The point's time is in 1970, so the timestamp is probably in a larger unit than the sender stated.
     TooEarly {
-        /// In nanoseconds since the Unix epoch.
+        /// The point's time in nanoseconds since the Unix epoch.
         time: Timestamp,
     },
 }
 
 impl UnreadableRow {
-    /// A row of which only the fault is known.
+    /// Creates an unreadable row with only its fault, and no location.
     pub fn new(fault: RowFault) -> Self {
         Self { file: None, channel: None, place: None, reading: None, fault }
     }

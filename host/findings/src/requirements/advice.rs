@@ -19,7 +19,8 @@ use crate::loss::Span;
 /// this are unlikely to be a logger's codes for a missing reading.
 const MAX_PLACEHOLDERS: usize = 5;
 
-/// The remedies for all undecided subjects together. Of several values for one setting, the one that serves all is given.
+/// Returns the remedies for all undecided subjects together. If the subjects need different values for one
+/// setting, the remedy has the value that is enough for all of them.
 pub(super) fn of(
     evidence: &Evidence<'_, '_>,
     limits: &Limits,
@@ -27,7 +28,7 @@ pub(super) fn of(
 ) -> Vec<Remedy> {
     let mut remedies = Remedies { evidence, limits, all: Vec::new() };
     let undecided = || subjects.iter().filter(|judged| decide(&judged.causes) == Decision::Undecided);
-    // No setting tells how far beyond its range an instrument was.
+    // If an instrument was overloaded, the true value is unknown, and no setting can make up for that.
     if undecided().any(|judged| judged.tally.has_overload) {
         return Vec::new();
     }
@@ -49,7 +50,7 @@ struct Remedies<'r, 't, 'a> {
 
 #[allow(clippy::cast_precision_loss)]
 impl Remedies<'_, '_, '_> {
-    /// Adds a remedy, unless there is one for the same setting.
+    /// Adds a remedy, unless the list already has a remedy for the same setting.
     fn add(&mut self, remedy: Remedy) {
         self.add_if_stronger(remedy, 0.0);
     }
@@ -155,7 +156,8 @@ impl Remedies<'_, '_, '_> {
                 let last = tally.last.map_or(gap.from, |last| last.time);
                 self.add_if_stronger(Remedy::EndEarlier { until: last }, -(last.as_nanos() as f64));
             } else {
-                // The gaps of a consensus are shorter than those of its instruments.
+                // A gap in a consensus is shorter than the gaps of its instruments, so also check the
+                // instruments' gaps.
                 let pairs = records.iter().flat_map(|record| record.within(*period).pairs());
                 let around = pairs.filter(|pair| pair[0].time < gap.until && gap.from < pair[1].time);
                 let own = gap.from.abs_diff(gap.until);
@@ -256,12 +258,13 @@ fn change_same_setting(one: &Remedy, other: &Remedy) -> bool {
         || (sets_max_loss(one) && sets_max_loss(other))
 }
 
-/// The nearest number with so many significant digits.
+/// Rounds `value` to `digits` significant digits.
 fn to_digits(value: f64, digits: usize) -> f64 {
     format!("{value:.*e}", digits - 1).parse().unwrap_or(value)
 }
 
-/// A round `max_loss` that tolerates the loss; `None` if the data may still come, or may be from any time.
+/// Returns a rounded-up `max_loss` that would tolerate the loss. Returns `None` if the data may still arrive,
+/// or if the loss has no known start.
 pub(crate) fn max_loss_for(span: &Span) -> Option<TimeSpan> {
     if span.loss.is_recoverable || span.lost_data().is_open() {
         return None;

@@ -1,4 +1,5 @@
-//! Decides which alarms open and close. It replays the readings that the summary does not have yet, so it keeps no state.
+//! Decides which alarms open and close. This module keeps no state: it replays the readings that are not yet
+//! in the summary.
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
@@ -26,7 +27,7 @@ pub(super) struct Alarms<'a> {
 }
 
 impl Alarms<'_> {
-    /// The transitions of a subject, in the order of time for each topic.
+    /// Returns the alarm transitions of a subject. The transitions of each topic are in time order.
     pub(super) fn of(&self, subject: &str, recent: &Recent, limits: Option<&Limits>) -> Vec<Transition> {
         let mut transitions = self.silences(subject, recent);
         if let Some(limits) = limits {
@@ -125,7 +126,7 @@ impl Alarms<'_> {
     }
 }
 
-/// One topic while its readings are replayed.
+/// The state of one alarm topic while its readings are replayed.
 struct Followed<'a> {
     finding: &'a RequirementFinding,
     topic: Topic,
@@ -140,7 +141,8 @@ struct Followed<'a> {
 }
 
 impl Followed<'_> {
-    /// When a delay that begins at `since` is over. It begins again at the end of each pause that interrupts it.
+    /// Returns the time at which a delay that starts at `since` expires. If a pause interrupts the delay, the
+    /// delay restarts at the end of the pause.
     fn due(&self, since: Timestamp, delay: TimeSpan) -> Timestamp {
         let restart = |start: Timestamp, pause: &&Pause| {
             let interrupts = pause.from < pause.until && pause.from <= start + delay;
@@ -173,7 +175,8 @@ impl Followed<'_> {
             Some(Progress { latest, peak: self.seen.map_or(peak, |seen| side.worse(seen.peak, peak)) });
     }
 
-    /// Adds the readings of the open alarm, unless the journal has them.
+    /// Adds a transition that updates the latest and the peak value of the open alarm, unless the journal
+    /// already has these values.
     fn go_on(&mut self) {
         let Some(Progress { latest, peak }) = self.seen.take() else { return };
         let seen = Progress { latest: self.as_written(latest), peak: self.as_written(peak) };
@@ -190,7 +193,8 @@ impl Followed<'_> {
         self.transitions.push(Transition::Close(self.topic.clone(), closing));
     }
 
-    /// A value in the unit of the manifest, without the rounding error of the conversion.
+    /// Converts a value to the unit used in the manifest, and rounds away the floating-point error of the
+    /// conversion.
     fn as_written(&self, value: f64) -> f64 {
         let written = self.finding.written_unit.as_deref();
         let Some(converter) =

@@ -18,10 +18,10 @@ use crate::loss::Losses;
 use crate::revisions::{Stints, Terms, id_of, is_calibrated_alike, reads_alike};
 use crate::table::Table;
 
-/// The time of a running inquiry.
+/// The start time and the current time of a running inquiry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Clock {
-    /// When it began.
+    /// When the inquiry began.
     pub since: Timestamp,
     /// The current time.
     pub now: Timestamp,
@@ -33,7 +33,7 @@ pub struct Clock {
 /// The summary that a running inquiry keeps of the readings that it has forgotten.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Carryover {
-    /// The summaries cover the time up to here; `None` for a new inquiry.
+    /// The end of the time that the summaries cover, or `None` for a new inquiry.
     pub(super) settled: Option<Timestamp>,
     /// For each instrument, the start time of its latest call that was judged. If a later call returns a
     /// reading from a time that has already settled, that reading is late.
@@ -42,7 +42,7 @@ pub struct Carryover {
     /// The start time of the first call that returned an observation.
     #[serde(default)]
     first_call: Option<Timestamp>,
-    /// Requirement → subject → its course.
+    /// The summary of each subject's values over time, keyed by requirement and then by subject.
     pub(super) courses: BTreeMap<String, BTreeMap<String, Tally>>,
     /// For each quantity, the instruments that have given a reading of it. They are still expected to measure
     /// it, even if they stop giving readings.
@@ -52,9 +52,9 @@ pub struct Carryover {
     /// quantity's unit.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) incomparable: BTreeMap<String, BTreeSet<String>>,
-    /// Quantity → the unit that its courses are in.
+    /// For each quantity, the unit of its summaries.
     units: BTreeMap<String, String>,
-    /// Instrument → the time of its latest reading.
+    /// For each instrument, the time of its latest reading.
     pub(super) heard: BTreeMap<String, Timestamp>,
     /// The times at which the belief was in a state other than the asserted one.
     #[serde(default)]
@@ -63,7 +63,7 @@ pub struct Carryover {
     /// time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) held: Option<(Timestamp, f64)>,
-    /// Instruments that were outvoted during that time.
+    /// The instruments that were outvoted during the time that `held` covers.
     #[serde(default, skip_serializing_if = "Dissenters::is_empty")]
     pub(crate) outvoted: Dissenters,
     /// Instruments with data that reached the host and were dropped before they were judged.
@@ -72,17 +72,18 @@ pub struct Carryover {
     /// The data that will never be read.
     #[serde(default, skip_serializing_if = "Losses::is_empty")]
     pub losses: Losses,
-    /// Instrument → the time by which its clock is ahead of the host's.
+    /// For each instrument whose clock is ahead of the host's clock, the difference between the clocks.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub clocks_ahead: BTreeMap<String, TimeSpan>,
     /// While a clock is ahead, a second summary in which that clock's readings are dated at their arrival.
     /// Alarms and states come from this summary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) at_arrival: Option<Box<Self>>,
-    /// For a record with edits, the time in which each requirement held for each instrument.
+    /// If the manifest was edited during the record, the time in which each requirement applied to each
+    /// instrument.
     #[serde(skip)]
     pub(crate) stints: Stints,
-    /// The data that a later round may still read. Set anew for each finding.
+    /// The losses whose data a later round may still read. This field is set again for each finding.
     #[serde(skip)]
     pub recoverable: Losses,
     /// The instruments with rows that a round failed to read, and that are still waiting to be read. Set anew
@@ -92,7 +93,8 @@ pub struct Carryover {
     /// The state of the alarms, if the inquiry has alarms. Set anew for each finding.
     #[serde(skip)]
     pub watch: Option<Watch>,
-    /// In the carryover that a finding returns, the alarms that open and close with that finding.
+    /// The alarms that open or close with a finding. Set only in the carryover that is returned with that
+    /// finding.
     #[serde(skip)]
     pub transitions: Vec<Transition>,
 }
@@ -103,7 +105,7 @@ impl Carryover {
         self.settled
     }
 
-    /// Whether it has the course of any subject.
+    /// Whether the carryover holds a summary for at least one subject.
     pub fn has_courses(&self) -> bool {
         !self.courses.is_empty()
     }
@@ -236,17 +238,19 @@ impl Carryover {
         next
     }
 
-    /// Whether the table no longer has the first observation.
+    /// Whether the inquiry's first observation has been dropped from the table.
     pub(crate) fn has_forgotten(&self, table: &Table<'_>) -> bool {
         self.first_call.is_some() && first_call(table) > self.first_call
     }
 
-    /// The instruments that ever gave a reading of a quantity that is asked about.
+    /// Returns the instruments that have ever given a reading of `quantity`. Only quantities that the
+    /// manifest asks about are tracked.
     pub(crate) fn witnesses(&self, quantity: &str) -> impl Iterator<Item = &str> {
         self.witnesses.get(quantity).into_iter().flatten().map(String::as_str)
     }
 
-    /// Why data of an instrument were not judged. They might refute whatever the others confirm.
+    /// Returns why some data of an instrument were not judged, or `None` if there is no such reason. Such
+    /// data might refute a result that the other data confirm.
     pub(crate) fn unjudged(&self, instrument: &str) -> Option<Unjudged> {
         if self.lost.contains(instrument) {
             Some(Unjudged::Dropped { instrument: instrument.to_owned() })
@@ -257,12 +261,12 @@ impl Carryover {
         }
     }
 
-    /// The unit in which a quantity is remembered.
+    /// Returns the unit in which the carryover stores a quantity.
     pub(crate) fn unit(&self, quantity: &str) -> Option<&str> {
         self.units.get(quantity).map(String::as_str)
     }
 
-    /// Every quantity that is remembered, with its unit.
+    /// Returns each quantity in the carryover, with its unit.
     pub(crate) fn units(&self) -> impl Iterator<Item = (&str, &str)> {
         self.units.iter().map(|(quantity, unit)| (quantity.as_str(), unit.as_str()))
     }

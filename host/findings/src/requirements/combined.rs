@@ -20,7 +20,7 @@ use crate::points::Points;
 
 /// The instruments that should measure one quantity.
 pub(super) struct Group<'r, 't, 'a> {
-    /// The records of those that gave readings.
+    /// The records of the instruments that gave readings.
     pub(super) records: Vec<&'r Record<'t, 'a>>,
     /// How many instruments must have a value at each moment.
     pub(super) needed: usize,
@@ -148,7 +148,8 @@ impl<'a> Cursor<'_, '_, 'a> {
     }
 }
 
-/// Sets the weights, and returns the weighted mean. The `spare` greatest and the `spare` least values get no weight.
+/// Sets the weights, and returns the weighted mean. The `spare` highest values and the `spare` lowest values
+/// get no weight.
 fn combine(parts: &mut [Part<'_>], spare: usize, is_median: bool) -> Option<f64> {
     parts.sort_by(|a, b| a.value.value.total_cmp(&b.value.value).then(a.value.own.total_cmp(&b.value.own)));
     let most = parts.len().checked_sub(1)? / 2;
@@ -156,7 +157,8 @@ fn combine(parts: &mut [Part<'_>], spare: usize, is_median: bool) -> Option<f64>
     let end = parts.len() - dropped;
     let kept = &mut parts[dropped..end];
     let is_weighted = !is_median && kept.iter().all(|part| part.value.own > 0.0);
-    // Relative to the smallest uncertainty, so that squares neither overflow nor underflow.
+    // Compute the weights relative to the smallest uncertainty, so that the squares neither overflow nor
+    // underflow.
     let smallest = kept.iter().map(|part| part.value.own).fold(f64::INFINITY, f64::min);
     let weight = |part: &Part<'_>| if is_weighted { (smallest / part.value.own).squared() } else { 1.0 };
     let total: f64 = kept.iter().map(weight).sum();
@@ -165,7 +167,8 @@ fn combine(parts: &mut [Part<'_>], spare: usize, is_median: bool) -> Option<f64>
     Some(least + kept.iter().map(|part| part.weight * (part.value.value - least)).sum::<f64>())
 }
 
-/// The result of a formula; `None` if it has none. Multiplies each weight by the sensitivity to its quantity (GUM 5.1.3).
+/// Evaluates a formula, and returns `None` if it has no result. Also multiplies the weight of each part by
+/// the formula's sensitivity to the part's quantity (GUM 5.1.3).
 fn evaluate(formula: &Formula, mut values: Vec<f64>, parts: &mut [Vec<Part<'_>>]) -> Option<f64> {
     let mut stack = Vec::new();
     for (at, parts) in parts.iter_mut().enumerate() {
@@ -184,7 +187,8 @@ fn evaluate(formula: &Formula, mut values: Vec<f64>, parts: &mut [Vec<Part<'_>>]
     Some(formula.evaluate(&values, &mut stack)).filter(|result| result.abs() <= crate::MAX_MAGNITUDE)
 }
 
-/// The standard uncertainty of the weighted sum; NaN if a part that counts states none. Errors of a shared reference add up.
+/// Returns the standard uncertainty of the weighted sum, or NaN if a part with a nonzero weight states no
+/// uncertainty. Errors that come from a shared reference add up linearly.
 fn uncertainty<'p, 'a: 'p>(parts: impl Iterator<Item = &'p Part<'a>>) -> f64 {
     let mut variance = 0.0;
     let mut shared = BTreeMap::new();

@@ -29,7 +29,8 @@ pub(super) enum Cause {
         is_total: bool,
         is_certain: bool,
     },
-    /// The two meanings of `for` give different answers.
+    /// An allowance's `for` can mean the time per excursion or the total time, and the two meanings give
+    /// different answers.
     TwoMeanings {
         used: AllowanceUse,
         permitted: TimeSpan,
@@ -50,11 +51,11 @@ pub(super) enum Cause {
     Unseen,
     /// An excluded reading beyond a limit may be true.
     Excluded,
-    /// Readings contradict the value of their moment, and are not outvoted.
+    /// Some readings contradict the combined value at their moment, and they are not outvoted.
     Contradicted,
     /// An input of a formula has two different rows for this moment.
     Ambiguous(Timestamp),
-    /// Data exist or existed that were not judged.
+    /// Some data were not judged. They may still exist or may be gone.
     Unjudged(Unjudged),
     /// A loss that is not tolerated.
     Lost(Span),
@@ -79,7 +80,7 @@ pub(super) fn decide(causes: &[Cause]) -> Decision {
     causes.iter().map(Cause::decision).max().unwrap_or(Decision::Conforms)
 }
 
-/// The causes that a summary shows, the decisive ones first.
+/// Derives the causes of a decision from a summary. The decisive causes come first.
 pub(super) fn causes(limits: &Limits, tally: &Tally) -> Vec<Cause> {
     let mut causes = Vec::new();
     let lacks_accuracy = limits.risk.is_some() && !tally.accuracy_is_known;
@@ -173,7 +174,8 @@ fn allowances(limits: &Limits, tally: &Tally, causes: &mut Vec<Cause>) {
     }
 }
 
-/// The time that counts against each allowance with a duration. If it covers both sides, their times add up.
+/// Returns the time used of each allowance that limits a duration. If an allowance covers both the upper and
+/// the lower limit, the times beyond the two limits are added.
 pub(super) fn used(limits: &Limits, tally: &Tally) -> Vec<AllowanceUse> {
     let spells =
         || tally.sides.iter().zip(&limits.sides).flat_map(|(side, of)| side.spells.iter().zip(&of.spells));

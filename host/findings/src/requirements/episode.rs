@@ -9,9 +9,9 @@ use super::sample::Sample;
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub(super) struct Episode {
-    /// When the course first crossed the limit.
+    /// When the values first crossed the limit.
     pub(super) since: Timestamp,
-    /// The value that was farthest beyond it.
+    /// The value that was farthest beyond the limit.
     pub(super) peak: f64,
 }
 

@@ -22,18 +22,20 @@ pub(crate) struct Evidence<'t, 'a> {
     pub(crate) judged: &'t axioms::Judged,
     pub(crate) units: &'t [Option<&'a str>],
     pub(crate) estimator: &'t Estimator<'t, 'a>,
-    /// Derived quantity → its formula in measured quantities, or why there is none.
+    /// For each derived quantity, its formula in terms of measured quantities, or the reason why it has no
+    /// such formula.
     pub(crate) formulas: &'t BTreeMap<&'t str, Result<Formula, NoResult>>,
     pub(crate) clock: Option<Clock>,
     pub(crate) failures: &'t [StepFailure],
-    /// All losses, also those that may still be recovered.
+    /// All losses, including those that may still be recovered.
     pub(crate) losses: &'t Losses,
     pub(crate) stop: &'t AtomicBool,
 }
 
 impl Evidence<'_, '_> {
-    /// Why a value is unknown, if more than `tolerated` of these instruments have one: a step failed, or a
-    /// reading is no number in the quantity's unit. In a running inquiry, a failed step is a gap instead.
+    /// Returns why a value is unknown, if more than `tolerated` of the instruments that `is_witness` selects
+    /// have an unknown value. A value is unknown if a step failed, or if a reading is not a number in the
+    /// quantity's unit. In a running inquiry, a failed step counts as a gap instead.
     pub(crate) fn unknown_value(
         &self,
         carryover: &Carryover,
@@ -60,7 +62,8 @@ impl Evidence<'_, '_> {
         })
     }
 
-    /// The time before which no axiom can exclude a reading any more; `None` if the inquiry is not running.
+    /// Returns the settled time: readings before it can never be excluded by an axiom later. Returns `None`
+    /// if the inquiry is not running.
     fn settled(&self) -> Option<Timestamp> {
         let clock = self.clock?;
         Some((clock.now - self.plan.settling()).max(clock.since))

@@ -1,4 +1,4 @@
-//! The figures of a subject's finding.
+//! Computes the numbers in a subject's finding.
 
 use inquisitor_values::TimeSpan;
 
@@ -88,7 +88,7 @@ fn budget(
 ) -> Option<Vec<BudgetLine>> {
     let [record] = judged.records.as_slice() else { return None };
     let is_measured = judged.members.is_empty() && judged.course.is_empty();
-    // A running inquiry may have forgotten the reading.
+    // A running inquiry may already have dropped the sample's reading, so fall back to a neighboring reading.
     let (before, after) = record.points().around(sample.time);
     let mut moment = record.points().within(sample.time..=sample.time).iter();
     let point = moment.find(|point| point.value == sample.value).or(after).or(before);

@@ -27,7 +27,7 @@ struct Bucket {
     number: i64,
     /// The seconds of the bucket that are covered by readings.
     seconds: f64,
-    /// Activity times seconds.
+    /// The kinetic activity integrated over the bucket, in activity times seconds.
     sums: [f64; 3],
 }
 
@@ -45,7 +45,7 @@ impl Kinetic {
         Self { buckets: VecDeque::new(), worst: [0.0; 3], since }
     }
 
-    /// Forgets the highest mean so far, and keeps the window that is open.
+    /// Resets the highest mean so far, but keeps the data of the current window.
     pub(super) fn without_past_windows(self) -> Self {
         Self { worst: [0.0; 3], ..self }
     }
@@ -59,8 +59,8 @@ impl Kinetic {
             at(from) + share * (at(to) - at(from))
         };
         let mut start = from.time;
-        // On a straight line the hottest window lies at one of the ends. The middle is skipped, as it may be centuries
-        // long.
+        // The values follow a straight line, so the hottest window is at one end of the segment. Skip the
+        // middle of the segment, which may be centuries long.
         let ends = of.window + size;
         while start < to.time {
             if start.abs_diff(from.time) > ends && start.abs_diff(to.time) > ends + size {

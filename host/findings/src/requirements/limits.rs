@@ -1,4 +1,5 @@
-//! A requirement in figures: its limits, its allowances and its guard band, in the quantity's own unit.
+//! The numeric form of a requirement: its limits, allowances and guard band, converted to the quantity's own
+//! unit.
 
 use std::ops::RangeInclusive;
 
@@ -20,12 +21,12 @@ pub(super) struct Limits {
     pub(super) calm: RangeInclusive<f64>,
     /// The upper and the lower side, if they have a limit.
     pub(super) sides: Vec<SideLimits>,
-    /// In the manifest's order.
+    /// The allowances, in the manifest's order.
     pub(super) allowances: Vec<Permitted>,
     pub(super) kinetic: Vec<KineticLimit>,
-    /// From the quantity's unit to kelvin, if the quantity is a temperature.
+    /// Converts from the quantity's unit to kelvin. `None` if the quantity is not a temperature.
     kelvin: Option<Converter>,
-    /// `None` is simple acceptance.
+    /// The risk that the guard band is chosen for, or `None` if the decision rule is simple acceptance.
     pub(super) risk: Option<f64>,
     /// The guard band in standard uncertainties.
     pub(super) guard: f64,
@@ -33,7 +34,8 @@ pub(super) struct Limits {
     pub(super) hysteresis: Option<f64>,
 }
 
-/// Limits on one side. On the lower side all values are negated, so that more is always worse.
+/// The limits on the upper or the lower side. On the lower side all values are negated, so that a larger
+/// value is always worse.
 #[derive(Debug)]
 pub(super) struct SideLimits {
     pub(super) is_upper: bool,
@@ -43,7 +45,7 @@ pub(super) struct SideLimits {
     pub(super) ceiling: f64,
     /// The limit as the requirement states it: not negated, and without the margin for rounding errors.
     pub(super) stated_limit: f64,
-    /// The ceiling in the same way.
+    /// The ceiling as the requirement states it: not negated, and without the margin for rounding errors.
     pub(super) stated_ceiling: f64,
     /// The allowances that limit a duration, the mildest first.
     pub(super) spells: Vec<SpellLimit>,
@@ -53,15 +55,15 @@ pub(super) struct SideLimits {
 pub(super) struct SpellLimit {
     /// Position in [`Limits::allowances`].
     pub(super) allowance: usize,
-    /// Time beyond this value counts.
+    /// The threshold. Time spent beyond it counts against the allowance.
     pub(super) beyond: f64,
 }
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct KineticLimit {
-    /// The largest mean of [`Limits::activity`].
+    /// The largest permitted mean of [`Limits::activity`].
     pub(super) max: f64,
-    /// The largest mean kinetic temperature, as the allowance states it.
+    /// The largest permitted mean kinetic temperature, as the allowance states it.
     pub(super) stated_max: f64,
     /// The length of the window.
     pub(super) window: TimeSpan,
@@ -79,7 +81,8 @@ impl Limits {
     pub(super) fn new(asked: &Requirement, unit: &str, is_derived: bool) -> Result<Self, UnitError> {
         let convert = Converter::between(asked.unit.as_deref().unwrap_or(unit), unit)?;
         let value = |limit: Option<f64>| limit.map(|limit| convert.value(limit));
-        // Some scales run backwards, as pH does.
+        // Some scales, such as pH, decrease as the quantity increases. Converting them swaps the upper and
+        // lower limits.
         let is_turned = convert.value(2.0) < convert.value(1.0);
         let (min, max) = if is_turned { (asked.max, asked.min) } else { (asked.min, asked.max) };
         let warning = asked.warning.unwrap_or_default();
@@ -138,7 +141,7 @@ impl Limits {
         self.guard * sample.uncertainty
     }
 
-    /// The side whose limit a value lies beyond.
+    /// Returns the side whose limit `value` exceeds, or `None` if the value is within the limits.
     pub(super) fn beyond(&self, value: f64) -> Option<&SideLimits> {
         self.sides.iter().find(|side| side.turned(value) > side.limit)
     }
@@ -187,8 +190,9 @@ impl Limits {
     }
 }
 
-/// How far the course is followed before the start of a period: a day, or twice the longest duration that is
-/// measured across that start. It is 0 for a plan without periods.
+/// Returns how long before the start of a period the evaluation of readings begins. This is one day, or twice
+/// the longest duration that is measured across the period's start if that is longer. It is 0 for a plan
+/// without periods.
 pub fn lead_in(plan: &Plan) -> TimeSpan {
     let allowances = plan.requirements.iter().flat_map(|asked| &asked.allow);
     let durations =
@@ -221,7 +225,7 @@ impl SideLimits {
         bounds.sort_by(|a, b| a.0.total_cmp(&b.0));
         let mut spells = Vec::new();
         let mut level = sign * limit;
-        // Each allowance limits the time beyond the bound of the next milder one.
+        // Each allowance limits the time spent beyond the bound of the next milder allowance.
         for equal in bounds.chunk_by(|a, b| a.0 == b.0) {
             for (_, position) in equal {
                 let one = &mut allowances[*position];
@@ -246,7 +250,8 @@ impl SideLimits {
         if self.is_upper { value } else { -value }
     }
 
-    /// How far a sample lies beyond the ceiling, in units of its own uncertainty; infinite if it has none.
+    /// Returns how far a sample lies beyond the ceiling, in multiples of the sample's uncertainty. The result
+    /// is positive or negative infinity if the sample has no uncertainty.
     pub(super) fn excess(&self, sample: &Sample) -> f64 {
         match self.turned(sample.value) - self.ceiling {
             distance if sample.uncertainty > 0.0 => distance / sample.uncertainty,

@@ -26,7 +26,7 @@ pub(super) fn is_between(lost: &[&Span], after: Timestamp, before: Timestamp) ->
     lost.iter().any(|span| !span.loss.is_of_rows() && after < span.loss.until && span.loss.from < before)
 }
 
-/// Adds the longest of the losses as the first cause that leaves the subject undecided.
+/// Adds the longest loss to `causes`, as the first of the causes that leave the subject undecided.
 pub(super) fn add_cause(causes: &mut Vec<Cause>, lost: &[&Span], tally: &Tally, max_gap: TimeSpan) {
     let Some(longest) = lost.iter().max_by_key(|span| span.longest()) else { return };
     if tally.gaps.listed().all(|gap| gap.from.abs_diff(gap.until) <= max_gap) {
@@ -45,7 +45,8 @@ pub(super) struct Member<'i, 'l> {
     pub(super) id: &'i str,
     pub(super) lost: Vec<&'l Span>,
     pub(super) gaps: Worst<Gap>,
-    /// Clocks differ, so an unreadable row may belong to any moment within this time of its time.
+    /// The tolerance for the time of an unreadable row. Instruments' clocks differ, so the row may belong to
+    /// any moment within `max_gap` of its recorded time.
     pub(super) max_gap: TimeSpan,
 }
 

@@ -15,8 +15,8 @@
 //! | `carryover`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
 //! # Running inquiries
-//! [`Carryover`] holds a summary of each course up to the *settled* time. Before it, no axiom can exclude a reading any
-//! more. Later readings are judged anew each time.
+//! [`Carryover`] holds a summary of each course up to the *settled* time. Before that time, no axiom can
+//! exclude a reading any more. Later readings are judged anew each time.
 
 mod advice;
 mod alarms;
@@ -65,13 +65,14 @@ use crate::finding::{
 };
 use crate::witnesses::measuring;
 
-/// The name under which the consensus is a subject.
+/// The subject name of the consensus.
 const CONSENSUS: &str = "consensus";
 /// The total number of time intervals into which the courses of a derived quantity are thinned. The extremes
 /// of each interval are kept.
 const STRETCHES: usize = 1000;
 
-/// Judges every requirement. Also returns remarks on their records, and what a running inquiry should remember.
+/// Judges every requirement. Returns the findings, remarks about the records, and the carryover for the next
+/// finding of a running inquiry.
 pub(crate) fn judge(
     evidence: &Evidence<'_, '_>,
     carryover: &Carryover,
@@ -101,7 +102,7 @@ pub(crate) fn judge(
     (findings, remarks, next)
 }
 
-/// One measured quantity under a requirement.
+/// A measured quantity that a requirement uses, with its instruments and their records.
 struct Input<'t, 'a> {
     /// The instruments that are expected to measure the quantity.
     ids: Vec<&'t str>,
@@ -111,7 +112,7 @@ struct Input<'t, 'a> {
 }
 
 impl<'t, 'a> Input<'t, 'a> {
-    /// The records of those of `ids` that gave readings.
+    /// Returns the records of the instruments in `ids`. An instrument without readings has no record.
     fn of(&self, ids: &[&str]) -> Vec<&Record<'t, 'a>> {
         self.records.iter().filter(|record| ids.contains(&record.id)).collect()
     }
@@ -284,7 +285,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
     }
 }
 
-/// The subjects that were judged, and those that could not be.
+/// The subjects that were judged, and the findings of the subjects that could not be judged.
 type Subjects<'r, 't, 'a> = (Vec<Judged<'r, 't, 'a>>, Vec<SubjectFinding>);
 
 fn measured_subjects<'r, 't, 'a>(

@@ -20,7 +20,7 @@ use crate::reading::is_overload;
 /// The most dissenting instruments that a reason names.
 const MAX_DISSENTERS: usize = 3;
 
-/// Everything that the reasons of one subject are taken from.
+/// The inputs for building the reasons of one subject.
 pub(super) struct SubjectReasons<'r, 't, 'a> {
     pub(super) evidence: &'r Evidence<'t, 'a>,
     pub(super) judged: &'r Judged<'r, 't, 'a>,
@@ -31,7 +31,8 @@ pub(super) struct SubjectReasons<'r, 't, 'a> {
 }
 
 impl SubjectReasons<'_, '_, '_> {
-    /// One reason for each cause, followed by the facts that decide nothing.
+    /// Returns one reason for each cause, followed by reasons that only inform and do not affect the
+    /// decision.
     pub(super) fn all(&self) -> Vec<SubjectReason> {
         let Judged { causes, tally, silent, .. } = self.judged;
         let mut reasons: Vec<SubjectReason> =
@@ -195,7 +196,8 @@ impl SubjectReasons<'_, '_, '_> {
         })
     }
 
-    /// If the longest loss is of rows, the reason counts all unreadable rows.
+    /// Returns the reason for the longest loss. If that loss consists of unreadable rows, the reason counts
+    /// all unreadable rows of the subject.
     fn lost(&self, longest: &Span) -> SubjectReason {
         match unreadable(self.judged.lost.iter().copied()) {
             Some((rows, first)) if longest.loss.is_of_rows() => {
@@ -237,7 +239,8 @@ impl SubjectReasons<'_, '_, '_> {
         }
     }
 
-    /// For how long a single instrument with a finished record was beyond its range. Each overload stands for one interval.
+    /// Returns how long the instrument was beyond its measuring range. Each overload reading counts as one
+    /// sampling interval. Returns `None` unless the subject is a single instrument with a finished record.
     fn overload(&self) -> Option<Overload> {
         let Judged { records, excluded, period, .. } = self.judged;
         let ([record], None) = (records.as_slice(), self.evidence.clock) else { return None };

@@ -14,13 +14,13 @@ use crate::table::{Place, Row, Table};
 use crate::trace::{INTERVALS_SEEN, LONGEST_GAP, SAME_MOMENT, Trace, traces};
 use crate::units::Converter;
 
-/// The attribute of a series whose sensor reports only changes.
+/// The name of the attribute that marks a series whose sensor reports only changes.
 const HOLDS: &str = "inquisitor:holds";
 
 pub(super) struct Record<'t, 'a> {
     pub(super) table: &'t Table<'a>,
     pub(super) id: &'a str,
-    /// Numbers of the instrument and the quantity in the table.
+    /// The indexes of the instrument and of the quantity in the table.
     pub(super) of: (u32, u32),
     /// The readings that no axiom excluded, in time order.
     list: PointList<'t>,
@@ -33,7 +33,7 @@ pub(super) struct Record<'t, 'a> {
     pub(super) kind: Kind,
     /// Whether each reading holds until the next one.
     pub(super) holds: bool,
-    /// The reference whose error it shares with other instruments.
+    /// The calibration reference, whose error this instrument shares with other instruments.
     pub(super) reference: Option<u32>,
 }
 
@@ -41,7 +41,7 @@ pub(super) struct Record<'t, 'a> {
 pub(super) enum Kind {
     /// Responses from a device. Readings with the same time are repeated measurements.
     Answers,
-    /// Rows of a table. Each reading is judged by itself, also if several have one time.
+    /// Rows of a table. Each reading is judged separately, even if several readings have the same time.
     Rows,
     /// Rows without times. They have no gaps and no durations.
     Untimed,
@@ -56,7 +56,7 @@ pub(super) struct Value {
     pub(super) extremes: [f64; 2],
     /// The instrument's own standard uncertainty; NaN if none is stated.
     pub(super) own: f64,
-    /// The standard uncertainty of its reference.
+    /// The standard uncertainty of the instrument's calibration reference.
     pub(super) shared: f64,
 }
 
@@ -169,7 +169,8 @@ impl<'t, 'a> Record<'t, 'a> {
         Value { time: point.time, value: point.value, extremes: [point.value; 2], own, shared }
     }
 
-    /// The standard uncertainty of all its readings; `None` if it is unknown or varies.
+    /// Returns the standard uncertainty that all readings of the record share, or `None` if it is unknown or
+    /// varies.
     pub(super) fn uncertainty(&self) -> Option<f64> {
         let first = self.value(self.points().first()?);
         let is_same = |value: Value| {
@@ -206,7 +207,7 @@ impl<'t, 'a> Record<'t, 'a> {
         }
     }
 
-    /// The readings of each moment among these points.
+    /// Splits `points` into groups, one for each moment.
     pub(super) fn moments<'p>(&self, points: Points<'p>) -> impl Iterator<Item = Points<'p>> {
         points.chunk_by(|a, b| match self.kind {
             Kind::Answers => a.time == b.time,
@@ -265,7 +266,9 @@ impl<'t, 'a> Record<'t, 'a> {
         rows.filter(differ).map(|pair| pair[0].time)
     }
 
-    /// Whether a moment is that of a reading, or lies between two readings that are at most `max_gap` apart.
+    /// Whether the record covers `time`. It does if a reading has exactly that time, or if `time` lies
+    /// between two readings that are at most `max_gap` apart. Before the first reading and after the last,
+    /// the record covers up to `max_gap`.
     pub(super) fn sees(&self, time: Timestamp) -> bool {
         match self.points().around(time) {
             (_, Some(exact)) if exact.time == time => true,
@@ -275,7 +278,7 @@ impl<'t, 'a> Record<'t, 'a> {
         }
     }
 
-    /// Its excluded readings, each with the position of the axiom that excluded it.
+    /// Returns the record's excluded readings, each with the index of the axiom that excluded it.
     pub(super) fn exclusions(
         &self,
         evidence: &Evidence<'t, 'a>,
@@ -284,7 +287,8 @@ impl<'t, 'a> Record<'t, 'a> {
         evidence.judged.excluded().filter(move |(row, _)| is_its(*row))
     }
 
-    /// Its excluded readings beyond the limits, in time order. An input of a formula has no limits, so all are listed.
+    /// Returns the record's excluded readings that lie beyond the limits, in time order. An input of a
+    /// formula has no limits, so all of its excluded readings are returned.
     pub(super) fn excluded(&self, evidence: &Evidence<'t, 'a>, limits: Option<&Limits>) -> Vec<Excluded> {
         let table = self.table;
         let unit = evidence.units[self.of.1 as usize].unwrap_or("1");
@@ -314,7 +318,7 @@ impl<'t, 'a> Record<'t, 'a> {
     }
 }
 
-/// Whether a reading has a time of its own, and not that of its step.
+/// Whether a reading has its own time, instead of using the time of its step.
 fn has_time(table: &Table<'_>, row: Row) -> bool {
     match table.place(row) {
         Place::Single(reading) => reading.time.is_some(),

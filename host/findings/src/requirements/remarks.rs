@@ -50,7 +50,8 @@ pub(super) fn is_same(one: &Remark, other: &Remark) -> bool {
     one == other || (figures(one).is_some() && figures(one) == figures(other))
 }
 
-/// The readings that `from` and `until` leave out, so that no reader overlooks them.
+/// Returns a remark about the readings outside the range from `from` to `until`, so that the reader does not
+/// overlook them.
 fn outside(requirement: usize, asked: &Requirement, records: &[&Record<'_, '_>]) -> Option<Remark> {
     if asked.from.is_none() && asked.until.is_none() {
         return None;
@@ -66,7 +67,8 @@ fn outside(requirement: usize, asked: &Requirement, records: &[&Record<'_, '_>])
     })
 }
 
-/// The moments for which one column has different readings. The extremes of an interval are in columns of their own.
+/// Returns a remark about moments at which one column has several different readings. The minimum and maximum
+/// of an interval do not count, because they are in separate columns.
 fn repeated(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
     if record.points().is_strict() {
         return None;
@@ -80,7 +82,7 @@ fn repeated(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
     Some(Remark::RepeatedMoments { instrument: record.id.to_owned(), moments: 1 + moments.count(), first })
 }
 
-/// A least reading that is a common code for a broken or missing probe.
+/// Returns a remark if a subject's lowest reading is a common error code for a broken or missing probe.
 fn error_code(finding: &RequirementFinding) -> Option<Remark> {
     finding.subjects.iter().find_map(|subject| {
         let value = subject.least.map(|least| least.value).filter(|least| ERROR_CODES.contains(least))?;
@@ -88,7 +90,7 @@ fn error_code(finding: &RequirementFinding) -> Option<Remark> {
     })
 }
 
-/// A value that does not change for a tenth of the record or longer.
+/// Returns a remark if the value stays the same for at least a tenth of the record.
 fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
     let points = record.within(period);
     let run = points.chunk_by(|a, b| a.value == b.value).max_by_key(|run| run.len())?;
@@ -108,7 +110,7 @@ fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
     })
 }
 
-/// The longest time without a reading, if `max_gap` accepts it although readings are missing.
+/// Returns a remark about the longest gap in which readings are missing but which `max_gap` still accepts.
 fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<Remark> {
     let mut gaps = Vec::new();
     for record in records.iter().filter(|record| record.kind == Kind::Rows && !record.holds) {
@@ -125,7 +127,8 @@ fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<Remark> {
     Some(Remark::AcceptedGap { instrument: id.to_owned(), from, duration: length, interval: usual })
 }
 
-/// The records that are equal to an earlier one, although their values change.
+/// Returns a remark for each record whose readings equal those of an earlier record. Records whose values
+/// rarely change are ignored.
 fn copies(records: &[&Record<'_, '_>]) -> impl Iterator<Item = Remark> {
     let readings =
         |record: &Record<'_, '_>, at: usize| (record.points().at(at).time, record.points().at(at).value);
@@ -141,7 +144,8 @@ fn copies(records: &[&Record<'_, '_>]) -> impl Iterator<Item = Remark> {
     })
 }
 
-/// Limits in °C or °F for readings in kelvin that are too cold to be temperatures, or the other way round.
+/// Returns a remark if a temperature and a temperature difference may have been confused. This happens if the
+/// limits are in °C or °F and the readings in kelvin are too cold to be temperatures, or the other way round.
 fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<Remark> {
     const DEEP_COLD: f64 = 273.15 / 2.0;
     let written = asked.unit.as_deref()?;
@@ -158,7 +162,7 @@ fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<Rema
     None
 }
 
-/// The subjects whose records start late or end early.
+/// Returns a remark for each subject whose record starts late or ends early.
 fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
     let record_end =
         |own: Timestamp, of_period: Timestamp| RecordEnd { at: own, missing: own.abs_diff(of_period) };
@@ -170,7 +174,7 @@ fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
     })
 }
 
-/// The longest time between the records that none of them covers.
+/// Returns a remark about the longest interval between the records that no record covers.
 fn uncovered(asked: &RequirementFinding) -> Option<Remark> {
     let own =
         asked.subjects.iter().map(|one| (one.from.unwrap_or(asked.from), one.until.unwrap_or(asked.until)));

@@ -1,4 +1,5 @@
-//! A point of a course, and the three courses that an instrument's error allows.
+//! One sample of a subject's values over time, and the three variants of those values that an instrument's
+//! error allows: better, as measured, and worse.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -28,7 +29,7 @@ pub(super) const WORSE: usize = 2;
 /// The number of guard bands by which each of the three courses is shifted.
 pub(super) const SHIFTS: [f64; 3] = [-1.0, 0.0, 1.0];
 
-/// A share of a length of time.
+/// Returns the fraction `share` of the duration `length`.
 pub(super) fn part(length: TimeSpan, share: f64) -> TimeSpan {
     // A share lies between 0 and 1.
     #[allow(clippy::cast_precision_loss, clippy::cast_possible_truncation, clippy::cast_sign_loss)]

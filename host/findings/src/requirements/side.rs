@@ -1,4 +1,5 @@
-//! The part of a course's summary that is about one limit. These types are stored, like those of `tally`.
+//! The part of a subject's summary that concerns one limit. These types are part of the stored data, like the
+//! types in `tally`.
 
 use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
@@ -32,13 +33,13 @@ impl<T: Copy> Worst<T> {
         }
     }
 
-    /// Those that are kept, in time order.
+    /// Returns the kept entries in time order.
     pub(super) fn listed(&self) -> impl Iterator<Item = T> {
         self.kept.iter().map(|(_, stretch)| *stretch)
     }
 }
 
-/// What happened beyond one limit.
+/// A summary of the samples and excursions beyond one limit.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Side {
@@ -49,18 +50,19 @@ pub(super) struct Side {
     pub(super) worst_read: Option<Sample>,
     /// The time beyond the limit.
     pub(super) out: TimeSpan,
-    /// Samples beyond the limit.
+    /// The number of samples beyond the limit.
     pub(super) samples_out: u64,
     pub(super) excursions: Worst<Excursion>,
     /// The excursion that is still in progress, as (greatest distance from the limit, excursion).
     pub(super) open: Option<(f64, Excursion)>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) episode: Option<Episode>,
-    /// For each of [`SideLimits::spells`], the three courses: better, as measured, worse.
+    /// For each entry of [`SideLimits::spells`], the time spent beyond its threshold in three cases: better
+    /// than measured, as measured, and worse than measured.
     pub(super) spells: Vec<[Spell; 3]>,
 }
 
-/// Time spent beyond a value.
+/// The time that the values spent beyond a threshold.
 #[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
 pub(super) struct Spell {
     pub(super) total: TimeSpan,
@@ -170,7 +172,8 @@ impl Side {
     }
 }
 
-/// The part of a straight line from `a` to `b` that lies above zero, as shares of its length.
+/// Returns the part of a straight line from `a` to `b` that lies above zero. Its start and end are fractions
+/// of the line's length.
 fn above([a, b]: [f64; 2]) -> Option<(f64, f64)> {
     match (a > 0.0, b > 0.0) {
         (true, true) => Some((0.0, 1.0)),

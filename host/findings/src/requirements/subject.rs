@@ -25,7 +25,7 @@ use crate::loss::Span;
 use crate::reading::is_overload;
 use crate::revisions::id_of;
 
-/// One requirement while it is judged.
+/// The context for judging one requirement.
 pub(super) struct Judge<'r, 't, 'a> {
     pub(super) evidence: &'r Evidence<'t, 'a>,
     pub(super) carryover: &'r Carryover,
@@ -33,7 +33,7 @@ pub(super) struct Judge<'r, 't, 'a> {
     pub(super) limits: &'r Limits,
     pub(super) period: Period,
     pub(super) combination: Combination,
-    /// Subject → what a running inquiry remembers of it.
+    /// For each subject, the summary that a running inquiry carries over.
     pub(super) courses: &'r mut BTreeMap<String, Tally>,
 }
 
@@ -45,19 +45,20 @@ pub(super) struct Judged<'r, 't, 'a> {
     pub(super) recent: Option<Recent>,
     pub(super) causes: Vec<Cause>,
     pub(super) records: Vec<&'r Record<'t, 'a>>,
-    /// The first excluded reading beyond the limits, or the first of those that may be true.
+    /// The first excluded reading beyond the limits. If any such readings may be true, this is the first of
+    /// them instead.
     pub(super) excluded: Option<Excluded>,
     /// Instruments that should have contributed, and gave no usable reading.
     pub(super) silent: Vec<SilentInput>,
-    /// The instruments of a consensus, each with its answer alone.
+    /// The instruments of a consensus, each with the decision that its readings alone would give.
     pub(super) members: Vec<(String, Decision)>,
     pub(super) course: Vec<Spot>,
-    /// The losses that count against it.
+    /// The losses that count against the subject.
     pub(super) lost: Vec<&'t Span>,
 }
 
 impl<'t> Judged<'_, 't, '_> {
-    /// Whether a moment of its period has several different readings of one instrument.
+    /// Whether an instrument has several different readings for one moment in the subject's period.
     pub(super) fn has_several(&self) -> bool {
         self.records.iter().any(|record| record.ambiguous(self.period).next().is_some())
     }
@@ -70,7 +71,7 @@ impl<'t> Judged<'_, 't, '_> {
 }
 
 impl<'r, 't, 'a> Judge<'r, 't, 'a> {
-    /// An instrument by itself.
+    /// Judges a single instrument on its own.
     pub(super) fn alone(&mut self, id: &str, record: Option<&'r Record<'t, 'a>>) -> Judged<'r, 't, 'a> {
         let records = Vec::from_iter(record);
         let mut tallies = self.begin(id, &records);
@@ -123,7 +124,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         judged
     }
 
-    /// The consensus of the instruments `ids`, of which those in `records` gave readings.
+    /// Judges the consensus of the instruments `ids`. `records` has a record for each of them that gave
+    /// readings.
     pub(super) fn consensus(
         &mut self,
         name: &str,
@@ -145,7 +147,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         }
         let mut judged = self.end(name, tallies, records.to_vec(), &excluded);
 
-        // Each instrument alone is judged over the same period.
+        // Also judge each instrument on its own, over the same period as the consensus.
         let asked = Requirement { period: Extent::Whole, ..self.asked.clone() };
         let mut judge = Judge { asked: &asked, period: judged.period, courses: &mut *self.courses, ..*self };
         let mut faults = Vec::new();
@@ -226,7 +228,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         for record in &records {
             let mut own = record.excluded(self.evidence, None);
             own.retain(|one| one.may_be_true);
-            // A formula takes the mean of a moment's rows, which may hide one of them.
+            // A formula uses the mean of the rows of a moment. The mean may hide an individual row, so record
+            // such moments as ambiguous.
             for time in record.ambiguous(tallies.period) {
                 tallies.at(time, |tally| tally.ambiguous = tally.ambiguous.or(Some(time)));
             }

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use super::sample::Sample;
 
-/// A weight, and that weight times value, uncertainty and kinetic activity.
+/// The terms of a weighted sum: the weight, weight × value, weight × uncertainty, and weight × kinetic
+/// activity.
 type Terms = [f64; 4];
 
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]

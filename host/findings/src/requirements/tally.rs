@@ -56,7 +56,8 @@ pub(super) struct Tallies<'l> {
     pub(super) recent: Option<Recent>,
 }
 
-/// The part of a course after the last sample of a summary. It includes samples that came too late for the summary.
+/// The samples after the last sample of a summary. They include samples that arrived too late to enter the
+/// summary.
 #[derive(Debug, Default)]
 pub(super) struct Recent {
     /// The last sample of the summary.
@@ -79,7 +80,7 @@ struct Moment<'s> {
     sample: Sample,
     several: &'s [Sample],
     states_accuracy: bool,
-    /// Whether the sample before it held until now.
+    /// Whether the previous sample's value held until this sample.
     follows_held: bool,
     /// The longest time that an extreme is assumed to have lasted if there is no earlier sample.
     max_gap: TimeSpan,
@@ -142,7 +143,8 @@ impl Tallies<'_> {
         }
     }
 
-    /// Begins a later part of an edited record with what [`Tally::handed_over`] has kept of the part before.
+    /// Starts the part of a record that follows an edit of the manifest. `before` is the state that
+    /// [`Tally::handed_over`] kept from the previous part.
     pub(super) fn go_on_after_edit(&mut self, before: &Tally) {
         for (side, old) in self.all.sides.iter_mut().zip(&before.sides) {
             side.spells
@@ -184,7 +186,7 @@ impl Tallies<'_> {
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Tally {
-    /// End of the time that is covered.
+    /// The end of the time that this summary covers.
     pub(super) until: Timestamp,
     pub(super) last: Option<Sample>,
     /// The time of the last sample before an edit, if the course continues from that sample.
@@ -199,33 +201,34 @@ pub(super) struct Tally {
     pub(super) samples: u64,
     /// Whether every sample came from instruments that state an accuracy.
     pub(super) accuracy_is_known: bool,
-    /// The time that was judged.
+    /// The total duration that was judged.
     pub(super) assessed: TimeSpan,
     pub(super) unassessed: TimeSpan,
     pub(super) gaps: Worst<Gap>,
     pub(super) least: Option<Sample>,
     pub(super) greatest: Option<Sample>,
     pub(super) sums: Sums,
-    /// Excluded readings beyond the limits.
+    /// The number of excluded readings beyond the limits.
     pub(super) contradicting: usize,
     /// The number of `contradicting` readings that may be true.
     pub(super) possibly_true: usize,
     /// Whether one of the `possibly_true` readings is an overload.
     pub(super) has_overload: bool,
-    /// Readings beyond the limits that came after their time had been judged.
+    /// The number of readings beyond the limits that arrived after their time had already been judged.
     pub(super) late: usize,
     /// The time of a reading beyond the limits that was dated in the future when it arrived.
     pub(super) ahead: Option<Timestamp>,
-    /// The time of a reading beyond the limits from a clock that was set back to before the inquiry.
+    /// The time of a reading that is beyond the limits and dated before the start of the inquiry, because its
+    /// clock was set back.
     pub(super) backdated: Option<Timestamp>,
     /// The first moment for which an input of a formula has two different rows.
     pub(super) ambiguous: Option<Timestamp>,
-    /// In the order of [`Limits::sides`].
+    /// The summary for each limit, in the order of [`Limits::sides`].
     pub(super) sides: Vec<Side>,
     pub(super) kinetic: Vec<Kinetic>,
-    /// Instruments with a reading that contradicted the value of its moment.
+    /// The instruments with a reading that contradicted the combined value at its moment.
     pub(super) dissenters: Dissenters,
-    /// Members that read at most data format 3 require this field. Nothing else uses it.
+    /// Cluster members that support only data formats up to 3 require this field. Nothing else uses it.
     #[serde(skip_deserializing)]
     roughness: Empty,
 }
@@ -345,7 +348,7 @@ impl Tally {
             } else if let Some(worst) = worst {
                 side.before_first(limits, of, worst, moment.max_gap);
             }
-            // The mildest reading comes last, because it decides whether an excursion goes on.
+            // Process the least extreme reading last, because it decides whether an excursion continues.
             for at in 0..readings.len() {
                 let reading = readings[if of.is_upper { readings.len() - 1 - at } else { at }];
                 side.sample(of, reading, states_accuracy || limits.risk.is_none());
@@ -374,7 +377,7 @@ impl Tally {
         self.enter(state, sample.time);
     }
 
-    /// The state that the latest value leads to.
+    /// Returns the state (ok, warning or alarm) that results if `value` is the latest value.
     fn state_at(&self, limits: &Limits, value: f64) -> State {
         match limits.beyond(value) {
             None if limits.calm.contains(&value) => State::Ok,

@@ -29,8 +29,9 @@ impl Judging<'_, '_> {
         move |point| self.limits.is_none_or(|limits| !limits.is_inside(&self.record.value(point).sample()))
     }
 
-    /// How many moments of the period got a doubtful reading only after they had been judged. Rows may be pushed late.
-    /// `called` and `heard` have the times of each instrument's latest call and reading that were judged.
+    /// Counts the moments of the period that received a doubtful reading after they had already been judged.
+    /// This can happen because rows may be pushed late. `called` has the time of each instrument's latest
+    /// judged call, and `heard` has the time of its latest judged reading.
     pub(super) fn late(
         &self,
         called: &BTreeMap<String, Timestamp>,
@@ -50,7 +51,8 @@ impl Judging<'_, '_> {
             let known = || moment.iter().filter(is_known).map(|point| point.value);
             let least = known().fold(f64::INFINITY, f64::min);
             let greatest = known().fold(f64::NEG_INFINITY, f64::max);
-            // A reading that is read again repeats a known value.
+            // If a source is read again, it repeats values that are already known. Only a value outside their
+            // range is new.
             moment.iter().any(|point| is_doubtful(point) && !(least..=greatest).contains(&point.value))
         };
         let judged = self.period.from..=self.period.until.min(settled);
@@ -75,7 +77,7 @@ impl Judging<'_, '_> {
             .map(|point| point.time)
     }
 
-    /// As [`Self::late`], for excluded readings that may be true.
+    /// Like [`Self::late`], but counts the moments of excluded readings that may be true.
     pub(super) fn late_excluded(&self, excluded: &[Excluded], called: &BTreeMap<String, Timestamp>) -> usize {
         let Some(settled) = self.period.known_until else { return 0 };
         let called = called.get(self.record.id).copied();
@@ -88,8 +90,9 @@ impl Judging<'_, '_> {
         excluded.chunk_by(|a, b| a.time == b.time).filter(|moment| moment.iter().all(is_late)).count()
     }
 
-    /// Returns how far a reading may be ahead and still be judged before its round is forgotten. This margin
-    /// is small, because settling takes up to half of the history and the summary may lag by another third.
+    /// Returns how far in the future a reading may be dated and still be judged before its round leaves the
+    /// history. This margin is small, because settling takes up to half of the history and the summary may
+    /// lag by another third.
     pub(super) fn slack(&self) -> TimeSpan {
         let planned = self.plan.instruments.get(self.record.id);
         let interval = planned.and_then(|planned| planned.probe_interval).unwrap_or(TimeSpan::MAX);

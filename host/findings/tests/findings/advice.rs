@@ -86,7 +86,8 @@ proptest! {
                     Remedy::EndEarlier { until } | Remedy::EndWithRecord { until } => asked.until = Some(*until),
                     Remedy::SimpleAcceptance => asked.decision = DecisionRule::SimpleAcceptance,
                     Remedy::JudgeEachInstrument => asked.of = Some(Subject::EachInstrument),
-                    // Alternatives to simple acceptance and to a longer gap.
+                    // Skip these remedies, which are alternatives to simple acceptance and to a longer
+                    // `max_gap`.
                     Remedy::StateAccuracy { .. } | Remedy::StateTimeZone => {}
                     other => panic!("{other:?}"),
                 }

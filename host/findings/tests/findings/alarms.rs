@@ -14,13 +14,13 @@ use crate::common::{MINUTE, START, fridge, of_series, plan, record, temperatures
 
 const HISTORY: usize = 20;
 
-/// A logger that is asked every minute, and whose old rounds are forgotten.
+/// A simulated logger that is read every minute. Its old rounds are dropped from the history.
 struct Fridge {
     plan: Plan,
     memory: Carryover,
     kept: Vec<Observed>,
     watch: Watch,
-    /// Cause, the minute at which the alarm was raised, and the minute at which it closed.
+    /// For each alarm: its cause, the minute at which it was raised, and the minute at which it closed.
     alarms: Vec<(AlarmCause, i64, Option<i64>)>,
     incidents: Vec<Incident>,
     since: Timestamp,
@@ -44,7 +44,8 @@ impl Fridge {
         }
     }
 
-    /// A round at this minute that brings these readings, each with its own minute.
+    /// Runs a round at `minute` that delivers `readings`. Each reading is a pair of its own minute and its
+    /// value.
     fn round(&mut self, minute: u64, readings: &[(u64, f64)]) {
         let now = START + minute * MINUTE;
         let (times, values): (_, Vec<f64>) =
@@ -95,7 +96,7 @@ impl Fridge {
         }
     }
 
-    /// Replaces the requirement shortly before a minute, and goes on with one reading a minute.
+    /// Replaces the requirement just before `minute`, and then continues with one of `values` each minute.
     fn edited(mut self, minute: u64, asked: Requirement, values: &[f64]) -> Self {
         let after = Plan { requirements: vec![asked], ..self.plan.clone() };
         let at = START + minute * MINUTE - TimeSpan::NANOSECOND;
@@ -110,7 +111,7 @@ impl Fridge {
         self
     }
 
-    /// One reading a minute. NaN is a missing one.
+    /// Runs one round a minute, each with the next of `values`. NaN means a missing reading.
     fn reads(mut self, values: &[f64]) -> Self {
         for (minute, value) in (0..).zip(values) {
             self.round(minute, &Vec::from_iter((!value.is_nan()).then_some((minute, *value))));

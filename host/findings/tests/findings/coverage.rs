@@ -1,4 +1,4 @@
-//! How often the 95 % interval really holds the true value, by simulation with fixed seeds.
+//! Measures how often the 95 % interval contains the true value, by simulation with fixed seeds.
 
 use std::fmt::Write as _;
 
@@ -13,19 +13,20 @@ const TRUTH: f64 = 20.0;
 /// The largest share of all records whose interval may miss the true value, in cases where most records get
 /// no interval.
 const MOST_MISSED: f64 = 0.06;
-/// Standard uncertainty that each instrument states for its systematic error, K.
+/// The standard uncertainty in kelvin that each instrument states for its systematic error.
 const STATED: f64 = 0.1;
 
-/// What else is wrong with the instruments.
+/// An additional fault of the simulated instruments.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Trouble {
     /// No further problem: only scatter, and the systematic error that the instruments state.
     None,
     /// The instruments differ, and state no accuracy.
     Differences,
-    /// Their real errors are twice what they state. Two instruments that happen to agree cannot show this.
+    /// The instruments' real errors are twice as large as they state. This cannot be detected from two
+    /// instruments that happen to agree.
     FalseStatements,
-    /// All were calibrated against one reference, whose error they share.
+    /// All instruments were calibrated against the same reference, and share its error.
     SharedReference,
     /// Each reading depends on the one before (lag-1 correlation 0.9).
     Memory,
@@ -59,7 +60,8 @@ fn calibrated(ids: &[&str]) -> Plan {
     plan
 }
 
-/// Whether the interval holds the truth; `None` if none is stated.
+/// Simulates one trial, and returns whether the interval contains the true value. Returns `None` if the
+/// finding states no interval.
 fn covers(plan: &Plan, ids: &[&str], readings: usize, trouble: Trouble, seed: u64) -> Option<bool> {
     let mut random = normal(seed);
     let mut draw = move || random.next().unwrap_or_default();

@@ -12,7 +12,7 @@ use crate::common::{START, of_series, plan, temperatures};
 
 const FIVE_MINUTES: TimeSpan = TimeSpan::from_mins(5);
 
-/// Readings of a quantity each five minutes, without those of `gap`.
+/// Returns readings of a quantity every five minutes, omitting the readings whose index is in `gap`.
 fn course(quantity: &str, unit: &str, gap: Range<usize>, value: impl Fn(usize) -> f64) -> Series {
     let read: Vec<usize> = (0..200).filter(|i| !gap.contains(i)).collect();
     let values: Vec<f64> = read.iter().map(|i| value(*i)).collect();
@@ -36,7 +36,8 @@ fn derive(expression: &str, unit: &str, courses: Vec<Series>) -> DerivedFinding 
     conclude(&plan, &observed, &[]).derived[0].clone()
 }
 
-/// The inlet follows the day, and the outlet is always 2 K colder.
+/// Derives the difference between an inlet and an outlet temperature. The inlet follows a daily cycle, and
+/// the outlet is always 2 K colder.
 fn difference(gap: Range<usize>) -> DerivedFinding {
     let inlet = |i: usize| 20.0 + 5.0 * (i as f64 / 32.0).sin();
     let courses = vec![course("inlet", "Cel", 0..0, inlet), course("outlet", "Cel", gap, |i| inlet(i) - 2.0)];

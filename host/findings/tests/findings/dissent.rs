@@ -13,7 +13,8 @@ use crate::common::{START, cold_chain, noise, of_series, plan, storage, subject_
 
 const MINUTE: TimeSpan = TimeSpan::MINUTE;
 
-/// A reading every `interval` minutes from `first` on, over twelve hours.
+/// Returns a logger with a reading every `interval` minutes, from minute `first` to the end of the twelfth
+/// hour.
 fn logger(id: &str, first: u64, interval: u64, course: impl Fn(u64) -> f64) -> Observed {
     let minutes: Vec<u64> = (0..).map(|i| first + i * interval).take_while(|minute| *minute <= 720).collect();
     let mut series = temperatures(&minutes.iter().map(|minute| course(*minute)).collect::<Vec<_>>(), 0.17);
@@ -81,7 +82,8 @@ fn readings_of_one_moment_do_not_average_an_excursion_away() {
 
 #[test]
 fn things_that_were_read_at_one_moment_conform_one_by_one() {
-    // Vials on arrival: half of them frozen, half of them warm, and not one within the limits.
+    // The vials are measured on arrival. Half are too cold and half are too warm, so none is within the
+    // limits.
     let values: Vec<f64> =
         (0..30).map(|i| if i % 2 == 0 { 0.5 } else { 9.3 } + 0.01 * f64::from(i)).collect();
     let mut vials = temperatures(&values, 0.2);
@@ -167,6 +169,6 @@ fn a_formula_over_a_record_is_the_mean_of_its_results() {
     let finding = conclude(&plan, &observed, &[]);
     let result = finding.derived[0].result.as_ref().unwrap();
     assert!((result.value - 500.0 * on_for).abs() < 0.5, "{result:?}");
-    // A reading is 500 W in a tenth of cases: √(0.1 · 0.9) · 500 / √1000.
+    // One reading in ten is 500 W, so the expected uncertainty is √(0.1 · 0.9) · 500 / √1000.
     assert!((4.0..8.0).contains(&result.standard_uncertainty), "{result:?}");
 }

@@ -16,7 +16,8 @@ use crate::common::{
 
 const MINUTE: TimeSpan = TimeSpan::MINUTE;
 
-/// The finding about a temperature between 2 and 8 °C; by belief, or by a requirement.
+/// Computes the finding on whether a temperature stayed between 2 and 8 °C. It uses a belief if `by_belief`
+/// is set, and a requirement otherwise.
 fn decide(ids: &[&str], observed: &[Observed], by_belief: bool, max_faulty: u32) -> Draft {
     let mut plan = plan(ids);
     plan.arbitration.max_faulty = max_faulty;
@@ -31,7 +32,7 @@ fn decide(ids: &[&str], observed: &[Observed], by_belief: bool, max_faulty: u32)
     conclude(&plan, observed, &[])
 }
 
-/// A record that changes a little, so that no two are alike.
+/// Returns a record that varies slightly around `around`, so that no two records are identical.
 fn steady(around: f64) -> Series {
     let values: Vec<f64> = (0..100).map(|i| around + 0.03 * (f64::from(i) * 1.7 + around).sin()).collect();
     temperatures(&values, 0.1)
@@ -109,7 +110,7 @@ fn run(plan: &mut Plan, values: &[f64], uncertainty: f64, history: usize) -> Vec
         let now = *series.times.last().unwrap();
         let clock = Clock { since: START, now, has_ended: false };
         let (finding, next) = conclude_running(plan, &[of_series("a", series)], &[], clock, &memory);
-        // The journal keeps it as JSON.
+        // Round-trip the carryover through JSON, because the journal stores it that way.
         memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
         findings.push(finding);
     }

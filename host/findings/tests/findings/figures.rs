@@ -1,4 +1,4 @@
-//! The figures of a finding are true: their period and their uncertainty.
+//! Tests that the numbers in a finding are correct, including their period and their uncertainty.
 
 use inquisitor_findings::conclude;
 use inquisitor_findings::finding::{BudgetLine, Finding, Mean, NoInterval};
@@ -33,7 +33,7 @@ fn the_mean_of_a_record_is_weighted_by_time_and_has_the_uncertainty_of_the_instr
     let constant = conclude(&plan(&["a"]), &[logger("a", 5, &drifting)], &[]);
     assert_eq!(constant.estimates[0].no_interval_detail, Some(NoInterval::RecordTooShort));
 
-    // The readings count for 10, 15 and 20 minutes.
+    // The three readings have weights of 10, 15 and 20 minutes.
     let uneven = checked(&[logger("a", 10, &[3.0, 6.0, f64::NAN, 7.5])], |_| ());
     assert!((mean(&uneven).value - 6.0).abs() < 1e-9, "{:?}", mean(&uneven));
 }

@@ -1,4 +1,4 @@
-//! Whole findings: what users rely on, from readings to the verdict.
+//! Tests of complete findings. They check the behavior that users rely on, from the readings to the verdict.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::common::{
     reading, shifted_by, storage, temperatures, why,
 };
 
-/// Values about a level, with a scatter of ± `width`.
+/// Returns `n` values that scatter by ± `width` around `level`.
 fn record(level: f64, width: f64, n: usize, seed: u64) -> Vec<f64> {
     noise(seed).take(n).map(|unit| level + width * (2.0 * unit - 1.0)).collect()
 }
@@ -38,7 +38,8 @@ fn assert_has_reason(finding: &Finding, reason: &Reason) {
 
 #[test]
 fn instruments_that_read_the_same_data_are_one_witness() {
-    // Two instruments were declared by copying a line. The third one saw the shipment getting warm.
+    // Two instruments read the same column, as if the user had copied a line of the manifest. The third
+    // instrument saw the shipment getting warm.
     let (mut plan, _) = three_good(0.1);
     let column = |name: &str| Parameters::from_iter([("value".to_owned(), name.into())]);
     for (id, name) in [("a", "t1"), ("b", "t1"), ("c", "t2")] {
@@ -169,7 +170,7 @@ fn a_liar_among_three_is_excluded_and_named() {
     assert!(finding.exclusions.iter().all(|one| one.margin.unwrap() > 13.0));
     assert_eq!(finding.estimates[0].contributions.len(), 2);
     assert_has_reason(&finding, &Reason::Estimate { estimate: 0, instruments: 3, has_course: true });
-    // With `max_faulty` = 1, this one may be faulty, but a second one may not.
+    // With `max_faulty` = 1, one faulty instrument is tolerated, but a second is not.
     plan.arbitration.max_faulty = 1;
     assert_eq!(conclude(&plan, &observed, &[]).verdict, Verdict::Verified);
     observed[2].observation.series[0].values = vec![300.0; 60];
@@ -360,7 +361,7 @@ fn expressions_see_the_reading_and_its_neighbours() {
         excluded(&run("quantity != 'temperature' || others.all(o, o - value < 1.5 && value - o < 1.5)")),
         [("a", 2, Some(0)), ("a", 3, Some(0)), ("b", 2, Some(0)), ("b", 3, Some(0))]
     );
-    // Another quantity of the same instrument at the same moment.
+    // An expression can refer to another quantity that the same instrument read at the same moment.
     assert_eq!(excluded(&run("quantity != 'temperature' || value < humidity - 20.0")), [("a", 3, Some(0))]);
     assert_eq!(
         excluded(&run("instrument == 'b' || step == 'observe-b' || time < 1767225780000000000")).len(),
@@ -540,7 +541,8 @@ mod properties {
         fn a_reading_that_satisfies_everything_is_never_excluded(
             records in prop::collection::vec(prop::collection::vec(4.9..5.1_f64, 1..20), 1..5),
         ) {
-            // All within bounds, within rate of each other, and within the distance of any centre.
+            // All values are within the bounds. They are also close enough to each other to satisfy the rate
+            // axiom, and the agreement axiom for any center.
             let ids = ["a", "b", "c", "d", "e"];
             let mut plan = plan(&ids[..records.len()]);
             plan.falsification.axioms = vec![

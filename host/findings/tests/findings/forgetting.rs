@@ -1,4 +1,5 @@
-//! A running inquiry forgets its rounds. That must never turn doubt or a violation into a confirmation.
+//! A running inquiry drops its old rounds. These tests check that this never turns a doubt or a violation
+//! into a confirmation.
 
 use inquisitor_findings::finding::{Finding, SubjectReason, Unjudged, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
@@ -27,7 +28,7 @@ fn two_places() -> Plan {
     plan
 }
 
-/// One reading near this value, dated so many seconds after the start.
+/// Returns one reading near `value`, dated `second` seconds after the start.
 fn reading(second: i64, value: f64) -> Series {
     Series {
         times: vec![shifted_by(START, second)],

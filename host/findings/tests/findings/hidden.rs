@@ -142,7 +142,8 @@ fn belief_holds_of_no_time_whose_readings_were_excluded() {
 
 #[test]
 fn a_logger_that_reads_more_often_while_it_is_warm_does_not_warm_the_mean() {
-    // Three of twelve hours at 9 °C, read every minute; the rest at 5 °C, every quarter of an hour.
+    // Three of the twelve hours are at 9 °C and are read every minute. The other hours are at 5 °C and are
+    // read every 15 minutes.
     let mut rows: Vec<(f64, f64)> = (0..180).map(|minute| (f64::from(minute), 9.0)).collect();
     rows.extend((0..=36).map(|quarter| (180.0 + 15.0 * f64::from(quarter), 5.0)));
     let finding = conclude(&plan(&["a"]), &[logger("a", &rows, 0.1)], &[]);
@@ -201,7 +202,7 @@ fn a_belief_does_not_bridge_an_excursion_that_an_axiom_takes_away() {
     let mut plan = plan(&["a"]);
     plan.falsification.axioms = vec![bounds("temperature", "Cel", -10.0, 10.0)];
     plan.belief = Some(cold_chain());
-    // A temperature that no room can have is an error of the sensor.
+    // A temperature that is impossible in a room counts as a sensor error.
     for (excluded, verdict) in [(12.0, Verdict::Inconclusive), (85.0, Verdict::Verified)] {
         record[30].1 = excluded;
         let finding = conclude(&plan, &[logger("a", &record, 0.1)], &[]);

@@ -117,7 +117,7 @@ fn calibration_of_ozone_monitors() {
     nine_digits(&result, "slope_standard_error", 0.429_796_848_199_937E-03);
     nine_digits(&result, "residual_standard_deviation", 0.884_796_396_144_373);
     nine_digits(&result, "r_squared", 0.999_993_745_883_712);
-    // F of the certified analysis of variance is the square of t.
+    // The F statistic of the certified analysis of variance equals t squared.
     let t = result.figures.iter().find(|(name, _)| name == "t").expect("t").1;
     assert!((t * t / 5_436_385.540_797_85 - 1.0).abs() < 1e-9);
 }

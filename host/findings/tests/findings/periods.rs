@@ -9,7 +9,7 @@ use crate::common::{MINUTE, START, checked, logger, record};
 
 const DAY: TimeSpan = TimeSpan::DAY;
 
-/// The findings of the two days of a record with one reading a minute.
+/// Returns the finding of each day for a two-day record with one reading a minute.
 fn days(allowance: &Allowance, of: Subject, values: &[f64]) -> [Draft; 2] {
     let other: Vec<f64> = values.iter().map(|value| value + 0.01).collect();
     [0, 1].map(|day| {
@@ -72,7 +72,8 @@ fn the_window_of_a_mean_kinetic_temperature_reaches_into_the_day_before() {
 
 #[test]
 fn a_gap_across_midnight_is_measured_whole() {
-    // The default `max_gap` is three minutes, and neither half of the gap is longer.
+    // The default `max_gap` is three minutes. The gap spans both days, and its part in each day is no longer
+    // than that.
     assert_eq!(
         verdicts(&up_to_15(), &record(2880, &[(1438, 4, f64::NAN)])),
         [Verdict::Verified, Verdict::Inconclusive]

@@ -87,7 +87,7 @@ fn find(case: &Value) -> Draft {
         list(&one["series"]).iter().map(|series| text(&series["quantity"]).to_owned()).collect()
     };
     let all: Vec<String> = instruments.iter().flat_map(given).collect();
-    // An instrument without readings declares what the others measure.
+    // An instrument without readings declares the quantities that the other instruments measure.
     let declared = |one: &Value| if given(one).is_empty() { all.clone() } else { given(one) };
     let name = |one: &Value| format!("probe-{}", text(&one["id"]));
     let plugins = Instruments(instruments.iter().map(|one| (name(one), declared(one))).collect());

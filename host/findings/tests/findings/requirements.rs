@@ -93,7 +93,8 @@ fn permitted_excursions_are_counted_by_value_time_and_kinetic_temperature() {
     };
     let (verdict, kinetic) = shipment(3, 12.0);
     assert_eq!(verdict, Verdict::Verified);
-    // −10000 K / ln of the mean of exp(−10000 K / T) over 21 h at 5 °C and 3 h at 12 °C.
+    // The expected value is −10000 K / ln(m), where m is the mean of exp(−10000 K / T) over 21 h at 5 °C and
+    // 3 h at 12 °C.
     assert!((kinetic - 6.17).abs() < 0.1, "{kinetic}");
     assert_eq!(shipment(3, 16.0).0, Verdict::Falsified, "above 15 °C");
     assert_eq!(shipment(20, 12.0).0, Verdict::Falsified, "too warm on average");
@@ -177,7 +178,7 @@ fn silence_is_news_and_leaves_a_running_requirement_undecided() {
     );
 }
 
-/// Thirty days at a reading each ten seconds from four loggers.
+/// Simulates thirty days in which four loggers each give a reading every ten seconds.
 #[test]
 #[ignore = "slow: simulates thirty days"]
 fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
@@ -472,7 +473,7 @@ fn instruments_with_different_intervals_keep_a_complete_summary() {
     assert!(verdicts.iter().all(|verdict| *verdict == Verdict::Verified));
 }
 
-/// Up to 15 °C is permitted for this many minutes.
+/// Returns a requirement that permits excursions up to 15 °C for `minutes` minutes.
 fn with_excursions(minutes: u64) -> Requirement {
     let mut asked = storage(Subject::EachInstrument);
     asked.allow[0].longest = Some(minutes * MINUTE);

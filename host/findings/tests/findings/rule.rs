@@ -150,7 +150,8 @@ fn two_different_rows_for_one_moment_are_both_judged() {
     }
 }
 
-/// Three excursions to 12 °C. Each lasts 60 min beyond 8.475 °C, and 63 min beyond 7.525 °C.
+/// Computes the finding under `allowance` for a record with three excursions to 12 °C. Each excursion lasts
+/// 60 min beyond 8.475 °C, and 63 min beyond 7.525 °C.
 fn with_allowance(allowance: Allowance) -> Draft {
     let values = record(200, &[(20, 6, 12.0), (80, 6, 12.0), (140, 6, 12.0)]);
     checked(&[logger("a", 10, &values)], |plan| plan.requirements[0].allow = vec![allowance])

@@ -26,18 +26,20 @@ pub struct FolderGrant {
     pub path: String,
     /// The directory.
     pub folder: Folder,
-    /// Whether writing is refused.
+    /// Whether the folder is granted for reading only.
     pub read_only: bool,
 }
 
 /// The party that can permit a denied access, and the option to use.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum AllowedBy {
-    /// Nobody: the manifest has to ask for something else.
+    /// Nobody can allow this access. The manifest must be changed.
     Nobody,
-    /// An administrator, with this option of `inquisitor tenant set` and its value.
+    /// An administrator can allow this access. The fields are the option of `inquisitor tenant set` and its
+    /// value.
     Administrator(&'static str, String),
-    /// The operator of the host, with this option of `inquisitor serve` and its value.
+    /// The operator of the host can allow this access. The fields are the option of `inquisitor serve` and
+    /// its value.
     Operator(&'static str, String),
 }
 
@@ -95,8 +97,9 @@ pub fn open_grant(grant: &FileGrant, roots: &[FileGrant]) -> Result<FolderGrant,
     Ok(FolderGrant { path: path.clone(), folder, read_only: *read_only })
 }
 
-/// The names of the files in `folder` that a tenant may read, for the patterns of a manifest. `allowed` is the tenant's
-/// `substrate_files`. The result never reveals any other file.
+/// Lists the files in `folder` that a tenant may read, so that a manifest's file patterns can be matched
+/// against them. `allowed` is the tenant's `substrate_files` setting. The result never reveals any other
+/// file.
 pub fn readable_files(folder: &str, base_dir: Option<&Path>, allowed: &BTreeSet<String>) -> Vec<String> {
     let Some(base) = base_dir else { return Vec::new() };
     let listed =
@@ -172,7 +175,7 @@ pub fn destination_folder(
     path: &str,
     open: fn(&Folder, &Path) -> Result<Folder, Error>,
 ) -> Result<Folder, Refusal> {
-    // A tenant's name is a plain word, but this check does not rely on it.
+    // Tenant names are plain words, but do not rely on that: check that the name is a single path component.
     let mut components = Path::new(tenant).components();
     if !matches!((components.next(), components.next()), (Some(Component::Normal(_)), None)) {
         let message = format!("the tenant's name `{tenant}` is no name of a folder");

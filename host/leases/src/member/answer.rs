@@ -101,7 +101,8 @@ impl WorkerService {
             }
             protocol::FORMAT => {
                 let format: DataFormat = decode(body).await?;
-                // Readings in columns are the only part of a record that needs a later format.
+                // A worker may switch the data format only up to format 3. That is enough for readings in
+                // columns, which are the only part of a record that needs a format switch.
                 let store = leased(format <= DataFormat::V3 && worker.holds(|_| true))?;
                 match store.use_format(format).await {
                     Err(JournalError::TooEarly(why)) => encode(&FormatReply::Err(why)),
@@ -148,7 +149,7 @@ impl WorkerService {
     }
 }
 
-/// Withdraws a worker whose connection broke during a poll.
+/// A guard that withdraws a worker from the pool if its connection breaks during a poll.
 struct Unanswered<'a> {
     roster: &'a Roster,
     worker: Option<&'a PeerIdentity>,

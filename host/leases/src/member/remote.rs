@@ -30,7 +30,7 @@ pub(super) struct RemoteWorker {
 }
 
 struct State {
-    /// The newest format that the worker reads; `None` while it takes no attempts.
+    /// The newest data format that the worker can read, or `None` while the worker accepts no attempts.
     reads: Option<DataFormat>,
     last_ticket: u64,
     leases: BTreeMap<u64, Lease>,
@@ -42,7 +42,8 @@ struct State {
 
 struct Lease {
     assignment: Assignment,
-    /// Takes the stream of the attempt. `None` once the worker has claimed it.
+    /// The sender that passes on the attempt's stream when the worker claims the lease. `None` after the
+    /// claim.
     unclaimed: Option<oneshot::Sender<Claim>>,
 }
 
@@ -93,7 +94,7 @@ impl RemoteWorker {
         self.state.lock().leases.values().any(|lease| lease.unclaimed.is_none() && test(&lease.assignment))
     }
 
-    /// The number of its leases.
+    /// Returns the number of leases that the worker holds.
     pub(super) fn running(&self) -> usize {
         self.state.lock().leases.len()
     }
@@ -159,7 +160,7 @@ impl Executor for RemoteWorker {
     }
 }
 
-/// A lease. It ends when this is dropped.
+/// A guard for a lease. Dropping the guard ends the lease.
 struct Ticket<'a> {
     worker: &'a RemoteWorker,
     number: u64,

@@ -17,11 +17,11 @@ use crate::{MAX_GIVEN, STEP_LEASE};
 /// A worker that takes steps.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConnectedWorker {
-    /// Its name in leases.
+    /// The name that identifies the worker in leases.
     pub name: String,
-    /// How many attempts it takes at once.
+    /// The number of attempts that the worker accepts at once.
     pub slots: u32,
-    /// How many it has now.
+    /// The number of attempts that the worker is running now.
     pub running: usize,
 }
 
@@ -33,7 +33,7 @@ pub(super) struct Roster {
 }
 
 struct Entry {
-    /// Its name as an executor.
+    /// The worker's name in the pool of executors.
     name: String,
     worker: Arc<RemoteWorker>,
     slots: u32,
@@ -68,7 +68,8 @@ impl Roster {
         }
     }
 
-    /// Notes a poll, and passes its offer on to the pool. `None` if this member does not lead.
+    /// Records a worker's poll, and passes the worker's offer on to the pool. Returns `None` if this member
+    /// is not the leader.
     pub(super) fn polled(&self, peer: &PeerIdentity, poll: Poll) -> Option<Arc<RemoteWorker>> {
         let mut all = self.workers.lock();
         let all = all.as_mut()?;

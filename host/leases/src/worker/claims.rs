@@ -18,7 +18,8 @@ use crate::{STEP_LEASE, stream};
 /// The pause after a poll that failed, and while no leader is known.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Takes attempts until `stop` is cancelled. Returns when the leader has the outcome of every attempt that was begun.
+/// Takes attempts from the leader until `stop` is cancelled. Returns when the leader has received the outcome
+/// of every attempt that was started.
 pub async fn take_steps(
     members: &Members,
     store: &LeaderStore,
@@ -91,7 +92,8 @@ async fn claim(
     let run = async {
         let attempt = worker.run(&assignment, sender.on_message());
         sender.send(attempt).await;
-        // The outcome is only queued here. The leader ends its answer when it has received it.
+        // At this point the outcome is only queued for sending. Keep waiting: the leader ends its response
+        // once it has received the outcome.
         std::future::pending::<()>().await;
     };
     tokio::select! {

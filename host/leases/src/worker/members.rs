@@ -19,7 +19,7 @@ use uuid::Uuid;
 use crate::STEP_LEASE;
 use crate::protocol::{self, MemberReport, STATUS_EVERY};
 
-/// How long a member may take to report.
+/// How long a member may take to answer a status request.
 const STATUS_DEADLINE: Duration = Duration::from_secs(3);
 /// How often a worker requests the members' status while it knows no leader.
 const STATUS_SOON: Duration = Duration::from_millis(100);
@@ -27,10 +27,11 @@ const STATUS_SOON: Duration = Duration::from_millis(100);
 /// The name of a member, and the address of its Raft port.
 type Listed = (MemberName, Address);
 
-/// The members as one worker sees them.
+/// One worker's view of the cluster's members.
 pub struct Members {
     peers: Peers,
-    /// The members that the worker was started with. It learns of others from their reports.
+    /// The members that the worker was configured with at startup. The worker discovers other members from
+    /// their reports.
     listed: Vec<Listed>,
     /// The outcome of the last request to each member.
     heard: watch::Sender<BTreeMap<Listed, Result<Reached, String>>>,
@@ -45,7 +46,7 @@ pub struct Reached {
     pub channel: Channel,
     /// Its last report.
     pub report: Arc<MemberReport>,
-    /// Cancelled once it has not answered for [`STEP_LEASE`].
+    /// A token that is cancelled when the member has not answered for [`STEP_LEASE`].
     pub gone: CancellationToken,
 }
 
@@ -60,7 +61,7 @@ impl Members {
         Self { peers, listed, heard: watch::Sender::default() }
     }
 
-    /// Keeps asking all members for their status. Never ends.
+    /// Repeatedly asks all members for their status. This function never returns.
     pub async fn follow(&self) {
         let (mut changes, mut followed, mut following) =
             (self.heard.subscribe(), BTreeSet::new(), FuturesUnordered::new());
@@ -77,14 +78,15 @@ impl Members {
         }
     }
 
-    /// The members that answer, best first: those that are ready, and among them the leader.
+    /// Returns the members that answer, in order of preference. Ready members come first, and the leader
+    /// comes first among them.
     pub fn reached(&self) -> Vec<Reached> {
         let mut reached: Vec<Reached> = self.heard.borrow().values().flatten().cloned().collect();
         reached.sort_by_key(|member| Reverse((member.report.is_ready, member.report.leads_in)));
         reached
     }
 
-    /// The member that leads in the latest term.
+    /// Returns the leader. If several members claim to lead, returns the member with the latest term.
     pub fn leader(&self) -> Option<Reached> {
         let heard = self.heard.borrow();
         let leaders = heard.values().flatten().filter(|member| member.report.leads_in.is_some());
@@ -138,7 +140,7 @@ impl Members {
                 let mut changes = self.heard.subscribe();
                 let leaderless =
                     changes.wait_for(|all| all.values().flatten().all(|one| one.report.leads_in.is_none()));
-                // The usual pause, unless the leader is lost meanwhile.
+                // Wait for the rest of the usual interval, but stop waiting early if the leader is lost.
                 drop(tokio::time::timeout(STATUS_EVERY - STATUS_SOON, leaderless).await);
             }
         }

@@ -15,12 +15,14 @@ use tokio::sync::Semaphore;
 
 use crate::protocol::{self, FormatReply, MAX_LARGE_PUTS, SMALL_PUT_BYTES};
 
-/// How long a request may take. The leader may have to fetch a large blob from another member, or spread one to a majority.
+/// How long a request may take. The leader may have to fetch a large blob from another member, or replicate a
+/// blob to a majority of the members.
 const DEADLINE: Duration = Duration::from_secs(150);
 
-/// Asks the leader for everything. The leader answers only for the leases that this worker holds.
+/// A worker's store, which forwards every request to the leader. The leader answers only requests about
+/// leases that this worker holds.
 pub struct LeaderStore {
-    /// The member that gave the last order.
+    /// The channel to the member that sent the latest order.
     leader: Mutex<Option<Channel>>,
     format: Mutex<DataFormat>,
     large_puts: Semaphore,
@@ -91,7 +93,8 @@ impl AttemptStore for LeaderStore {
         decode(&self.send(protocol::PUT, bytes).await?)
     }
 
-    /// The leader has checked the blob against its digest, and the connection is authenticated.
+    /// Fetches a blob from the leader without checking its digest again. The leader has already checked it,
+    /// and the connection is authenticated.
     async fn blob(&self, digest: &Digest) -> Result<Vec<u8>, JournalError> {
         Ok(self.ask(protocol::BLOB, digest).await?.into())
     }

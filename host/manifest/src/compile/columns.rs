@@ -13,7 +13,7 @@ use crate::catalogue::{Catalogue, PluginReference};
 use crate::plan::memory_of;
 use crate::spec::{Instrument, Manifest, Parameters, Substrate};
 
-/// Columns that a stream has without a declaration.
+/// The columns that every stream has, even if the manifest does not declare them.
 const OF_EVERY_STREAM: [&str; 2] = ["topic", "received"];
 
 /// The maximum number of loose comparisons between a named column and a declared column. A million take about
@@ -76,7 +76,7 @@ pub(super) fn with_columns<'m>(
         if memory >> 20 > MAX_PARAMETERS_MIB {
             return Err(TooManyColumns);
         }
-        // The source's own check reports a `types` that is not a map.
+        // If `types` is not a map, skip it here. The source's own check reports that mistake.
         if let Substrate::Push { parameters } | Substrate::Stream { parameters, .. } = source
             && let Value::Object(types) = parameters.entry("types").or_insert_with(|| json!({}))
         {
@@ -91,7 +91,7 @@ fn declared(source: &Substrate) -> Option<&Parameters> {
     source.parameters().get("types")?.as_object().filter(|types| !types.is_empty())
 }
 
-/// The named columns that an instrument would not find in the source as it is written.
+/// Returns the columns in `named` that the source does not provide as the manifest declares it.
 fn undeclared(
     source: &Substrate,
     named: &BTreeMap<&str, Type>,
@@ -118,10 +118,11 @@ fn undeclared(
     Ok(added)
 }
 
-/// The columns that an instrument of a built-in plugin reads.
+/// Returns the columns that an instrument of a built-in plugin reads.
 ///
-/// If the source declares columns, only the names in the parameters of a `table` count. The other plugins, and a `table`
-/// without `time`, then choose among the declared columns.
+/// If the source declares columns, this returns only the columns that a `table` instrument names in its
+/// parameters. The other plugins then choose among the declared columns, and so does a `table` without
+/// `time`.
 fn columns_of<'m>(
     instrument: &'m Instrument,
     has_declared: bool,
@@ -154,7 +155,7 @@ fn columns_of<'m>(
         "echo" => return vec![column("column", "message", Type::Text)],
         _ => return Vec::new(),
     };
-    // The value of a secret is not known yet.
+    // Skip names that refer to a secret, because the secret's value is not known yet.
     columns.retain(|(name, _)| !name.contains("${"));
     let time = match parameter("time") {
         None if !has_declared && !columns.is_empty() => Some("time"),

@@ -7,7 +7,7 @@ use crate::path::Key;
 use crate::spec::{Manifest, Substrate};
 use crate::tree::At;
 
-/// Help for a wrong unit.
+/// The help text for an invalid unit.
 pub(super) const UNITS: &str = "units are UCUM codes and case-sensitive, as `Cel`, `K`, `%`, `m/s`";
 
 /// The maximum number of dependencies between the steps of a plan. Two phases of a thousand parallel steps
@@ -17,7 +17,7 @@ pub const MAX_EDGES: usize = 1_000_000;
 /// The maximum memory for the parameters of all steps of a plan, in MiB.
 pub(super) const MAX_PARAMETERS_MIB: usize = 32;
 
-/// What the stages of compiling share.
+/// The state that the stages of the compiler share.
 pub(crate) struct Compiler<'a> {
     pub(crate) parsed: &'a Parsed,
     pub(crate) manifest: &'a Manifest,
@@ -34,7 +34,7 @@ pub(crate) struct Compiler<'a> {
 /// An instrument of the plan. A declared instrument has one member, or one for each file that its pattern matches.
 pub(crate) struct Member {
     pub(super) id: String,
-    /// Its own source; `None` if it reads the substrate.
+    /// The member's own data source, or `None` if it reads the manifest's `substrate`.
     pub(super) source: Option<Substrate>,
 }
 
@@ -49,7 +49,7 @@ impl<'a> Compiler<'a> {
         self.field(keys).into_iter().flat_map(At::items)
     }
 
-    /// The text of a path into the body.
+    /// Returns the full path of a field for diagnostics. `rest` is the path relative to the manifest's body.
     pub(super) fn path(&self, rest: &str) -> String {
         self.parsed.path_of(rest)
     }

@@ -18,13 +18,14 @@ use crate::tree::At;
 /// The maximum total size of all axiom expressions and formulas of derived quantities. Each is parsed and
 /// tried out, which takes up to a tenth of a second.
 const MAX_EXPRESSIONS_BYTES: usize = 64 << 10;
-/// Extra bytes that each pattern (`matches`) counts for, because it is compiled to an automaton.
+/// The extra bytes that each pattern (`matches`) adds to an expression's size, because a pattern is compiled
+/// to an automaton.
 const PATTERN_BYTES: usize = 1 << 10;
 
 impl<'a> Compiler<'a> {
     /// Lets the catalogue check every unit and every expression.
     pub(super) fn ask_catalogue(&mut self) {
-        // Many axioms use the same unit, and each check may have to parse it.
+        // Cache the result for each unit. Many axioms use the same unit, and each check may have to parse it.
         let mut judged: HashMap<&'a str, Result<(), String>> = HashMap::new();
         for (index, axiom) in self.items(&[Manifest::FALSIFICATION, Falsification::AXIOMS]).enumerate() {
             self.unit(axiom, Axiom::UNIT, &format!("falsification.axioms[{index}]"), &mut judged);
@@ -111,7 +112,8 @@ impl<'a> Compiler<'a> {
         let mut owner = self.field(keys);
         let mut path = keys.iter().map(|key| key.name()).collect::<Vec<_>>().join(".");
         if let Some((index, count)) = item {
-            // Invalid items are missing from the manifest. Then positions differ, and we cannot tell which item is meant.
+            // The parsed manifest omits invalid items. If any were omitted, the indexes differ from the text,
+            // and the item cannot be located.
             if owner.is_some_and(|list| list.items().count() != count) {
                 return;
             }

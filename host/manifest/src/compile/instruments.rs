@@ -54,8 +54,8 @@ impl<'a> Compiler<'a> {
         let mut planned = BTreeMap::new();
         for (index, (instrument, plugin)) in self.manifest.instruments.iter().zip(resolved).enumerate() {
             let Some(plugin) = plugin else { continue };
-            // The pattern names every field, so that a new one cannot be forgotten here. The plugin stands for `kind` and
-            // `provider`, and the members for `id` and `source`.
+            // Destructure every field, so that a new field cannot be forgotten here. The resolved plugin
+            // replaces `kind` and `provider`, and the members replace `id` and `source`.
             let Instrument {
                 parameters,
                 probe_interval,
@@ -194,7 +194,8 @@ impl<'a> Compiler<'a> {
         }
     }
 
-    /// Warn of instruments that read the same data as another one, as when a line was copied and its column not changed.
+    /// Warns about each instrument that reads the same data as another instrument. This happens, for example,
+    /// if the author copied a line and did not change its column.
     pub(super) fn duplicates(&mut self, plan: &Plan) {
         let declared = self.field(&[Manifest::INSTRUMENTS]);
         for (copy, first) in plan.duplicates() {
@@ -305,7 +306,7 @@ fn devices(parameters: &Parameters) -> Vec<String> {
     texts.filter(|text| TextRule::Authority.check(text).is_ok()).map(str::to_owned).collect()
 }
 
-/// The authorities of parameters that are URLs.
+/// Returns the `host:port` of each parameter that is an HTTP or HTTPS URL.
 fn servers(parameters: &Parameters) -> Vec<String> {
     let authority = |url: &str| {
         let (port, rest) = match url.strip_prefix("https://") {
@@ -319,7 +320,7 @@ fn servers(parameters: &Parameters) -> Vec<String> {
     parameters.values().filter_map(Value::as_str).filter_map(authority).collect()
 }
 
-/// A size as a manifest may write it, rounded up.
+/// Formats a size in the manifest's notation. Sizes from 1 MiB on are rounded up to whole MiB.
 fn say_size(bytes: u64) -> String {
     const MEBIBYTE: u64 = 1 << 20;
     if bytes < MEBIBYTE { format!("{bytes}") } else { format!("{}MiB", bytes.div_ceil(MEBIBYTE)) }

@@ -1,7 +1,8 @@
-//! From a manifest to a plan: instruments resolved, parameters checked, steps expanded and put in order.
+//! Compiles a manifest to a plan. It resolves the instruments, checks the parameters, and expands and orders
+//! the steps.
 //!
-//! Compiling goes on after mistakes, even after those of parsing, so that an author sees all of them at once. Only a
-//! manifest without mistakes gives a plan.
+//! Compiling continues after mistakes, including parse errors, so that the author sees all mistakes at once.
+//! Only a manifest without mistakes produces a plan.
 
 mod broker;
 mod columns;
@@ -22,8 +23,8 @@ use crate::parsed::{Parsed, parse};
 use crate::plan::{Plan, PlannedStep};
 use crate::spec::{Manifest, Substrate};
 
-/// Compile a manifest. The diagnostics are those that compiling adds; [`Parsed::diagnostics`] holds the others. There
-/// is a plan only if neither has errors.
+/// Compiles a manifest. Returns the plan and the compiler's own diagnostics. The parser's diagnostics are in
+/// [`Parsed::diagnostics`]. There is a plan only if neither set of diagnostics has errors.
 pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Diagnostics) {
     let Some(written) = &parsed.manifest else {
         return (None, Diagnostics::default());
@@ -67,7 +68,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
 
 impl Compiler<'_> {
     fn plan(&self, resolved: &Resolved, steps: Vec<PlannedStep>, substrate: Option<Substrate>) -> Plan {
-        // The pattern names every field, so that a new one cannot be forgotten here.
+        // Destructure every field, so that a new field cannot be forgotten here.
         let Manifest {
             id,
             name,
@@ -87,9 +88,9 @@ impl Compiler<'_> {
             monitoring,
             limits,
             capabilities,
-            // The checker accepts only versions that mean the same.
+            // The version is not needed, because all versions that the checker accepts have the same meaning.
             version: _,
-            // The earlier stages have turned these into the arguments.
+            // The earlier stages have already converted these fields into this function's arguments.
             protocol: _,
             substrate: _,
             instruments: _,
@@ -137,11 +138,11 @@ pub struct Validated {
     pub parsed: Parsed,
     /// The plan; `None` if there are errors.
     pub plan: Option<Plan>,
-    /// What both stages found, in the order of the text.
+    /// The diagnostics of both parsing and compiling, in the order of the text.
     pub diagnostics: Diagnostics,
 }
 
-/// Parse and compile in one.
+/// Parses and compiles a manifest in one call.
 pub fn validate(name: &str, text: &str, catalogue: &dyn Catalogue) -> Validated {
     validate_parsed(parse(name, text), catalogue)
 }

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BinaryHeap};
 use super::compiler::MAX_EDGES;
 use crate::spec::ProtocolKind;
 
-/// How many cycles are reported. Finding each one means walking over its steps.
+/// The maximum number of cycles to report. Finding each cycle requires a walk over its steps.
 const MAX_CYCLES: usize = 100;
 
 /// One item to put in order.
@@ -27,21 +27,22 @@ pub(super) struct Unit {
     pub(super) phase: usize,
     /// The number of plan steps that the unit expands to.
     pub(super) parts: usize,
-    /// Units that must be done before, by `depends_on`; may include the unit itself.
+    /// The units that must finish before this unit, according to `depends_on`. The list may include the unit
+    /// itself.
     pub(super) after: Vec<usize>,
 }
 
 /// The kind of work that a unit does. The variants are in the order in which the host must do the work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Rank {
-    /// Calls instruments.
+    /// The unit calls instruments.
     Observe,
     Analyze,
     Report,
     Close,
 }
 
-/// Units in order, and what each step of the plan waits for.
+/// The sorted units, and the dependencies of each step of the plan.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Arranged {
     /// Units in a topological order. Where that leaves a choice, the manifest's order decides.
@@ -49,16 +50,17 @@ pub(super) struct Arranged {
     /// For each step of the plan, the earlier steps that it waits for. The steps are the parts of the units,
     /// in order.
     pub(super) after: Vec<Vec<usize>>,
-    /// Those of `after` that `depends_on` names.
+    /// For each step, the subset of `after` that `depends_on` names explicitly.
     pub(super) needs: Vec<Vec<usize>>,
 }
 
 /// The reason why the units cannot be ordered.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Disorder {
-    /// Units that wait for each other: each waits for the next, the last for the first.
+    /// Some units depend on each other in cycles. In a cycle, each unit waits for the next, and the last
+    /// waits for the first.
     Cycles(Vec<Cycle>),
-    /// More dependencies than [`MAX_EDGES`].
+    /// The plan would have more than [`MAX_EDGES`] dependencies.
     TooManyEdges(usize),
 }
 
@@ -67,7 +69,8 @@ pub(super) enum Disorder {
 pub(super) enum Cycle {
     /// A cycle of `depends_on` alone. Each unit waits for the next, and the last waits for the first.
     Declared(Vec<usize>),
-    /// The first names the second in `depends_on`, but the protocol runs the second after the first.
+    /// The first unit names the second unit in `depends_on`, but the protocol runs the second unit after the
+    /// first.
     AgainstProtocol(usize, usize),
 }
 
@@ -85,7 +88,7 @@ pub(super) fn arrange(units: &[Unit], kind: ProtocolKind) -> Result<Arranged, Di
         cycles.extend(against.map(|&before| Cycle::AgainstProtocol(unit, before)));
     }
     cycles.truncate(MAX_CYCLES);
-    // Dependencies within the same group. Earlier groups are done anyway.
+    // Keep only the dependencies within the same group. Earlier groups always finish first anyway.
     let mut within: Vec<Vec<usize>> = units
         .iter()
         .enumerate()
@@ -110,7 +113,8 @@ pub(super) fn arrange(units: &[Unit], kind: ProtocolKind) -> Result<Arranged, Di
     Ok(Arranged { units: order, after, needs })
 }
 
-/// The groups in order. The units of a group run at once, except where `depends_on` orders them.
+/// Splits the units into groups that run one after another. The units of a group run concurrently, except
+/// where `depends_on` orders them.
 fn groups(units: &[Unit], kind: ProtocolKind) -> Vec<Vec<usize>> {
     let mut groups: BTreeMap<(Rank, usize), Vec<usize>> = BTreeMap::new();
     for (index, unit) in units.iter().enumerate() {
@@ -124,9 +128,12 @@ fn groups(units: &[Unit], kind: ProtocolKind) -> Vec<Vec<usize>> {
     groups.into_values().collect()
 }
 
-/// Kahn's algorithm, group by group; of the free units, the first in the manifest goes first. If units are left but
-/// none is free, each of them waits for another one that is left. Following these dependencies leads into a cycle.
-/// The cycle is noted, its first dependency is dropped, and the sort goes on.
+/// Sorts the units of each group with Kahn's algorithm. If several units are ready, they run in the
+/// manifest's order.
+///
+/// If units remain but none is ready, each remaining unit waits for another remaining unit, so following
+/// their dependencies leads into a cycle. The function adds that cycle to `cycles`, drops the cycle's first
+/// dependency, and continues.
 fn topological(within: &mut [Vec<usize>], groups: &[Vec<usize>], cycles: &mut Vec<Cycle>) -> Vec<usize> {
     let mut dependents: Vec<Vec<usize>> = vec![Vec::new(); within.len()];
     for (unit, before) in within.iter().enumerate() {
@@ -177,7 +184,8 @@ fn topological(within: &mut [Vec<usize>], groups: &[Vec<usize>], cycles: &mut Ve
     order
 }
 
-/// Follow dependencies until a unit comes up twice. Returns the cycle, starting with its first unit in the manifest.
+/// Follows dependencies until it reaches a unit for the second time. Returns the cycle, starting with the
+/// unit that comes first in the manifest.
 fn walk(start: usize, within: &[Vec<usize>], done: &[bool]) -> Vec<usize> {
     let mut path = Vec::new();
     let mut position: BTreeMap<usize, usize> = BTreeMap::new();
@@ -207,7 +215,7 @@ struct Barriers<'a> {
 }
 
 impl Barriers<'_> {
-    /// For each group, its last units: nothing else in the group waits for them.
+    /// Returns the last units of each group, which are the units that no other unit in the group waits for.
     fn ends(&self) -> Vec<Vec<usize>> {
         let mut waited_for = vec![false; self.units.len()];
         for before in self.within.iter().flatten() {
@@ -235,7 +243,7 @@ impl Barriers<'_> {
         }
     }
 
-    /// Upper bound of the number of dependencies between steps, without building them.
+    /// Returns an upper bound on the number of dependencies between steps, without building the dependencies.
     fn count(&self, kind: ProtocolKind) -> usize {
         let ends = self.ends();
         let of_group: Vec<usize> =
@@ -258,7 +266,8 @@ impl Barriers<'_> {
         total
     }
 
-    /// For each step, the steps it waits for, and those of them that `depends_on` names.
+    /// Returns two lists for each step: all steps that it waits for, and the subset of them that `depends_on`
+    /// names.
     fn edges(&self, order: &[usize], kind: ProtocolKind) -> (Vec<Vec<usize>>, Vec<Vec<usize>>) {
         let ends = self.ends();
         let mut first_part = vec![0; self.units.len()];
@@ -401,7 +410,7 @@ mod tests {
             })
     }
 
-    /// Whether the constraints of a protocol contradict each other, found the slow and obvious way.
+    /// Checks by brute force whether the constraints of a protocol contradict each other.
     fn has_cycle(units: &[Unit], kind: ProtocolKind) -> bool {
         let groups = groups(units, kind);
         let group_of = |unit: usize| groups.iter().position(|group| group.contains(&unit)).unwrap();

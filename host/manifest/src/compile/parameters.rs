@@ -23,22 +23,23 @@ use crate::tree::At;
 /// hundred values use a tenth of the budget.
 const MAX_WORK: usize = 100_000_000;
 
-/// Following this many states of a pattern over one byte costs as much as checking one value against one value of the
-/// schema. A linear-time engine may have to follow all states.
+/// The cost of pattern matching relative to schema validation. Running this many states of a pattern over one
+/// byte costs as much as checking one value against one node of the schema. A linear-time regex engine may
+/// have to run all states for each byte.
 const STATES_LIKE_A_NODE: usize = 2;
 
 /// The maximum number of errors reported for one object of parameters. A schema can refuse the same value
 /// many times over.
 const MAX_ERRORS: usize = 100;
 
-/// Which of a plugin's two schemas.
+/// Selects one of a plugin's two parameter schemas.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Which {
     Session,
     Step,
 }
 
-/// Validators of schemas, by plugin: many instruments and steps share one.
+/// A cache of schema validators, keyed by plugin. Many instruments and steps share the same validator.
 struct Schemas<'a> {
     compiled: BTreeMap<(&'a str, Which), Option<Arc<Guarded>>>,
     work_left: usize,
@@ -47,9 +48,9 @@ struct Schemas<'a> {
 /// Parameters and their location in the manifest.
 struct Subject<'a> {
     parameters: &'a Parameters,
-    /// The instrument or the step that has them.
+    /// The instrument or the step that has the parameters.
     owner: Option<At<'a>>,
-    /// The owner's field that holds them.
+    /// The field of `owner` that holds the parameters.
     key: Key,
     path: String,
 }
@@ -136,7 +137,7 @@ impl<'a> Compiler<'a> {
             .saturating_mul(guarded.nodes.get())
             .saturating_add(bytes.saturating_mul(guarded.pattern_states) / STATES_LIKE_A_NODE);
         if work > schemas.work_left {
-            // Reported only once. The budget is then empty, so later parameters are not checked.
+            // Report this only once. Emptying the budget also skips the checks of all later parameters.
             if schemas.work_left > 0 {
                 schemas.work_left = 0;
                 let message = "the parameters of this manifest are too many to be checked".to_owned();
@@ -158,7 +159,7 @@ impl<'a> Compiler<'a> {
         }
     }
 
-    /// Check the units in a value: texts that the schema gives the format `ucum`.
+    /// Checks the units in a value. A unit is a string to which the schema gives the format `ucum`.
     fn units(&mut self, schema: &Value, value: &Value, subject: &Subject<'a>) {
         let mut found = Vec::new();
         collect_units(schema, schema, value, String::new(), &mut found);
@@ -265,8 +266,8 @@ impl<'a> Compiler<'a> {
     }
 }
 
-/// Collect the texts of a value that the schema gives the format `ucum`, each with its JSON Pointer. References are
-/// relative to `root`; the schema guard has refused any that form a loop.
+/// Collects the strings in `value` to which the schema gives the format `ucum`, each with its JSON Pointer. A
+/// `$ref` is resolved against `root`. The schema guard has already refused references that form a loop.
 fn collect_units<'v>(
     root: &Value,
     schema: &Value,
@@ -278,8 +279,8 @@ fn collect_units<'v>(
     if let Some(schema) = target.and_then(|target| root.pointer(target)) {
         collect_units(root, schema, value, pointer.clone(), found);
     }
-    // An optional value is a choice between one schema and null. Among several schemas, only the plugin knows which
-    // one applies.
+    // Follow a choice only if it is between one schema and null, which means an optional value. If there are
+    // several other schemas, only the plugin knows which one applies.
     let is_null = |choice: &&Value| choice.get("type").is_some_and(|kind| kind == "null");
     for choices in ["anyOf", "oneOf"] {
         let choices = schema.get(choices).and_then(Value::as_array).into_iter().flatten();

@@ -27,7 +27,8 @@ impl<'a> Compiler<'a> {
         self.derived_quantities(&plugins);
         let manifest = self.manifest;
         let listed = self.field(&[Manifest::REQUIREMENTS]);
-        // Invalid requirements are missing from the manifest. Then positions differ, and we cannot tell which one is meant.
+        // The parsed manifest omits invalid requirements. If any were omitted, the indexes differ from the
+        // text, and a requirement cannot be located.
         if listed.map_or(0, |list| list.items().len()) != manifest.requirements.len() {
             return;
         }
@@ -161,7 +162,7 @@ impl<'a> Compiler<'a> {
         self.complain(at, path, Code::ImpossibleRequirement, message, help);
     }
 
-    /// Every name in a formula must be measured, or derived by an earlier formula.
+    /// Checks that every quantity in a formula is either measured or derived by an earlier formula.
     fn derived_quantities(&mut self, plugins: &[&PluginInfo]) {
         let mut known: BTreeSet<&str> = plugins
             .iter()
@@ -283,7 +284,8 @@ impl Manifest {
             _ => None,
         });
         let settling = longest * u64::from(SETTLING_ROUNDS);
-        // An interval of zero is reported as a mistake, but still gets here.
+        // An interval of zero is reported as a mistake elsewhere but still reaches this code, so avoid
+        // dividing by zero.
         let longest_wait = frozen.max().unwrap_or_default().max(settling);
         2 * longest_wait.as_nanos().div_ceil(shortest.as_nanos().max(1))
     }

@@ -10,12 +10,12 @@ use crate::spec::{
     FileSource, Instrument, MAX_FILES, MAX_INSTRUMENTS, Manifest, NamedFile, Substrate, WrittenSubstrate,
 };
 
-/// A source whose patterns were looked up.
+/// A source after its file patterns have been expanded.
 #[derive(Clone)]
 enum Expanded {
-    /// One record.
+    /// The source provides a single record.
     One(Substrate),
-    /// One record for each of these files.
+    /// The source provides a separate record for each of these files.
     PerFile(Vec<String>),
 }
 
@@ -76,7 +76,7 @@ impl Compiler<'_> {
         }
     }
 
-    /// Replace each declared instrument in a list with its members.
+    /// Replaces each id of a declared instrument in `ids` with the ids of the instruments that it expands to.
     pub(super) fn expand_ids(&self, ids: &mut Vec<String>) {
         *ids = ids.iter().flat_map(|id| self.members_of(id)).map(str::to_owned).collect();
     }

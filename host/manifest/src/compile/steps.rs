@@ -10,7 +10,8 @@ use crate::plan::{Action, PlannedStep, memory_of};
 use crate::spec::{MAX_STEPS, Manifest, Phase, Protocol, ProtocolKind, Step};
 use crate::tree::At;
 
-/// The work of a step or a plain phase, before it is expanded to instruments.
+/// The kind of work that a step does, or a phase that is given only by its name. The work is later expanded
+/// to one step for each instrument where that applies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Work {
     SelfTest,
@@ -130,8 +131,8 @@ impl<'a> Compiler<'a> {
         for &unit in &arranged.units {
             let source = &sources[unit];
             let (break_on_failure, at_most_once) = match source.step.map(|(_, step)| step) {
-                // The pattern names every field, so that a new one cannot be forgotten here. The ignored ones are in the
-                // name, the action and the order.
+                // Destructure every field, so that a new field cannot be forgotten here. The ignored fields
+                // already determine the planned step's name, action and order.
                 Some(&Step {
                     break_on_failure,
                     at_most_once,
@@ -160,7 +161,7 @@ impl<'a> Compiler<'a> {
         self.unique(&sources, &steps, &owners).then_some(steps)
     }
 
-    /// How many steps of the plan a unit becomes.
+    /// Returns the number of plan steps that `source` expands to.
     fn parts(&self, source: &Source<'_>) -> usize {
         match (source.work.rank(), source.instrument()) {
             (Rank::Observe, None) => self.members.iter().map(Vec::len).sum(),
@@ -254,7 +255,8 @@ impl<'a> Compiler<'a> {
         if !matches!(kind, ProtocolKind::Sequential | ProtocolKind::Hybrid) {
             return;
         }
-        // Walks from the end. Each step is compared with the lowest rank that the protocol puts after it.
+        // Walk backwards, and compare each step's rank with the lowest rank among the steps that the protocol
+        // runs after it.
         let mut lowest_after = Rank::Close;
         let mut lowest_in_phase = Rank::Close;
         let mut phase = usize::MAX;
@@ -348,7 +350,7 @@ impl<'a> Compiler<'a> {
         self.complain(at, &path, Code::DependencyCycle, message, Some(help));
     }
 
-    /// Complain if the steps would be too many or too large once they are expanded.
+    /// Reports an error if the expanded steps would be too many or too large.
     fn check_size(&mut self, sources: &[Source<'a>]) {
         let mut steps = 0_usize;
         let mut memory = 0_usize;
@@ -374,7 +376,7 @@ impl<'a> Compiler<'a> {
         self.complain(phases, "protocol.phases", Code::PlanTooLarge, message, Some(help));
     }
 
-    /// Names and actions of the steps that a unit becomes.
+    /// Returns the name and action of each plan step that `source` expands to.
     fn expand(&self, source: &Source<'a>) -> Vec<(String, Action)> {
         let action = |instrument: &str| match source.work {
             Work::SelfTest => Action::SelfTest { instrument: instrument.to_owned() },

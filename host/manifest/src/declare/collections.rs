@@ -9,7 +9,8 @@ use super::kind::{Declared, DeclaredObject, ValueKind, converted, declared};
 use crate::shape::{Shape, TextRule};
 use crate::tree::At;
 
-/// Parameters, whose fields their consumer defines. Secret references are resolved in them.
+/// A map of parameters. The code that consumes the parameters defines their fields. Secret references in them
+/// are resolved.
 impl Declared for Map<String, Value> {
     fn shape() -> Shape {
         Shape::Parameters
@@ -20,7 +21,8 @@ impl Declared for Map<String, Value> {
     }
 }
 
-/// The headers of a request, which are written like parameters. [`crate::rules`] reports a value that is no text.
+/// The value kind for the headers of a request, which are written like parameters. [`crate::rules`] reports
+/// any header value that is not a string.
 pub(crate) fn headers() -> impl ValueKind<Value = BTreeMap<String, String>> {
     converted(|written: Map<String, Value>| {
         let mut headers = BTreeMap::new();
@@ -109,7 +111,8 @@ impl<Item: ValueKind> ValueKind for MapOf<Item> {
     }
 }
 
-/// An object, or a text that `from_text` makes one of. `expected` describes both in messages.
+/// The value kind that accepts either an object or a string. `from_text` converts the string to the object.
+/// `expected` describes both forms in messages.
 pub(crate) fn text_or_object<T: DeclaredObject>(
     rule: TextRule,
     from_text: fn(String) -> T,
@@ -136,7 +139,8 @@ impl<T: DeclaredObject> ValueKind for TextOrObject<T> {
     }
 }
 
-/// An object as its type declares it, or anything else as the short form `short`.
+/// The value kind that accepts a long and a short form. An object is read as its type declares. Any other
+/// node is read with `short`.
 pub(crate) fn shorthand<Short: ValueKind<Value: Declared>>(short: Short) -> Shorthand<Short> {
     Shorthand(short)
 }

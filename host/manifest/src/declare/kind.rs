@@ -5,26 +5,28 @@ use std::marker::PhantomData;
 use crate::shape::{Object, Shape};
 use crate::tree::At;
 
-/// A type that a manifest always writes in the same way.
+/// A type that has a single fixed representation in a manifest.
 pub(crate) trait Declared: Sized {
-    /// What a manifest may write.
+    /// Returns the shape that a manifest's value of this type must have.
     fn shape() -> Shape;
 
     /// The value of a node; `None` if it is unreadable.
     fn read(at: At<'_>) -> Option<Self>;
 }
 
-/// A declared type that is written as an object. It reads any other node like an object without fields.
+/// A declared type that is written as an object. A node that is not an object is read as if it were an empty
+/// object.
 pub(crate) trait DeclaredObject: Declared {
     fn object() -> Object;
 }
 
-/// A way to write a value, with its constraints. The setting `value` of a field names one, such as `duration()`.
+/// A way to write a value in a manifest, together with its constraints. A field selects a kind with the
+/// setting `value`, as in `value = duration()`.
 pub(crate) trait ValueKind: Sized {
-    /// The type that it is read into.
+    /// The Rust type that the value is read into.
     type Value;
 
-    /// What a manifest may write.
+    /// Returns the shape that a manifest's value of this kind must have.
     fn shape(&self) -> Shape;
 
     /// The value of a node; `None` if it is unreadable.
@@ -35,24 +37,24 @@ pub(crate) trait ValueKind: Sized {
         Converted { kind: self, convert: move |value: Option<Self::Value>| value.map(&convert) }
     }
 
-    /// Like [`Self::map`], but the conversion may find the value unreadable.
+    /// Like [`Self::map`], but the conversion may return `None` to mark the value as unreadable.
     fn and_then<T>(self, convert: impl Fn(Self::Value) -> Option<T>) -> impl ValueKind<Value = T> {
         Converted { kind: self, convert: move |value: Option<Self::Value>| value.and_then(&convert) }
     }
 
-    /// Replaces an unreadable value, so that the items of a list keep their positions.
+    /// Replaces an unreadable value with a placeholder, so that the items of a list keep their positions.
     fn or_placeholder(self, placeholder: impl Fn() -> Self::Value) -> impl ValueKind<Value = Self::Value> {
         let convert = move |value: Option<Self::Value>| Some(value.unwrap_or_else(&placeholder));
         Converted { kind: self, convert }
     }
 }
 
-/// A value as its type declares it.
+/// Returns the value kind that the type `T` itself declares.
 pub(crate) fn declared<T: Declared>() -> impl ValueKind<Value = T> {
     OfType(PhantomData)
 }
 
-/// A value that is written as the declared type `Written`, and converted by this function.
+/// Returns a value kind that reads the declared type `Written` and then applies `convert`.
 pub(crate) fn converted<Written: Declared, T>(convert: impl Fn(Written) -> T) -> impl ValueKind<Value = T> {
     declared().map(convert)
 }

@@ -1,8 +1,9 @@
-//! The traits that tie a Rust type to the way in which a manifest writes it. `#[derive(Declared)]` implements them, and
-//! the header of [`crate::spec`] says how to use it.
+//! The traits that map a Rust type to its representation in a manifest. `#[derive(Declared)]` implements
+//! them, and the module documentation of [`crate::spec`] explains how to use the derive.
 //!
-//! Reading reports nothing and ignores constraints, because [`crate::check`] reports every mistake. It reads as much as
-//! it can, so that even a wrong manifest can be compiled and checked further.
+//! Reading a value reports no mistakes and ignores constraints, because [`crate::check`] reports every
+//! mistake. Reading recovers as much as possible, so that even an invalid manifest can be compiled and
+//! checked further.
 
 mod collections;
 mod kind;
@@ -16,7 +17,7 @@ pub(crate) use self::collections::*;
 pub(crate) use self::kind::*;
 pub(crate) use self::scalars::*;
 pub(crate) use crate::shape::{Field, Form, Forms, Object, Others, Shape, Tagged, TextRule, Words};
-// The generated code finds everything that it needs in this module.
+// These are re-exported so that the generated code needs no module other than this one.
 pub(crate) use crate::path::Key;
 pub(crate) use crate::tree::At;
 
@@ -30,7 +31,7 @@ pub(crate) fn read_field<T>(object: At<'_>, key: Key, kind: &impl ValueKind<Valu
     kind.read(object.get(key)?)
 }
 
-/// The fields of an object that `Owner` does not declare.
+/// Reads the fields of an object that the type `Owner` does not declare.
 pub(crate) fn read_rest<Owner: DeclaredObject, T: Declared>(object: At<'_>) -> BTreeMap<String, T> {
     let owner = Owner::object();
     let mut rest = BTreeMap::new();
@@ -73,7 +74,8 @@ mod tests {
         days: u32,
     }
 
-    /// The value of a text, with the help or else the message of each mistake.
+    /// Checks and reads a text. Returns the value, and for each mistake its help text, or its message if it
+    /// has no help.
     fn check_and_read(text: &str) -> (Option<Shift>, Vec<String>) {
         let source = Source::new("shift.yaml", text);
         let mut diagnostics = Diagnostics::default();

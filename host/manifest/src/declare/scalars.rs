@@ -9,7 +9,7 @@ use crate::shape::{Shape, TextRule, Words};
 use crate::tree::At;
 use crate::units;
 
-/// A text of this form.
+/// A string that follows this rule.
 impl ValueKind for TextRule {
     type Value = String;
 
@@ -22,7 +22,8 @@ impl ValueKind for TextRule {
     }
 }
 
-/// One of these words, kept as a text. An enum with `#[words(…)]` is the usual choice.
+/// A value that must be one of these words, and is read as a string. Usually an enum with `#[words(…)]` is
+/// the better choice.
 impl ValueKind for Words {
     type Value = String;
 

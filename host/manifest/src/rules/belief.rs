@@ -84,7 +84,7 @@ impl Rules<'_> {
                     sum += entry.number().unwrap_or_default();
                 }
             }
-            // A probability outside 0 to 1 is already reported.
+            // A probability outside 0 to 1 has already been reported, so the sum is not reported as well.
             let each_right = row.entries().filter_map(At::number).all(|value| (0.0..=1.0).contains(&value));
             if each_right && sum > 1.0 + ROUNDING {
                 let message = format!("the probabilities of leaving {} sum to {sum}, above 1", quote(from));

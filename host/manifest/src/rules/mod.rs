@@ -334,7 +334,8 @@ impl<'m> Rules<'m> {
         }
     }
 
-    /// Each artifact and each chart becomes a report. The record of an inquiry holds at most [`MAX_REPORTS`].
+    /// Checks the number of reports. Each artifact and each chart becomes a report, and the record of an
+    /// inquiry holds at most [`MAX_REPORTS`] of them.
     fn reports(&mut self, body: At<'_>, path: &Path<'_>) {
         let lists =
             [[Manifest::REPORTING, Reporting::ARTIFACTS], [Manifest::ANALYSIS, Analysis::VISUALIZATIONS]];

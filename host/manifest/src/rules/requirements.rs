@@ -85,7 +85,8 @@ impl Rules<'_> {
         }
     }
 
-    /// Warning limits must lie within the requirement's limits, and only a continuous inquiry has a present state.
+    /// Checks a requirement's warning limits. They must lie within the requirement's own limits. They also
+    /// need a continuous inquiry, because only a continuous inquiry has a current state.
     fn warning(&mut self, requirement: At<'_>, path: &Path<'_>) {
         let Some(warning) = requirement.get(Requirement::WARNING) else { return };
         let path = path.field(Requirement::WARNING);

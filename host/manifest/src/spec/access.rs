@@ -1,4 +1,4 @@
-//! What instruments may use: limits, and access to networks, serial ports and files.
+//! The resource limits of instruments, and their access to networks, serial ports and files.
 
 use std::collections::BTreeMap;
 
@@ -25,16 +25,17 @@ pub struct Limits {
     pub wall: Option<TimeSpan>,
 }
 
-/// Access that the inquiry asks for.
+/// The access that the inquiry requests.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Capabilities {
-    /// Authorities (`host:port`) for outgoing HTTP.
+    /// The addresses (`host:port`) for outgoing HTTP.
     pub http: Vec<String>,
-    /// Headers that the host adds to requests to some of these authorities, so that no instrument needs to know their secrets.
+    /// Headers that the host adds to requests to some of the `http` addresses. Instruments therefore do not
+    /// need to know the secrets in these headers.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub headers: Vec<AddedHeaders>,
-    /// How the host and some of these authorities authenticate each other.
+    /// The TLS certificates with which the host and some of the `http` servers authenticate each other.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub trust: Vec<Trust>,
     /// Addresses (`host:port`) for outgoing TCP.
@@ -48,7 +49,8 @@ pub struct Capabilities {
     /// Names of serial ports.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub serial: Vec<String>,
-    /// The ports of `serial` whose devices the manifest names itself. Only `inquisitor run` accepts them.
+    /// The ports in `serial` for which the manifest gives the device path. Only `inquisitor run` accepts such
+    /// ports.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub serial_devices: Vec<SerialPort>,
     /// Directories of the host.
@@ -80,7 +82,7 @@ pub fn header_fault(name: &str) -> Option<&'static str> {
 }
 
 impl Capabilities {
-    /// Whether these differ from `earlier` only by further addresses and ports.
+    /// Whether these capabilities are the same as `earlier`, except for any added addresses and serial ports.
     pub fn only_add_to(&self, earlier: &Self) -> bool {
         let common = |own: &[String], earlier: &[String]| {
             earlier.iter().filter(|one| own.contains(one)).cloned().collect()
@@ -95,7 +97,7 @@ impl Capabilities {
             }
     }
 
-    /// Whether nothing is asked for.
+    /// Whether no access is requested.
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
@@ -105,7 +107,7 @@ impl Capabilities {
         !self.tcp.is_empty() || !self.serial.is_empty()
     }
 
-    /// Whether it has a field that data format 4 lacks.
+    /// Whether these capabilities use a field that data format 4 lacks.
     pub fn needs_format_5(&self) -> bool {
         !self.serial.is_empty() || !self.exclusive.is_empty()
     }
@@ -127,19 +129,19 @@ impl Capabilities {
     }
 }
 
-/// Headers that the host adds to every request to one authority.
+/// Headers that the host adds to every HTTP request to one address.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddedHeaders {
-    /// The authority, which is one of [`Capabilities::http`].
+    /// The address (`host:port`), which is one of [`Capabilities::http`].
     pub to: String,
-    /// Values by name, with secret references.
+    /// The header values by header name. The values may contain secret references.
     pub headers: BTreeMap<String, String>,
 }
 
-/// How the host and one authority authenticate each other in TLS.
+/// The TLS certificates with which the host and one server authenticate each other.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trust {
-    /// The authority, which is one of [`Capabilities::http`] or of [`Capabilities::tcp`].
+    /// The server's address, which is in [`Capabilities::http`] or [`Capabilities::tcp`].
     pub to: String,
     /// The trusted certificates as PEM. If empty, the public certificate authorities are trusted.
     pub certificates: String,

@@ -45,7 +45,8 @@ enum Consensus {
 
 impl WrittenArbitration {
     pub(super) fn into_arbitration(self) -> Arbitration {
-        // The only engine and the only consensus are what the host does in any case.
+        // `engine` and `consensus` each have only one valid value, which describes what the host always does.
+        // Both can be ignored.
         let Self {
             arbitration,
             engine: None | Some(Engine::Hermeneutic),

@@ -1,4 +1,4 @@
-//! The question in which state something was over time.
+//! The `belief` section, which asks which state a system was in over time.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::declare::{Declared, TextRule, duration, list_of, map_of, number_above, probability};
 
-/// States of a belief. The cost of each moment grows with the square of their number.
+/// The maximum number of states in a belief. The cost of each time step grows with the square of the number
+/// of states.
 const MAX_STATES: usize = 32;
 
 /// A model that gives the probability of the system's state over time.
@@ -22,7 +23,7 @@ pub struct Belief {
     /// The probability of going from one state to another within `per`. The probability of staying in a state
     /// is 1 minus the sum of its row.
     pub transition: BTreeMap<String, BTreeMap<String, f64>>,
-    /// The time for which `transition` holds.
+    /// The time span that the probabilities in `transition` refer to.
     #[serde(default = "default_transition_time")]
     pub per: TimeSpan,
     /// The probability at which a state counts as decided. It is above 0.5 and at most 1.

@@ -8,11 +8,12 @@ use crate::declare::{Declared, integer, list, number, whole_seconds};
 /// How steps are run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Execution {
-    /// How many steps run at once, 1 to [`MAX_WORKERS`].
+    /// The maximum number of steps that run at once, from 1 to [`MAX_WORKERS`].
     pub max_workers: u32,
-    /// Attempts for a step, 1 to 10.
+    /// The maximum number of attempts for a step, from 1 to 10.
     pub max_attempts: u32,
-    /// Attempt `n + 1` waits `backoff_factor · 2^(n-1)` seconds, 0.1 to 10.
+    /// The factor for the retry delay, from 0.1 to 10. Attempt `n + 1` waits `backoff_factor · 2^(n-1)`
+    /// seconds.
     pub backoff_factor: f64,
     /// Time limit of one attempt in seconds.
     pub attempt_timeout: Option<u64>,
@@ -27,8 +28,8 @@ pub struct Execution {
 pub const MAX_WORKERS: u32 = 100;
 /// The largest `execution.history`.
 pub const MAX_HISTORY: u32 = 10_000;
-/// After this many later readings, no axiom except `frozen` can exclude a reading any more. Only then may it leave
-/// the history of a continuous inquiry.
+/// Once a reading is followed by this many later readings, no axiom except `frozen` can still exclude it. A
+/// reading must stay in the history of a continuous inquiry until then.
 pub const SETTLING_ROUNDS: u32 = 8;
 /// The default of `execution.history`.
 pub const DEFAULT_HISTORY: u32 = 256;
@@ -87,7 +88,8 @@ struct RetryPolicy {
 }
 
 impl WrittenExecution {
-    /// `defaults.rs` raises the defaults of `max_workers` and `history` where the rest of the manifest needs more.
+    /// Converts the section and fills in the defaults. `defaults.rs` raises the defaults of `max_workers` and
+    /// `history` if the rest of the manifest needs higher values.
     pub(super) fn into_execution(self) -> Execution {
         let Self { concurrency: Concurrency { max_workers }, retry_policy, timeout, history } = self;
         let RetryPolicy { max_attempts, backoff_factor, timeout: attempt_timeout } = retry_policy;

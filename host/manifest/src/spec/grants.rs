@@ -1,5 +1,5 @@
-//! How a manifest writes the access that it asks for. It has one entry for each address, and [`Capabilities`] has one list
-//! for each aspect.
+//! The `capabilities` section as it is written in a manifest. A manifest has one entry for each address, with
+//! all settings for that address. [`Capabilities`] instead has one list for each kind of setting.
 
 use std::collections::BTreeMap;
 
@@ -146,7 +146,8 @@ impl Declared for SerialGrant {
     }
 
     fn read(at: At<'_>) -> Option<Self> {
-        // The name counts even if the device is missing, so that no second mistake says that the port was not asked for.
+        // Keep the name even if the device is missing. Otherwise a second error would report that the port
+        // was not requested.
         let name = at.get(SerialPort::NAME).unwrap_or(at).text()?;
         Some(Self { name: name.to_owned(), device: SerialPort::read(at) })
     }

@@ -12,12 +12,12 @@ use crate::declare::{
     one_or_many, positive,
 };
 
-/// Shortest interval at which a continuous inquiry may observe an instrument (10 ms). Each observation stays
-/// in the ledger for ever.
+/// The shortest interval at which a continuous inquiry may observe an instrument (10 ms). The interval is
+/// limited because every observation stays in the ledger forever.
 pub const MIN_PROBE_INTERVAL: TimeSpan = TimeSpan::from_millis(10);
 
 const MAX_CALIBRATION_POINTS: usize = 1000;
-/// Quantities that one instrument has calibrations for.
+/// The maximum number of quantities for which one instrument can have calibrations.
 const MAX_CALIBRATIONS: usize = 64;
 
 /// An instrument to ask.

@@ -1,4 +1,4 @@
-//! The body of a manifest, which all spellings share.
+//! The body of a manifest, which is the same in the native form and in the Kubernetes form.
 
 use std::collections::BTreeMap;
 
@@ -19,9 +19,10 @@ use super::requirements::{Derived, MAX_REQUIREMENTS, Requirement};
 use super::sources::{Notice, Substrate, WrittenSubstrate};
 use crate::declare::{Declared, TextRule, converted, list, list_of};
 
-/// Tags of a manifest. Each list of inquiries shows them.
+/// The maximum number of tags in a manifest. The number is limited because every list of inquiries shows the
+/// tags.
 const MAX_TAGS: usize = 64;
-/// Addresses that are told of a verdict.
+/// The maximum number of addresses that are notified of a verdict.
 const MAX_NOTICES: usize = 8;
 
 /// What an inquiry asks for.
@@ -106,7 +107,8 @@ impl Manifest {
         instrument.source.as_ref().or(self.substrate.as_ref())
     }
 
-    /// Every source as written: the substrate, then those of the instruments.
+    /// Returns all data sources as the manifest declares them: first the substrate, then each instrument's
+    /// own source.
     pub fn sources(&self) -> impl Iterator<Item = &Substrate> {
         self.substrate.iter().chain(self.instruments.iter().filter_map(|one| one.source.as_ref()))
     }

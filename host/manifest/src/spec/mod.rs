@@ -1,7 +1,8 @@
-//! What an inquiry asks for, as typed values: the one internal form of both spellings of a manifest.
+//! The typed contents of a manifest. The native form and the Kubernetes form are both parsed into these
+//! types.
 //!
-//! These types hold only what has been checked; [`crate::parse`] is the way in. They also declare the format: the
-//! checker, the JSON Schema and the code that reads a manifest all come from `#[derive(Declared)]`.
+//! These types hold only validated values, and [`crate::parse`] creates them. They also declare the format:
+//! the checker, the JSON Schema and the code that reads a manifest all come from `#[derive(Declared)]`.
 //!
 //! # Add a field
 //!
@@ -14,17 +15,19 @@
 //!    pub wait: Option<TimeSpan>,
 //!    ```
 //!
-//!    `value` names a kind of value from `declare/`, with its constraints. A `bool`, an `f64` and a type that derives
-//!    `Declared` need none. A field is required unless it is an `Option` or has a `default`. The `serde` line keeps the
-//!    stored plans of other manifests as they are. `host/manifest-derive/src/lib.rs` lists all settings.
-//! 2. Use it. `compile/` carries the fields of the body, of instruments and of steps into the plan; the other sections
-//!    go there whole. A check against other fields belongs in `rules/`, which finds the field's place in the text by its
-//!    constant, here `Step::WAIT`. A default that depends on other fields belongs in `defaults.rs`.
+//! `value` names a kind of value from `declare/`, with its constraints. A `bool`, an `f64` and a type that
+//! derives `Declared` need none. A field is required unless it is an `Option` or has a `default`. The `serde`
+//! line keeps the stored plan unchanged for manifests that do not use the field.
+//! `host/manifest-derive/src/lib.rs` lists all settings.
+//! 2. Use it. `compile/` carries the fields of the body, of instruments and of steps into the plan; the other
+//!    sections are copied into the plan unchanged. A check against other fields belongs in `rules/`, which
+//!    finds the field's position in the text by its constant, here `Step::WAIT`. A default that depends on
+//!    other fields belongs in `defaults.rs`.
 //! 3. Describe it in `docs/reference/manifest.md`.
 //!
-//! A few sections are written in another form than plans store, such as `execution`. Such a section is declared by a
-//! private struct beside the public one, such as `WrittenExecution`. Declare the field there. The crate does not compile
-//! until the conversion carries it over.
+//! A few sections, such as `execution`, have one structure in the manifest and another in the stored plan.
+//! Such a section is declared by a private struct beside the public one, such as `WrittenExecution`. Declare
+//! the field there. The crate does not compile until the conversion to the public struct uses the new field.
 
 #![deny(dead_code, unused_variables, reason = "a field that is declared and never read would be ignored")]
 
@@ -71,8 +74,10 @@ pub const MAX_INSTRUMENTS: usize = 1000;
 /// The maximum number of files in one source, and of files sent with one submission.
 pub const MAX_FILES: usize = 1000;
 
-/// Entries of a list in which each entry costs the host work: axioms for every reading, charts and reports in every artifact.
+/// The maximum length of a list in which each entry causes work for the host. For example, each axiom is
+/// checked for every reading, and charts and reports are rendered in every artifact.
 pub(crate) const MAX_DECLARATIONS: usize = 1000;
 
-/// Parameters of an instrument, a step, a source: a JSON object whose schema belongs to its consumer.
+/// The parameters of an instrument, a step or a data source. They form a JSON object whose schema is defined
+/// by the code that uses them.
 pub type Parameters = Map<String, Value>;

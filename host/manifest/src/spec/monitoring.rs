@@ -15,7 +15,8 @@ const MAX_RECEIVERS: usize = 8;
 const MIN_REMIND: TimeSpan = TimeSpan::SECOND;
 /// The default of `alarms.remind`.
 pub const DEFAULT_REMIND: TimeSpan = TimeSpan::HOUR;
-/// The shortest history of an inquiry with periods. Rounds wait in the history until they are archived.
+/// The minimum history length, in rounds, of an inquiry with periods. Rounds must stay in the history until
+/// they are archived.
 pub const MIN_PERIOD_HISTORY: u32 = 16;
 
 /// The settings of a continuous inquiry that opens alarms.
@@ -25,7 +26,7 @@ pub struct Monitoring {
     pub remind: TimeSpan,
     /// The routes, which determine who gets notices of alarms and when.
     pub receivers: Vec<Route>,
-    /// How the record is divided into periods, if it is.
+    /// The calendar that divides the record into periods, or `None` if the inquiry has no periods.
     pub calendar: Option<Calendar>,
 }
 
@@ -52,7 +53,8 @@ pub(crate) struct Alarms {
     remind: Option<TimeSpan>,
 }
 
-/// `defaults.rs` removes the result from a manifest that asks for no monitoring.
+/// Always produces a `Monitoring`. If the manifest requests neither alarms nor periods, `defaults.rs` removes
+/// it afterwards.
 impl From<WrittenMonitoring> for Monitoring {
     fn from(WrittenMonitoring { alarms, period, time_zone }: WrittenMonitoring) -> Self {
         let Alarms { notify, remind } = alarms.unwrap_or_default();
@@ -81,7 +83,7 @@ pub struct AlarmRule {
 pub struct Calendar {
     /// The length of a period.
     pub length: PeriodLength,
-    /// A name of the IANA database, or an offset such as `+02:00`.
+    /// An IANA time zone name, or an offset such as `+02:00`.
     pub time_zone: String,
 }
 
@@ -106,7 +108,8 @@ pub fn time_zone_named(name: &str) -> Option<TimeZone> {
 impl Calendar {
     /// The name of the period that contains `time`, and the start of the next one. The name is like `2026-03-29`, `2026-W13` or `2026-03`.
     pub fn period_at(&self, time: Timestamp) -> (String, Timestamp) {
-        // Validation has checked the name, and the zone database never drops one.
+        // Validation has already checked the zone name, and names are never removed from the time zone
+        // database.
         let zone = time_zone_named(&self.time_zone).unwrap_or(TimeZone::UTC);
         let today = zone.to_datetime(time.to_jiff()).date();
         let (format, days): (&str, i8) = match self.length {
@@ -115,7 +118,8 @@ impl Calendar {
             PeriodLength::Month => ("%Y-%m", today.days_in_month() - today.day() + 1),
         };
         let start = |date: Date| Timestamp::from_jiff(zone.to_timestamp(date.at(0, 0, 0, 0)).ok()?);
-        // A clock that is set back at midnight shows the old date again after the next day has begun.
+        // Try two days. If daylight saving time ends at midnight, the clock can show the old date again after
+        // the next day has begun.
         let next = (0..2)
             .filter_map(|more| start(today.saturating_add((days + more).days())))
             .find(|next| *next > time);

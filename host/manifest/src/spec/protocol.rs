@@ -20,7 +20,7 @@ pub struct Protocol {
 }
 
 impl Protocol {
-    /// The protocol of a manifest that has none.
+    /// Returns the default protocol, for a manifest that does not declare one.
     pub(super) fn observe_once() -> Self {
         Self { kind: ProtocolKind::Hybrid, phases: vec![Phase::named("execution".to_owned())] }
     }
@@ -63,7 +63,8 @@ impl Phase {
     }
 }
 
-/// An item of `phases`. An unreadable one gets an empty name, so that positions in the manifest are those in the text.
+/// The value kind for an item of `phases`. An invalid item becomes a phase with an empty name, so that the
+/// indices of the parsed phases match those in the text.
 fn phase() -> impl ValueKind<Value = Phase> {
     text_or_object(TextRule::Name, Phase::named, "a name, or an object with name and steps")
         .or_placeholder(|| Phase::named(String::new()))

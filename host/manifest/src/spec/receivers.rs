@@ -15,7 +15,7 @@ const SMTP: Schemes = &[("smtp", 587), ("smtps", 465)];
 const PAGERDUTY: &str = "https://events.pagerduty.com/v2/enqueue";
 /// The maximum number of addresses in one e-mail receiver.
 pub const MAX_RECIPIENTS: usize = 20;
-/// The names that a body template can have between `{{` and `}}`.
+/// The placeholder names that a body template can use between `{{` and `}}`.
 pub const PLACEHOLDERS: [&str; 4] = ["subject", "text", "link", "status"];
 
 /// An entry of `alarms.notify`.
@@ -60,7 +60,7 @@ impl WrittenRoute {
 pub enum Target {
     /// A receiver that the tenant has saved.
     Named {
-        /// Its name.
+        /// The name of the receiver.
         receiver: String,
     },
     /// A receiver that the manifest describes. Its texts may have secret references.
@@ -68,7 +68,8 @@ pub enum Target {
 }
 
 impl Route {
-    /// The receiver, if the manifest describes it.
+    /// Returns the receiver if the manifest defines it inline, or `None` if the manifest refers to it by
+    /// name.
     pub fn inline(&self) -> Option<&Receiver> {
         if let Target::Inline(receiver) = &self.target { Some(receiver) } else { None }
     }
@@ -87,7 +88,7 @@ impl Route {
     }
 }
 
-// The doc comments of this struct are also those of the HTTP API.
+// This struct's doc comments also appear in the documentation of the HTTP API.
 /// A person or a system that gets notices.
 #[derive(
     Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema, Declared,
@@ -169,7 +170,7 @@ pub enum ReceiverKind {
 }
 
 impl ReceiverKind {
-    /// The name of the service for people.
+    /// Returns the display name of the service.
     pub fn in_words(self) -> &'static str {
         match self {
             Self::Webhook => "Webhook",
@@ -219,7 +220,7 @@ impl ReceiverKind {
 }
 
 impl Receiver {
-    /// Fills in the default address, and moves a login from the address to `user` and `password`.
+    /// Fills in the default URL, and moves any credentials from the URL into `user` and `password`.
     #[must_use]
     pub fn normalized(mut self) -> Self {
         if self.url.is_empty() && self.kind == ReceiverKind::Pagerduty {
@@ -238,29 +239,29 @@ impl Receiver {
         self
     }
 
-    /// Whether the host reaches it over HTTP, and not over plain TCP.
+    /// Whether the host connects to this receiver over HTTP rather than plain TCP.
     pub fn is_of_http(&self) -> bool {
         self.kind != ReceiverKind::Email
     }
 
-    /// `host:port` that the host has to reach.
+    /// Returns the `host:port` that the host connects to in order to notify this receiver.
     pub fn authority(&self) -> Option<String> {
         authority(&self.url, if self.is_of_http() { HTTP } else { SMTP })
     }
 
-    /// Whether a person reads its notices as they are sent.
+    /// Whether this receiver's notices are read directly by a person, rather than processed by a program.
     pub fn is_person(&self) -> bool {
         use ReceiverKind::{Email, Ntfy, Slack, Teams};
         matches!(self.kind, Email | Slack | Teams | Ntfy) || self.body.is_some()
     }
 
-    /// The texts that may hold a secret.
+    /// Returns mutable references to all strings that may contain a secret.
     pub fn secret_texts(&mut self) -> impl Iterator<Item = &mut String> {
         let optional = [&mut self.secret, &mut self.user, &mut self.password, &mut self.body];
         [&mut self.url].into_iter().chain(optional.into_iter().flatten()).chain(self.headers.values_mut())
     }
 
-    /// The optional fields that it has.
+    /// Returns the keys of the optional fields that are set.
     fn fields(&self) -> Vec<Key> {
         let all = [
             (Self::SECRET, self.secret.is_some()),
@@ -331,7 +332,7 @@ impl Receiver {
     }
 }
 
-/// Whether a text is like `ada@example.com` or `Ada <ada@example.com>`.
+/// Whether a string has the form of an e-mail address, such as `ada@example.com` or `Ada <ada@example.com>`.
 fn is_mailbox(text: &str) -> bool {
     let address =
         text.strip_suffix('>').and_then(|rest| rest.rsplit_once('<')).map_or(text, |(_, address)| address);

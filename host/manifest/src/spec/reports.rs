@@ -163,7 +163,8 @@ pub enum Destination {
 }
 
 impl Destination {
-    /// The address of a folder in an object store.
+    /// Returns the URL of the folder in the object store, or `None` if the destination is not an object
+    /// store.
     pub fn url(&self) -> Option<String> {
         let Self::S3 { path, parameters } = self else { return None };
         let Some(place) = path.strip_prefix("s3://") else { return Some(path.clone()) };
@@ -177,12 +178,12 @@ impl Destination {
         Some(format!("https://{bucket}.s3.{region}.amazonaws.com/{prefix}"))
     }
 
-    /// `host:port` that the host has to reach.
+    /// Returns the `host:port` of the object store, or `None` if the destination is not an object store.
     pub fn authority(&self) -> Option<String> {
         authority(&self.url()?, HTTP)
     }
 
-    /// Its parameters.
+    /// Returns the destination's parameters.
     pub fn parameters(&self) -> &Parameters {
         match self {
             Self::File { parameters, .. } | Self::S3 { parameters, .. } => parameters,

@@ -1,4 +1,4 @@
-//! What must hold of the quantities, and the quantities that are calculated from others.
+//! Requirements on quantities, and derived quantities, which are calculated from other quantities.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -9,7 +9,8 @@ use crate::declare::{
     Declared, TextRule, converted, date, duration, duration_at_least, list, list_of, number_above,
 };
 
-/// Requirements and derived quantities. A continuous inquiry keeps a summary of its whole time for each requirement.
+/// The maximum number of requirements, and also of derived quantities. For each requirement, a continuous
+/// inquiry keeps a summary that covers its entire run.
 pub(super) const MAX_REQUIREMENTS: usize = 64;
 
 /// What must hold of a quantity over a period.
@@ -100,7 +101,7 @@ pub enum Extent {
 }
 
 impl Extent {
-    /// Whether this is the default.
+    /// Whether this is `Whole`, which is the default.
     pub fn is_whole(&self) -> bool {
         *self == Self::Whole
     }
@@ -155,16 +156,18 @@ pub struct KineticBound {
     pub window: TimeSpan,
 }
 
-/// Shorter windows would be made of too few five-minute means.
+/// The shortest window for a mean kinetic temperature. A shorter window would contain too few five-minute
+/// means.
 const MIN_KINETIC_WINDOW: TimeSpan = TimeSpan::HOUR;
 
-/// How measurement uncertainty enters a decision (JCGM 106:2012).
+/// The rule for taking measurement uncertainty into account in a decision (JCGM 106:2012).
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "rule", rename_all = "snake_case")]
 pub enum DecisionRule {
-    /// A requirement is called met or violated only if the probability that this is false is at most `risk`.
+    /// A requirement is declared met or violated only if the probability that this decision is wrong is at
+    /// most `risk`.
     GuardBand {
-        /// Above 0, below 0.5.
+        /// The highest acceptable probability of a wrong decision. It is above 0 and below 0.5.
         risk: f64,
     },
     /// Readings are taken as exact.

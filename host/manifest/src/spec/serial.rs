@@ -1,4 +1,4 @@
-//! Serial ports, as the operator names them on the command line and as a manifest describes them.
+//! Serial port settings, which come from the operator's command line or from a manifest.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,17 +8,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::declare::{At, Declared, Shape, TextRule, integer};
 
-/// The rule for names of serial ports, in words.
+/// The rule for serial port names, as shown in error messages.
 pub const PORT_NAME_RULE: &str =
     "a name begins with a lower-case letter, and has up to 63 lower-case letters, digits, `-` and `_`";
 
-/// The rule for character formats, in words.
+/// The rule for character formats, as shown in error messages.
 pub(crate) const FORMAT_RULE: &str =
     "write the data bits (5 to 8), the parity (N, E or O) and the stop bits (1 or 2), as `8N1` or `7E1`";
 
 /// The lowest speed of a line, in baud. A speed of 0 would mean "hang up".
 const MIN_BAUD: u32 = 50;
-/// The highest speed of a line, in baud: that of the fastest USB adapters.
+/// The highest speed of a serial line, in baud. This is the speed of the fastest USB adapters.
 const MAX_BAUD: u32 = 12_000_000;
 /// The default speed of a line, in baud.
 const DEFAULT_BAUD: u32 = 9600;
@@ -47,7 +47,7 @@ pub struct SerialPort {
     pub flow_control: FlowControl,
 }
 
-/// The bits of one character on a line, as in `8N1`.
+/// The data bits, parity and stop bits of each character on a serial line, such as `8N1`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CharacterFormat {
     /// From 5 to 8.
@@ -124,10 +124,11 @@ impl fmt::Display for CharacterFormat {
     }
 }
 
-/// The help for a mistake in a text that should be a serial port.
+/// The hint that error messages show for an invalid serial port description.
 const EXAMPLE: &str = "write it as `balance=/dev/ttyUSB0,9600,8N1`";
 
-/// Why a text is not a serial port. Each variant holds the wrong part of the text.
+/// An error in parsing a serial port description. A variant with a field holds the invalid part of the
+/// description.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SerialPortError {
     /// The text has no `=`.
@@ -139,7 +140,7 @@ pub enum SerialPortError {
     /// The device is not an absolute path.
     #[error("the device `{0}` is not an absolute path; {EXAMPLE}")]
     Device(String),
-    /// The speed is no number, or out of range.
+    /// The speed is not a number, or is out of range.
     #[error("`{0}` is not a speed from {MIN_BAUD} to {MAX_BAUD} baud; {EXAMPLE}")]
     Baud(String),
     /// The character format is not like `8N1`.
@@ -148,7 +149,7 @@ pub enum SerialPortError {
     /// The flow control is unknown.
     #[error("`{0}` is not a flow control; write `none`, `rtscts` or `xonxoff`")]
     FlowControl(String),
-    /// Something follows the flow control.
+    /// There is extra text after the flow control setting.
     #[error("`{0}` follows the last setting; separate several ports with `;`")]
     Surplus(String),
 }

@@ -109,13 +109,13 @@ impl From<FileSource> for Substrate {
     }
 }
 
-/// A path, or a list of at least one path.
+/// The value kind for a single path or a non-empty list of paths.
 fn paths() -> impl ValueKind<Value = Vec<NamedFile>> {
     one_or_many(TextRule::Location.map(NamedFile::of_host), MAX_FILES)
         .and_then(|files| if files.is_empty() { None } else { Some(files) })
 }
 
-/// A source. A path or a list of paths is short for a source of the type `file`.
+/// The value kind for a data source. A path or a list of paths is shorthand for a source of type `file`.
 pub(super) fn source() -> impl ValueKind<Value = Substrate> {
     shorthand(paths().map(|files| Substrate::of_files(files, Parameters::new())))
 }
@@ -145,7 +145,8 @@ pub(crate) const OF_INSTRUMENT: &str = "of_instrument";
 pub struct NamedFile {
     /// Path as written in the manifest.
     pub path: String,
-    /// Its content, if it came with the submission. Otherwise it is a file of the host.
+    /// The file's content, if the file was sent with the submission. `None` means that the file is on the
+    /// host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sent: Option<SentContent>,
 }
@@ -160,7 +161,7 @@ pub struct SentContent {
 }
 
 impl NamedFile {
-    /// A file of the host.
+    /// Creates a reference to a file on the host's file system.
     pub fn of_host(path: String) -> Self {
         Self { path, sent: None }
     }
@@ -185,7 +186,7 @@ impl Substrate {
         }
     }
 
-    /// The files that it reads; empty if it is of another type.
+    /// Returns the files that the source reads. The list is empty if the source is not file-based.
     pub fn files(&self) -> Vec<NamedFile> {
         match self {
             Self::File { path, .. } => vec![NamedFile::of_host(path.clone())],
@@ -198,7 +199,7 @@ impl Substrate {
         }
     }
 
-    /// The blobs of its files that came with the submission.
+    /// Returns the blobs of the source's files that were sent with the submission.
     pub fn blobs(&self) -> Vec<&Digest> {
         match self {
             Self::Brought { blob, .. } => vec![blob],
@@ -209,7 +210,7 @@ impl Substrate {
         }
     }
 
-    /// Whether it reads a file of the host, which may change between two rounds.
+    /// Whether the source reads a file on the host. Such a file may change between two rounds.
     pub fn reads_host_files(&self) -> bool {
         match self {
             Self::Files { files, .. } => files.iter().any(|file| file.sent.is_none()),
@@ -222,17 +223,18 @@ impl Substrate {
         self.reads_host_files() || matches!(self, Self::Api { .. } | Self::Database { .. })
     }
 
-    /// Whether each row comes only once.
+    /// Whether the source delivers each row only once, so that the row cannot be read again.
     pub fn is_read_once(&self) -> bool {
         matches!(self, Self::Push { .. } | Self::Stream { .. })
     }
 
-    /// Whether it is a stream whose topics and login are among the parameters of its instrument.
+    /// Whether the source is a stream that takes its topics and credentials from the parameters of its
+    /// instrument.
     pub fn is_of_instrument(&self) -> bool {
         matches!(self, Self::Stream { parameters, .. } if parameters.contains_key(OF_INSTRUMENT))
     }
 
-    /// Its parameters.
+    /// Returns the source's parameters.
     pub fn parameters(&self) -> &Parameters {
         let (Self::Synthetic { parameters, .. }
         | Self::File { parameters, .. }
@@ -245,7 +247,8 @@ impl Substrate {
         parameters
     }
 
-    /// The address of the server that has the data, as the manifest has it. `None` if the data are on the host.
+    /// Returns the URL of the server that provides the data, as written in the manifest. Returns `None` if
+    /// the data are on the host.
     pub fn url(&self) -> Option<&str> {
         match self {
             Self::Api { url, .. } | Self::Database { url, .. } | Self::Stream { url, .. } => Some(url),
@@ -253,7 +256,8 @@ impl Substrate {
         }
     }
 
-    /// `host:port` that the host itself has to reach for the data.
+    /// Returns the `host:port` of the server that provides the data, or `None` if the source has no such
+    /// address.
     pub fn authority(&self) -> Option<String> {
         match self {
             Self::Api { url, .. } => authority(url, HTTP),
@@ -290,7 +294,7 @@ const VERDICTS: Words = Words {
 };
 
 impl Notice {
-    /// `host:port` that the host has to reach.
+    /// Returns the `host:port` that the host connects to in order to send the notice.
     pub fn authority(&self) -> Option<String> {
         authority(&self.url, HTTP)
     }
@@ -299,29 +303,30 @@ impl Notice {
 /// Region of an object store if the manifest does not name one.
 pub const DEFAULT_REGION: &str = "us-east-1";
 
-/// Schemes with their usual ports.
+/// A list of URL schemes, each with its default port.
 pub(crate) type Schemes = &'static [(&'static str, u16)];
 pub(crate) const HTTP: Schemes = &[("https", 443), ("http", 80)];
-/// Buckets, whose addresses have no port.
+/// The scheme of Amazon S3 buckets. An `s3://` URL does not contain a port.
 pub(crate) const AMAZON: Schemes = &[("s3", 443)];
 pub(crate) const DATABASES: Schemes =
     &[("postgres", 5432), ("postgresql", 5432), ("mysql", 3306), ("mariadb", 3306)];
 /// The schemes of MQTT and NATS. NATS uses `tls` for encrypted addresses.
 pub(crate) const BROKERS: Schemes = &[("mqtts", 8883), ("mqtt", 1883), ("nats", 4222), ("tls", 4222)];
 
-/// `host:port` of an address; `None` if it has none of these schemes.
+/// Returns the `host:port` of a URL, or `None` if the URL's scheme is not in `schemes`.
 pub(crate) fn authority(url: &str, schemes: Schemes) -> Option<String> {
     let (scheme, rest) = url.split_once("://")?;
     let (_, port) = schemes.iter().find(|(known, _)| *known == scheme)?;
     host_and_port(rest, Some(*port))
 }
 
-/// Like [`authority`], but any other scheme is accepted with an explicit port. The host decides which schemes it reads.
+/// Like [`authority`], but also accepts any other scheme if the URL has an explicit port. The host, not this
+/// crate, decides which schemes are supported.
 pub(crate) fn server(url: &str, schemes: Schemes) -> Option<String> {
     authority(url, schemes).or_else(|| host_and_port(url.split_once("://")?.1, None))
 }
 
-/// `host:port` at the beginning of an address without its scheme.
+/// Parses the `host:port` at the start of `rest`, which is a URL without its scheme.
 fn host_and_port(rest: &str, default_port: Option<u16>) -> Option<String> {
     let authority = rest.split(['/', '?', '#']).next()?;
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".-_:[]".contains(&byte);

@@ -15,7 +15,8 @@ fn validated(text: &str) -> Validated {
     validate("inquiry.yaml", text, &installed)
 }
 
-/// The `types` of the source, if instruments with these types and parameters read it.
+/// Returns the `types` that are derived for `source` when it is read by instruments with these types and
+/// parameters.
 fn types(source: &Value, instruments: &[(&str, Value)]) -> Value {
     let instrument = |(kind, parameters): &(&str, Value)| json!({ "type": kind, "probeInterval": "1s", "parameters": parameters });
     let instruments: Vec<Value> = instruments.iter().map(instrument).collect();

@@ -1,4 +1,4 @@
-//! What a manifest holds where a field is missing or wrong.
+//! Tests the values that a parsed manifest gets for missing or invalid fields.
 
 use inquisitor_manifest::spec::{Axiom, MAX_WORKERS, Manifest};
 use inquisitor_manifest::{Code, parse};

@@ -27,7 +27,7 @@ fn found(text: &str) -> Diagnostics {
     validate("m.yaml", text, &Installed::new()).diagnostics
 }
 
-/// The only diagnostic of a text.
+/// Returns the diagnostic for `text`, and panics unless there is exactly one.
 #[track_caller]
 fn only(text: &str) -> Diagnostic {
     let found = found(text);
@@ -113,7 +113,8 @@ fn a_duplicate_shows_both_places() {
     insta::assert_snapshot!(render(&validated.parsed, &validated.diagnostics, Style::Plain));
 }
 
-/// A text for each code, with the expected path, the underlined text and a part of the message or the help.
+/// Returns a sample for each diagnostic code. Each sample has the code, a manifest that triggers it, the
+/// expected path, the expected underlined text, and an expected part of the message or help.
 fn samples() -> Vec<(Code, String, &'static str, &'static str, &'static str)> {
     let big = |count: usize| {
         let steps: String = (0..count)
@@ -246,7 +247,7 @@ fn bomb() -> String {
     text
 }
 
-/// A manifest whose instrument is a script, written in this way.
+/// Returns a manifest whose instrument has `script` as the YAML value of its `script` parameter.
 fn with_script(script: &str) -> String {
     let (head, _) = GOOD.split_once("  - { type: thermal").expect("there is an instrument");
     format!("{head}  - type: python\n    id: t\n    parameters:\n      script: {script}\n")
@@ -299,7 +300,8 @@ fn without_its_plugin_a_script_is_not_checked_and_that_is_said() {
 
 #[test]
 fn every_code_says_what_where_and_what_would_be_right() {
-    // These codes need bytes, or a plugin that checks a script. They have tests of their own.
+    // These codes can only be triggered by raw bytes or by a plugin that checks a script. They have their own
+    // tests.
     let mut covered = BTreeSet::from([Code::NotUtf8, Code::ScriptNotChecked, Code::ScriptFailed]);
     let mut wrong = Vec::new();
     for (code, text, path, underlined, says) in samples() {

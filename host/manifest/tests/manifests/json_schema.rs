@@ -125,8 +125,9 @@ fn it_refuses_what_the_parser_refuses_and_accepts_what_it_accepts() {
 
 #[test]
 fn every_field_of_the_schema_is_known_to_the_parser_and_the_other_way_round() {
-    // Both are made from one description, and this test keeps it so. A field `zzz` is put into each object of the
-    // schema. The parser must then list exactly the schema's fields as the known ones.
+    // The schema and the parser are generated from one description, and this test checks that they still
+    // agree. It adds an unknown field `zzz` to each object of the schema. The parser's error must then list
+    // exactly the schema's fields as the known fields.
     let schema = schema();
     let definitions = schema["$defs"].as_object().unwrap();
     let everything = changed(as_json(EVERYTHING), "/manifest/instruments/0/capabilities", json!({}));

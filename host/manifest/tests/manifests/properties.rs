@@ -52,7 +52,7 @@ fn no_number_does_harm() {
     }
 }
 
-/// Pieces that YAML and the format are sensitive to.
+/// Generates text fragments that have a special meaning in YAML or in the manifest format.
 fn fragment() -> impl Strategy<Value = String> {
     prop_oneof![
         Just("\n".to_owned()),

@@ -6,7 +6,7 @@ use inquisitor_manifest::{Code, Validated, parse, validate_parsed};
 
 use crate::common::Installed;
 
-/// Compiles a manifest beside the folder `data`, which holds `names`.
+/// Compiles a manifest as if it were next to a folder `data` that contains the files `names`.
 fn beside(names: &[&str], text: &str) -> Validated {
     let list =
         |folder: &str| names.iter().filter(|_| folder == "data/").map(|name| (*name).to_owned()).collect();

@@ -1,4 +1,4 @@
-//! A conversation as people read and edit it.
+//! The file format of a recorded conversation, which people can read and edit.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,28 +18,30 @@ pub struct Conversation {
     pub requests: Vec<Exchange>,
 }
 
-/// A question and its answer. The parts happen in this order, and each may be missing.
+/// One request to a device and the device's response. The events happen in the order of the fields, and each
+/// event is optional.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Turn {
     /// The plugin connects.
     #[serde(skip_serializing_if = "is_default")]
     pub connect: bool,
-    /// The plugin sends this.
+    /// The data that the plugin sends.
     #[serde(skip_serializing_if = "is_default")]
     pub send: Data,
-    /// The device is silent for so many milliseconds.
+    /// How long the device stays silent, in milliseconds.
     #[serde(skip_serializing_if = "is_default")]
     pub wait_ms: u32,
-    /// The device sends this.
+    /// The data that the device sends.
     #[serde(skip_serializing_if = "is_default")]
     pub receive: Data,
-    /// The device hangs up.
+    /// Whether the device closes the connection.
     #[serde(skip_serializing_if = "is_default")]
     pub close: bool,
 }
 
-/// An HTTP request and its response. The request's headers are left out: they hold logins, and differ between libraries.
+/// An HTTP request and its response. The request headers are omitted, because they contain credentials and
+/// differ between HTTP libraries.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Exchange {
@@ -62,7 +64,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Bytes, written as text if they are text, and otherwise as `{ hex: "01 03" }`.
+/// A byte string. It is serialized as a string if the bytes are text, and otherwise as `{ hex: "01 03" }`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(into = "Written", try_from = "Written")]
 pub struct Data(pub Vec<u8>);

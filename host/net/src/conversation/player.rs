@@ -18,7 +18,7 @@ use super::secrets::Secrets;
 /// The fake address for the first name that the plugin looks up. No network uses 240.0.0.0/4.
 const FIRST_NAME: u32 = Ipv4Addr::new(240, 1, 0, 1).to_bits();
 
-/// The recorded devices and servers.
+/// Plays back a recorded conversation in place of the real devices and servers.
 #[derive(Debug, Default)]
 pub struct Player {
     devices: BTreeMap<String, Mutex<Device>>,
@@ -48,7 +48,8 @@ impl Device {
             let turn = self.turns.get(self.position).filter(|turn| {
                 self.sent.starts_with(&turn.send.0) && !(turn.connect && self.sent.is_empty())
             })?;
-            // A silence between two answers begins when the plugin finds nothing more to read.
+            // If the device pauses between two responses, start the pause only once the plugin has read all
+            // of the first response.
             if turn.wait_ms > 0 && self.sent.is_empty() && self.has_answered {
                 if !self.unread.is_empty() {
                     return None;
@@ -88,7 +89,7 @@ impl Device {
 }
 
 impl Player {
-    /// A player at the beginning of a conversation.
+    /// Creates a player that starts at the beginning of the conversation.
     pub fn new(Conversation { devices, requests }: Conversation) -> Self {
         let device = |turns| Device {
             turns,
@@ -112,7 +113,8 @@ impl Player {
         })
     }
 
-    /// The name of the device at an address; `None` if it refuses the connection.
+    /// Connects the plugin to the recorded device at `address`, and returns the device's name. Returns `None`
+    /// if the connection is refused.
     pub fn connect(&self, address: SocketAddr) -> Option<String> {
         let position =
             if let IpAddr::V4(ip) = address.ip() { ip.to_bits().checked_sub(FIRST_NAME) } else { None };
@@ -132,7 +134,7 @@ impl Player {
         (!device.turns.is_empty()).then_some(name)
     }
 
-    /// The plugin sends bytes to a device that it has connected to.
+    /// Passes bytes from the plugin to a recorded device that the plugin has connected to.
     pub fn send(&self, name: &str, bytes: &[u8]) {
         let mut device = self.devices[name].lock();
         device.sent.extend(bytes);
@@ -163,7 +165,8 @@ impl Player {
             .or(due)
     }
 
-    /// The recorded exchange for a request. Bodies in JSON are compared by their values.
+    /// Removes and returns the recorded exchange that matches a request. JSON bodies are compared by value,
+    /// not byte by byte.
     pub fn answer(&self, mut asked: Exchange) -> Option<Exchange> {
         let mut secrets = Secrets::default();
         secrets.find_in_exchange(&asked);

@@ -17,7 +17,7 @@ const RESOLUTION_MS: u32 = 50;
 const NOTICED_MS: u32 = 10;
 const MAX_UNPACKED: u64 = 64 << 20;
 
-/// Gets each event of a session, with the name of its device.
+/// Records the events of a session, grouped by the name of the device.
 #[derive(Debug, Default)]
 pub struct Recorder {
     devices: Mutex<BTreeMap<String, Device>>,
@@ -46,7 +46,7 @@ impl Recorder {
             device.last_event.map_or(0, |at| at.elapsed().as_millis() as u32) / RESOLUTION_MS * RESOLUTION_MS;
     }
 
-    /// The plugin begins to wait for bytes.
+    /// Records that the plugin has started to wait for bytes from a device.
     pub fn wait(&self, name: &str) {
         self.silence(name);
         self.devices.lock().entry(name.to_owned()).or_default().waits += 1;
@@ -72,7 +72,7 @@ impl Recorder {
         }
     }
 
-    /// An HTTP request has ended.
+    /// Records a finished HTTP exchange.
     pub fn exchange(&self, mut exchange: Exchange) {
         // Decompress the body. Some servers compress without being asked, and secrets cannot be found in
         // compressed data.
@@ -85,7 +85,7 @@ impl Recorder {
         self.requests.lock().push(exchange);
     }
 
-    /// All events so far, with their secrets.
+    /// Returns the conversation recorded so far. Its secrets have not been removed.
     pub fn conversation(&self) -> Conversation {
         let devices =
             self.devices.lock().iter().map(|(name, device)| (name.clone(), device.turns.clone())).collect();

@@ -106,7 +106,7 @@ impl Secrets {
         }
     }
 
-    /// Hides the secrets in all texts of a value.
+    /// Hides the secrets in all strings and numbers of a JSON value.
     pub fn hide(&self, value: &mut Value) {
         match value {
             Value::String(text) => self.hide_in_text(text),

@@ -8,7 +8,7 @@ use rustls::pki_types::InvalidDnsNameError;
 
 use crate::connect::LookupError;
 
-/// The body of an answer.
+/// The body of an HTTP response.
 pub type Body = UnsyncBoxBody<Bytes, HttpError>;
 
 /// The reason why a response did not arrive or was cut short.
@@ -20,7 +20,7 @@ pub enum HttpError {
     /// No grant allows the request.
     #[error("HTTP request denied")]
     Denied,
-    /// The host has no address that may be reached.
+    /// The server's name did not resolve to any allowed address.
     #[error(transparent)]
     Lookup(#[from] LookupError),
     /// No address accepted the connection.
@@ -29,13 +29,13 @@ pub enum HttpError {
     /// Connecting took too long.
     #[error("connection timeout")]
     ConnectTimeout,
-    /// No certificate can be valid for the host.
+    /// The server's name is not valid for TLS, so no certificate can match it.
     #[error("invalid DNS name: {0}")]
     InvalidName(InvalidDnsNameError),
     /// The connection broke during the TLS handshake.
     #[error("TLS error: {0}")]
     Tls(io::Error),
-    /// The TLS handshake was refused. The text has advice.
+    /// The TLS handshake was rejected. The message includes advice for the user.
     #[error("internal error: no TLS: {0}")]
     Untrusted(String),
     /// The server was silent for too long.
@@ -44,7 +44,7 @@ pub enum HttpError {
     /// The response uses a compression that would hide secrets from redaction, or its gzip data are damaged.
     #[error("unsupported or damaged HTTP response content coding: {0:?}")]
     ContentCoding(String),
-    /// The exchange broke the protocol, or was cut off.
+    /// The exchange violated the HTTP protocol, or was cut off.
     #[error("hyper error: {0}")]
     Protocol(#[from] hyper::Error),
 }

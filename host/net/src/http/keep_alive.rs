@@ -20,17 +20,17 @@ use super::link::{Link, Origin};
 pub const KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// If a new connection gets no response within this time, the idle connections may be blocking it.
 const PATIENCE: Duration = Duration::from_millis(250);
-/// A server that was not asked for this long is forgotten.
+/// The pool forgets a server that has had no request for this long.
 const REMEMBERED: Duration = Duration::from_secs(600);
 
 type Servers = Mutex<HashMap<Origin, Server>>;
 
-/// The idle connections of a host. Clones share them.
+/// The host's pool of idle HTTP connections. Clones share the same pool.
 #[derive(Clone)]
 pub struct KeepAlive {
     servers: Arc<Servers>,
     descriptors: Shares,
-    /// A connection serves only the tenant that opened it.
+    /// The tenant that uses this handle. A connection is only reused by the tenant that opened it.
     tenant: String,
 }
 
@@ -40,7 +40,7 @@ struct Server {
     used: Instant,
 }
 
-/// How many clients a server answers at once.
+/// How many clients a server can serve at the same time.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Clients {
     Unknown,
@@ -56,12 +56,12 @@ struct Idle {
 }
 
 impl KeepAlive {
-    /// Each idle connection takes one of the `descriptors`.
+    /// Creates an empty pool. Each idle connection uses one file descriptor from `descriptors`.
     pub fn new(descriptors: Shares) -> Self {
         Self { servers: Arc::default(), descriptors, tenant: String::new() }
     }
 
-    /// The connections of one tenant.
+    /// Returns a handle to the same pool that only uses this tenant's connections.
     #[must_use]
     pub fn of(&self, tenant: &str) -> Self {
         Self { tenant: tenant.to_owned(), ..self.clone() }
@@ -77,7 +77,7 @@ impl KeepAlive {
         Some(idle.remove(at).link)
     }
 
-    /// Keeps a connection whose answer was read to its end.
+    /// Returns a connection to the pool after its response has been read completely.
     pub(super) fn put(&self, origin: Origin, link: Link<Empty<Bytes>>) {
         let (mut servers, now) = (self.servers.lock(), Instant::now());
         if servers.is_empty() {

@@ -32,7 +32,7 @@ impl<B: hyper::body::Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>
 {
 }
 
-/// A server, as a URL names it.
+/// The host, port and scheme that identify a server in a URL.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Origin {
     pub(super) host: String,

@@ -1,4 +1,4 @@
-//! Adds secret headers to a request, and removes the secrets from the answer before anybody reads it.
+//! Adds secret headers to a request, and removes the secrets from the response before the caller can read it.
 
 use std::io::Write as _;
 
@@ -19,14 +19,15 @@ use crate::redact::{REDACTED, Redactor};
 #[derive(Debug, Clone, Copy)]
 pub struct HostRange;
 
-/// Add headers. They replace those of the same name that the guest gave.
+/// Adds the host's headers to a request. They replace any headers of the same name that the guest set.
 pub(super) fn add<B>(request: &mut Request<B>, added: &HostHeaders) {
     let keeps_range = request.extensions().get::<HostRange>().is_some();
     let headers = request.headers_mut();
     for (name, value) in &added.headers {
         headers.insert(name, value.clone());
     }
-    // Secrets can be found only in a whole answer that is not compressed.
+    // Ask for a complete, uncompressed response, because secrets cannot be found reliably in a partial or
+    // compressed one.
     if !keeps_range {
         headers.remove(RANGE);
     }
@@ -38,10 +39,11 @@ pub(super) fn add<B>(request: &mut Request<B>, added: &HostHeaders) {
 /// regardless of what the request accepts.
 const READABLE: [&str; 4] = ["", "identity", "gzip", "x-gzip"];
 
-/// The answer without the secrets. gzip is unpacked as the body is read, so the reader's limit applies to the unpacked size.
+/// Removes the secrets from a response. A gzip body is decompressed while it is read, so the reader's size
+/// limit applies to the decompressed size.
 ///
 /// # Errors
-/// When it has another content coding.
+/// Fails if the response uses a content coding other than gzip or identity.
 pub(super) fn redact(response: Response<Body>, redactor: Redactor) -> Result<Response<Body>, HttpError> {
     let (mut parts, body) = response.into_parts();
     for value in parts.headers.values_mut() {
@@ -58,7 +60,7 @@ pub(super) fn redact(response: Response<Body>, redactor: Redactor) -> Result<Res
         }
     }
     parts.headers.remove(CONTENT_ENCODING);
-    // Replaced secrets change the length.
+    // Redaction changes the length of the body.
     parts.headers.remove(CONTENT_LENGTH);
     let (packed, held) = Default::default();
     let answer = RedactedResponse {
@@ -83,12 +85,12 @@ const UNPACKED_AT_ONCE: usize = 256;
 struct RedactedResponse {
     /// The rest of the body, or `None` once it has ended.
     body: Option<Body>,
-    /// The first bytes are not those of gzip.
+    /// Whether the first bytes showed that the body is not gzip.
     is_plain: bool,
     /// Whether the gzip data are truncated. The error is returned after the bytes that could be unpacked.
     is_torn: bool,
     gzip: Option<MultiGzDecoder<Vec<u8>>>,
-    /// Bytes that have come and are not unpacked yet.
+    /// Bytes that have been received but not decompressed yet.
     packed: Bytes,
     /// The most recent bytes. They are held back because they may contain the start of a secret.
     held: Vec<u8>,
@@ -100,7 +102,7 @@ fn unreadable() -> HttpError {
 }
 
 impl RedactedResponse {
-    /// Add the next bytes of the answer to those that are held.
+    /// Reads the next bytes of the response, and appends them to `held`.
     async fn read(&mut self) -> Result<(), HttpError> {
         if let Some(gzip) = self.gzip.as_mut().filter(|_| !self.packed.is_empty()) {
             let part = self.packed.split_to(self.packed.len().min(UNPACKED_AT_ONCE));

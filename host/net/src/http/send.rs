@@ -1,4 +1,5 @@
-//! Sends one HTTP request. The host's name is resolved once, so the request goes to the same address that was checked.
+//! Sends one HTTP request. The server's name is resolved only once, so the request goes to the same address
+//! that was checked.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -25,19 +26,20 @@ use crate::gate::Gate;
 use crate::redact::Redactor;
 use crate::trust::public;
 
-/// The default port of HTTPS. Secrets are never sent to it without TLS.
+/// The default HTTPS port. Secrets are never sent to this port without TLS.
 const HTTPS: u16 = 443;
-/// No part of a request waits longer, whatever the caller asks for.
+/// The maximum timeout for each stage of a request. It caps any longer timeout that the caller sets.
 const MAX_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The timeouts of a request. `None` means a minute, which is also the maximum.
 #[derive(Clone, Copy)]
 pub struct Timeouts {
-    /// For resolving the name, and again for connecting with TLS.
+    /// The timeout for resolving the name. The same timeout applies again to connecting, including the TLS
+    /// handshake.
     pub connect: Option<Duration>,
-    /// For the head of the answer.
+    /// The timeout for receiving the response's status and headers.
     pub first_byte: Option<Duration>,
-    /// For each part of the body.
+    /// The timeout for receiving each chunk of the body.
     pub between_bytes: Option<Duration>,
 }
 
@@ -49,7 +51,7 @@ fn bounded(timeout: Option<Duration>) -> Duration {
 pub struct Connection(Option<AbortOnDropHandle<hyper::Result<()>>>);
 
 impl Connection {
-    /// Waits until the connection is closed, unless it is kept alive.
+    /// Waits until the connection is closed. Returns immediately for a keep-alive connection.
     ///
     /// # Errors
     /// If the connection broke.
@@ -62,7 +64,7 @@ impl Connection {
 /// Checks a request against the gate, adds the host's headers, and returns the future that sends it.
 ///
 /// # Errors
-/// If no grant allows the request. The gate then has the denial.
+/// Fails if no grant allows the request. The denial is then recorded in the gate.
 pub fn send(
     gate: Arc<Gate>,
     mut request: Request<impl RequestBody>,
@@ -114,7 +116,8 @@ fn address<B>(request: &mut Request<B>) -> Result<(), HttpError> {
     let authority = request.uri().authority().map(Authority::as_str).unwrap_or_default();
     let named = authority.rsplit('@').next().and_then(|host| HeaderValue::from_str(host).ok());
     request.headers_mut().insert(HOST, named.ok_or(HttpError::InvalidUri)?);
-    // Only proxies need scheme and authority here.
+    // Reduce the URI to its path and query. Only a request to a proxy needs the scheme and authority in the
+    // URI.
     let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
     *request.uri_mut() = path.parse::<Uri>().map_err(|_| HttpError::InvalidUri)?;
     Ok(())
@@ -127,7 +130,7 @@ fn may_be_repeated<B>(request: &Request<B>) -> bool {
         && ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| request.headers().contains_key(name))
 }
 
-/// The head of an answer, and the connection that brings its body.
+/// The result of sending a request: the response head, and the connection that delivers its body.
 type Asked<B> = Result<(Response<Incoming>, Link<B>), HttpError>;
 
 /// The settings for reaching a server whose addresses were checked.
@@ -139,7 +142,7 @@ struct Route {
 }
 
 impl Route {
-    /// Sends a request on a connection of its own.
+    /// Sends a request on a new connection that is not reused.
     async fn once(
         &self,
         request: Request<impl RequestBody>,
@@ -163,7 +166,8 @@ impl Route {
                 }
             }
             match kept.making_way(&self.origin, self.connect_and_ask(request.clone())).await {
-                // Some devices refuse a second client.
+                // Some devices refuse a second client, so retry after closing the idle connections to the
+                // device.
                 Err(HttpError::Connect(_) | HttpError::Protocol(_)) if kept.make_way(&self.origin) => {
                     tokio::time::sleep(HANDOVER).await;
                 }
@@ -176,7 +180,8 @@ impl Route {
     }
 
     fn connect_and_ask<B: RequestBody>(&self, request: Request<B>) -> BoxFuture<'_, Asked<B>> {
-        // Boxed, because a TLS handshake takes kilobytes, and most polls need none.
+        // The future is boxed because the state of a TLS handshake takes kilobytes, and most polling requests
+        // need no handshake.
         Box::pin(async move {
             let opening = Link::open(&self.origin.host, &self.addresses, self.tls.clone());
             let mut link = timeout(bounded(self.timeouts.connect), opening)
@@ -186,7 +191,8 @@ impl Route {
         })
     }
 
-    /// The body of an answer, with its timeout.
+    /// Wraps a response body so that each chunk has a timeout. Calls `at_end` when the body has been read
+    /// completely.
     fn body(&self, body: Incoming, at_end: impl FnOnce() + Send + 'static) -> Body {
         let patience = bounded(self.timeouts.between_bytes);
         let frames = stream::try_unfold((body, at_end), move |(mut body, at_end)| async move {

@@ -6,7 +6,7 @@ use futures::future::BoxFuture;
 use http::{Request, Response};
 use url::Url;
 
-/// The answer with its body, or the reason why none came.
+/// A future that yields the response with its body, or the reason why there was no response.
 pub type Exchange<'a> = BoxFuture<'a, Result<Response<Vec<u8>>, String>>;
 
 /// Sends HTTP requests, and follows no redirect.
@@ -19,7 +19,8 @@ pub trait Transport: Sync {
 pub struct Destination {
     /// `host:port`.
     pub authority: String,
-    /// Its private certificate authority in PEM, which replaces the public ones.
+    /// The server's private certificate authority, in PEM. If set, it is trusted instead of the public
+    /// certificate authorities.
     pub certificates: Option<String>,
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::channel::{Channel, SendResult};
 use crate::message::{Item, Message};
 
-/// Alertmanager's settings for how long it holds an alert back, with their defaults.
+/// The Alertmanager settings that delay an alert, each with its default value.
 const WAITS: [(&str, TimeSpan); 2] =
     [("group_wait", TimeSpan::from_secs(30)), ("group_interval", TimeSpan::from_mins(5))];
 /// An alert fires for this much longer than the longest of those waits.
@@ -78,11 +78,11 @@ async fn shortest_alert(channel: &Channel) -> TimeSpan {
         + MARGIN
 }
 
-/// The longest value of a setting in a tree of routes.
+/// Returns the longest duration that the setting `name` has anywhere in a tree of Alertmanager routes.
 fn longest(route: &Value, name: &str, inherited: TimeSpan) -> TimeSpan {
     let own = route[name].as_str().map_or(inherited, |text| {
         let Ok(wait) = text.parse::<SignedDuration>() else { return TimeSpan::DAY };
-        // A negative wait counts as none.
+        // A negative duration is treated as zero.
         TimeSpan::from(Duration::try_from(wait).unwrap_or_default()).min(TimeSpan::DAY)
     });
     route["routes"]

@@ -14,7 +14,7 @@ use inquisitor_values::text::cut;
 use serde_json::Value;
 use tokio::time::timeout;
 
-/// The timeout of each part of a request.
+/// The timeout for each stage of a request.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
 /// The maximum number of bytes that are read from a response, and the maximum length in bytes of a failure's
 /// reason.
@@ -26,7 +26,7 @@ pub(crate) type SendResult<T = ()> = Result<T, Undelivered>;
 /// Why a notice was not delivered.
 pub(crate) struct Undelivered {
     pub(crate) why: String,
-    /// Whether the receiver refused this notice, and may accept others now.
+    /// Whether the failure is specific to this notice, so that the receiver may still accept other notices.
     pub(crate) is_of_notice: bool,
     pub(crate) retry_after: Duration,
 }
@@ -64,7 +64,8 @@ impl Channel {
         self.send(Request::post(url), body.to_string()).await
     }
 
-    /// Sends a request with the receiver's login and headers, and returns the body of a good answer.
+    /// Sends a request with the receiver's credentials and headers, and returns the body of a successful
+    /// response.
     pub(super) async fn send(&self, mut request: Builder, body: String) -> SendResult<String> {
         let Receiver { kind, secret, user, password, headers, .. } = &self.receiver;
         if let Some((user, password)) = user.as_ref().zip(password.as_ref()) {

@@ -44,7 +44,8 @@ pub(super) async fn teams(channel: &Channel, message: &Message) -> SendResult {
     let answer = channel
         .post(&channel.receiver.url, &json!({ "type": "message", "attachments": [attachment] }))
         .await?;
-    // The older connectors report an error, such as too many requests, under the status 200.
+    // Older Teams connectors report errors, such as too many requests, in the body of a response with status
+    // 200.
     if answer.contains("returned HTTP error") { Err(answer.into()) } else { Ok(()) }
 }
 
@@ -63,7 +64,7 @@ pub(super) async fn ntfy(channel: &Channel, message: &Message) -> SendResult {
     channel.post(&format!("{root}/{query}"), &body).await.map(drop)
 }
 
-/// The text, beginning with the subject.
+/// Returns the message's text, with the subject prepended unless the text already starts with it.
 fn whole(Message { subject, text, .. }: &Message) -> String {
     if text.starts_with(subject) { text.clone() } else { format!("{subject}\n\n{text}") }
 }

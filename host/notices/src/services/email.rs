@@ -88,7 +88,8 @@ fn is_loopback(authority: &str) -> bool {
         || authority.parse().is_ok_and(|address: SocketAddr| address.ip().is_loopback())
 }
 
-/// A stream that lettre owns, and on which the host can still begin TLS.
+/// A shared handle to a stream. The lettre crate owns one clone, and the host keeps another so that it can
+/// start TLS on the stream later.
 #[derive(Clone)]
 struct SharedStream(Arc<Mutex<Box<dyn Stream>>>);
 

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::channel::{Channel, SendResult};
 use crate::message::{Item, Message};
 
-/// A summary may have 1,024 characters.
+/// The maximum length of an event's summary. PagerDuty allows up to 1,024 characters.
 const MAX_SUMMARY: usize = 1000;
 
 /// Sends one event. `incident` is a single alarm, or the alarms of one outage.

@@ -6,7 +6,7 @@ use base64::prelude::BASE64_STANDARD;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
-/// Decodes keys as the reference library for Python does, with or without padding.
+/// A Base64 decoder for keys. Like the Python reference library, it accepts keys with or without padding.
 const KEY_BASE64: GeneralPurpose = GeneralPurpose::new(
     &base64::alphabet::STANDARD,
     GeneralPurposeConfig::new()
@@ -40,7 +40,7 @@ fn sign(key: &[u8], id: &str, at: i64, body: &[u8]) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    /// The example of the specification's reference libraries.
+    /// Uses the test vector from the specification's reference libraries.
     #[test]
     fn a_signature_is_that_of_the_standard() {
         let signed = signature(

@@ -27,11 +27,11 @@ pub(crate) async fn post(channel: &Channel, id: &str, body: &(impl ToString + Sy
     channel.send(request, body).await.map(drop)
 }
 
-/// `key` is that of the recipient.
+/// Posts one notice of an alarm. `key` is the recipient's key in the alarm's delivery records.
 pub(crate) async fn post_alarm(channel: &Channel, item: &Item, notice: Notice, key: &str) -> SendResult {
     let alarm = item.alarm();
     let kind = notice.name();
-    // The time of the previous notice tells one reminder from the next.
+    // The message id includes the time of the previous notice, so that each reminder gets a different id.
     let (at, previous) = match (notice, alarm.closing) {
         (Notice::Reminder, _) => {
             (Timestamp::now(), item.one.deliveries.get(key).map_or(Timestamp::EPOCH, |before| before.last))
@@ -57,7 +57,8 @@ pub(super) async fn tell(channel: &Channel, message: &Message) -> SendResult {
 }
 
 fn filled(template: &str, content_type: &str, message: &Message) -> Option<String> {
-    // A zero-width space keeps chats from reading a mention, a tag or a link in a name.
+    // Insert zero-width spaces so that chat services do not interpret part of a name as a mention, a tag or a
+    // link.
     let [subject, text] = [&message.subject, &message.text]
         .map(|text| text.replace('@', "@\u{200b}").replace('<', "<\u{200b}").replace("](", "]\u{200b}("));
     let values: [&str; 4] = [&subject, &text, &message.link, message.status.into()];

@@ -14,7 +14,7 @@ fn text(name: &str, hint: &str) -> Field {
     Field::new(name, label_of(name), hint)
 }
 
-/// One value in each line.
+/// Creates a multi-line field that takes one value per line.
 fn lines(name: &str, hint: &str) -> Field {
     text(name, hint).of(Kind::Lines)
 }
@@ -151,7 +151,8 @@ pub(super) fn options(form: &Form) -> Result<Options, String> {
     Ok(Options { audience: Audience::Form, ..options })
 }
 
-/// The field for an argument that clap writes as `--min <NUMBER>`.
+/// Returns the quoted label of the form field for an argument that clap formats like `--min <NUMBER>`. The
+/// result is empty if the argument is not a long option.
 fn field_of(argument: &str) -> String {
     match argument.split(' ').next().unwrap_or_default().strip_prefix("--") {
         Some(option) => Audience::Form.option(option),
@@ -159,7 +160,7 @@ fn field_of(argument: &str) -> String {
     }
 }
 
-/// The label of the field for an option.
+/// Returns the label of the form field for a command-line option.
 pub(super) fn label_of(option: &str) -> &str {
     inquisitor_report::label_of(option).unwrap_or(option)
 }

@@ -1,4 +1,4 @@
-//! Reads the files of a form, and writes the manifest of their check.
+//! Reads the files that were uploaded with the form, and generates the manifest that checks them.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ const MAX_RECORDS: usize = 8;
 pub(crate) const TAG: &str = "check";
 const PURPOSE: Purpose = Purpose { report: Some("pdf"), is_saved: false, tag: Some(TAG) };
 
-/// How a file was read.
+/// A description of how an uploaded file was interpreted.
 pub(super) struct Reading {
     pub(super) name: String,
     pub(super) records: Vec<String>,
@@ -41,7 +41,8 @@ pub(super) fn named(files: &[(String, Bytes)]) -> BTreeMap<String, Bytes> {
     named
 }
 
-/// Opens the files. The readers need them on the disk, so this blocks.
+/// Writes the uploaded files to `folder` and opens them, because the file readers need files on disk. This
+/// function blocks.
 pub(super) fn open(
     files: &BTreeMap<String, Bytes>,
     options: &Options,

@@ -82,7 +82,7 @@ impl Field {
     }
 }
 
-/// Fields under a heading.
+/// A group of fields with a heading.
 pub(crate) struct Group {
     pub(crate) heading: &'static str,
     pub(crate) fields: Vec<Field>,

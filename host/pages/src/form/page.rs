@@ -1,4 +1,4 @@
-//! A page that consists of one form, which is sent to the page's own address.
+//! A page that consists of one form. The form is submitted to the page's own URL.
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -18,7 +18,7 @@ pub(crate) struct FormPage {
     pub(crate) warning: Option<(&'static str, &'static str, String)>,
     pub(crate) groups: Vec<Group>,
     pub(crate) button: &'static str,
-    /// Where "Cancel" leads.
+    /// The URL that "Cancel" links to.
     pub(crate) back: String,
 }
 

@@ -22,7 +22,7 @@ const MAX_PLAIN: u64 = 32 << 10;
 /// The maximum number of fields and files in a form.
 const MAX_PARTS: usize = 1100;
 
-/// The fields and the files of a form, in their order.
+/// The fields and files of a form, in the order in which they were submitted.
 #[derive(Clone, Default)]
 pub(crate) struct Form {
     fields: Vec<(String, String)>,
@@ -58,7 +58,7 @@ impl Form {
             }
             let name = part.name().unwrap_or_default().to_owned();
             match part.file_name().map(str::to_owned) {
-                // A file input without a file.
+                // Ignore a file input in which no file was selected.
                 Some(file) if file.is_empty() => {}
                 Some(file) => form.files.push((file, part.bytes().await.map_err(wrong)?)),
                 None => form.fields.push((name, part.text().await.map_err(wrong)?)),
@@ -72,7 +72,7 @@ impl Form {
         self.raw(name).trim()
     }
 
-    /// The value as it was typed. A password may end with a space.
+    /// Returns a field's value without trimming it. This matters for passwords, which may end with a space.
     pub(crate) fn raw(&self, name: &str) -> &str {
         self.fields.iter().find(|(known, _)| known == name).map_or("", |(_, value)| value)
     }
@@ -108,7 +108,7 @@ impl Form {
         self.filled(name).map(read).transpose()
     }
 
-    /// Whether the box that grants addresses is ticked.
+    /// Whether the user ticked the checkbox that grants access to addresses.
     pub(crate) fn grants(&self) -> bool {
         self.filled(GRANT).is_some()
     }
@@ -159,7 +159,7 @@ impl Form {
     }
 }
 
-/// The fields of the body, and after them those of the query.
+/// Extracts the fields of the request body, followed by the fields of the query string.
 impl FromRequest<Arc<App>> for Form {
     type Rejection = HttpError;
 

@@ -24,7 +24,7 @@ pub(super) struct Instrument {
     pub(super) values: Vec<String>,
     /// The time of the last reading.
     pub(super) read: Option<String>,
-    /// Why it gives no readings.
+    /// The reason why the instrument returns no readings.
     pub(super) problem: Option<String>,
 }
 

@@ -19,7 +19,7 @@ const MAX_LINE: usize = 500;
 
 #[derive(Default)]
 pub(super) struct Log {
-    /// Newest first. Of lines that repeat, only the newest is kept.
+    /// The log lines, newest first. If a line repeats, only its newest occurrence is kept.
     pub(super) lines: Vec<LogLine>,
     /// Whether there are steps whose lines are not shown.
     pub(super) lacks_steps: bool,

@@ -32,7 +32,7 @@ use crate::badge::Badge;
 use crate::frame::{Frame, period_folder, render};
 use crate::{alarms, audience};
 
-/// The most rows of a table, and the most sentences of one kind.
+/// The maximum number of rows in a table. `MAX_SENTENCES` is the maximum number of sentences of one kind.
 const MAX_ROWS: usize = 50;
 const MAX_SENTENCES: usize = 6;
 /// The number of periods on one page.
@@ -46,7 +46,7 @@ struct Inquiry {
     frame: Frame,
     /// The inquiry's details, with the finding taken out.
     details: InquiryDetails,
-    /// The period that the answer is about; `None` for the whole inquiry.
+    /// The period that `answer` covers, or `None` if it covers the whole inquiry.
     period: Option<Period>,
     answer: Option<ShownFinding>,
     /// The last ledger entry that the page reflects. The page's event stream starts after this entry.
@@ -77,13 +77,13 @@ struct ShownFinding {
 pub(crate) struct Choices {
     quantity: Option<String>,
     period: Option<String>,
-    /// The fields of the form for a range.
+    /// The start of a custom time range. The form for a range submits `from`, `until` and `instrument`.
     from: Option<String>,
     until: String,
     instrument: String,
-    /// The cursor of the list of periods.
+    /// The pagination cursor for the list of periods.
     before: Option<String>,
-    /// The position of the only step whose log is shown.
+    /// If set, only the log of the step with this index is shown.
     step: Option<usize>,
 }
 
@@ -204,7 +204,7 @@ impl Inquiry {
         }
     }
 
-    /// What follows the inquiry's name in the heading.
+    /// Returns the text that follows the inquiry's name in the heading of a period's page.
     fn title<'p>(&self, period: &'p Period) -> &'p str {
         match period.name.as_str() {
             periods::RUNNING => "the running period",
@@ -213,7 +213,8 @@ impl Inquiry {
         }
     }
 
-    /// The worst present state, if the page is about the present.
+    /// Returns the inquiry's worst current state. Returns `None` if the inquiry is not running, or if the
+    /// page shows a period.
     fn state(&self) -> Option<State> {
         if self.is_running() && self.period.is_none() {
             self.frame.present(self.details.inquiry.state)
@@ -222,7 +223,7 @@ impl Inquiry {
         }
     }
 
-    /// The query for this period and a quantity.
+    /// Returns the URL query string that selects the page's period and the given quantity.
     fn query(&self, quantity: &str) -> String {
         let period = self.period.iter().map(|period| ("period", period.name.as_str()));
         url::form_urlencoded::Serializer::new(String::new())
@@ -243,7 +244,7 @@ impl Inquiry {
         (folder, names)
     }
 
-    /// `compliance_report.pdf` as `Compliance report (PDF)`.
+    /// Converts a file name such as `compliance_report.pdf` into a label such as `Compliance report (PDF)`.
     fn report_name(&self, file: &str) -> String {
         let (stem, ending) = file.rsplit_once('.').unwrap_or((file, ""));
         let (first, rest) = stem.split_at(stem.ceil_char_boundary(1));

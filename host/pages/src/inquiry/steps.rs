@@ -10,12 +10,12 @@ use crate::frame::duration;
 
 /// The maximum length in bytes of a step's message.
 const MAX_MESSAGE: usize = 300;
-/// The width of the shortest bar in percent, so that it stays visible.
+/// The minimum width of a bar, in percent. It keeps very short steps visible.
 const MIN_WIDTH: f64 = 0.6;
 
-/// The last attempt at each step.
+/// A timeline that shows the last attempt at each step.
 pub(super) struct Timeline {
-    /// The time from the first beginning to the last end.
+    /// The time from the earliest start of a step to the latest end.
     pub(super) length: String,
     pub(super) steps: Vec<Step>,
 }
@@ -30,7 +30,7 @@ pub(super) struct Step {
     pub(super) attempts: u32,
     pub(super) next_attempt: Option<Rfc3339>,
     pub(super) took: Option<String>,
-    /// The left end and the width of its bar, in percent.
+    /// The left offset and the width of the step's bar, in percent.
     pub(super) bar: Option<(f64, f64)>,
 }
 

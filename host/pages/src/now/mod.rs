@@ -26,7 +26,8 @@ use self::sparkline::Sparkline;
 use crate::badge::Badge;
 use crate::frame::{Age, Frame, render};
 
-/// The most matters that are listed.
+/// The maximum number of matters that are listed. A matter is an item that needs attention, such as an open
+/// alarm.
 const MAX_MATTERS: usize = 100;
 /// The number of matters that are shown before the reader expands the list.
 const SHOWN: usize = 4;
@@ -53,7 +54,7 @@ struct Matter {
     link: String,
     text: String,
     age: Option<Age>,
-    /// What the reader can do about it.
+    /// The label of an action that the reader can take on this matter.
     action: Option<&'static str>,
 }
 
@@ -83,7 +84,8 @@ pub(super) async fn page(
     render(&Now { frame, board, matters, has_more, page: page.into(), pages })
 }
 
-/// Failing receivers, open alarms, silent instruments and stuck inquiries, then closed alarms that nobody has acknowledged.
+/// Returns the items that need attention. Failing receivers, open alarms, silent instruments and stuck
+/// inquiries come first. They are followed by closed alarms that nobody has acknowledged.
 async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board) -> Result<Vec<Matter>> {
     let unsettled = alarms::unsettled(app, principal, None).await?;
     let (open, closed) = unsettled.split_at(unsettled.partition_point(|alarm| alarm.until.is_none()));
@@ -206,7 +208,7 @@ impl Now {
         Sparkline::of(&gauge.course, [gauge.min, gauge.max], gauge.max_gap)
     }
 
-    /// The matters that are always shown, and the others.
+    /// Splits the matters into the first few, which are always shown, and the rest.
     fn split(&self) -> (&[Matter], &[Matter]) {
         self.matters.split_at(SHOWN.min(self.matters.len()))
     }

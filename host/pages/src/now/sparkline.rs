@@ -1,15 +1,15 @@
-//! The latest values of a gauge as a small line.
+//! Draws the latest values of a gauge as a small line chart.
 
 use std::fmt::Write as _;
 
 use inquisitor_findings::finding::Spot;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-/// The size of the drawing. The page stretches it to the tile.
+/// The width of the drawing in SVG units. The page scales the drawing to fit the tile.
 const WIDTH: f64 = 240.0;
 const HEIGHT: f64 = 60.0;
 
-/// The data of two SVG paths.
+/// The SVG path data for the values and for the limits.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Sparkline {
     pub(super) values: String,
@@ -38,7 +38,7 @@ impl Sparkline {
         };
         let mut line = Self { values: String::new(), limits: String::new() };
         for part in course.chunk_by(|a, b| max_gap.is_none_or(|max_gap| a.time.abs_diff(b.time) <= max_gap)) {
-            // The first point comes twice, so that a single one is drawn as a dot.
+            // The first point is repeated, so that a segment with a single point is drawn as a dot.
             for (at, spot) in part[..1].iter().chain(part).enumerate() {
                 let _ = write!(
                     line.values,

@@ -25,7 +25,8 @@ use crate::form::Form;
 use crate::frame::{Frame, duration, render, size};
 use crate::parameters::{self, Parameter};
 
-/// The most plugins that the list shows, and the most inquiries that the page of a plugin names.
+/// The maximum number of plugins in the list. `MAX_USERS` is the maximum number of inquiries that a plugin's
+/// page lists.
 const MAX_PLUGINS: usize = 200;
 const MAX_USERS: usize = 30;
 
@@ -36,10 +37,10 @@ type Uses = Arc<BTreeMap<String, PluginUse>>;
 struct List {
     frame: Frame,
     plugins: Vec<Plugin>,
-    /// The names of the plugins that the host still compiles.
+    /// The names of the plugins that the host is still compiling.
     loading: Vec<String>,
     uses: Uses,
-    /// `None` if the key may not upload.
+    /// The settings of the upload form, or `None` if the key may not upload plugins.
     upload: Option<upload::Offer>,
 }
 

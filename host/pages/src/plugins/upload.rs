@@ -19,7 +19,7 @@ use serde::Deserialize;
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::Frame;
 
-/// The most tenants that the form offers.
+/// The maximum number of tenants that the form offers.
 const MAX_TENANTS: usize = 200;
 
 /// The limits and choices that the upload form offers.
@@ -27,7 +27,7 @@ pub(super) struct Offer {
     pub(super) max_bytes: u64,
     /// The size limit for an upload without JavaScript, which the host must hold in memory.
     pub(super) max_form_bytes: u64,
-    /// The tenants among which a key above tenants may choose.
+    /// The tenants that a host-wide key may choose from.
     pub(super) tenants: Vec<String>,
 }
 

@@ -12,7 +12,7 @@ use inquisitor_server::problem::{HttpError, Result};
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::{Frame, link};
 
-/// Each service, with what a person needs to know for its form.
+/// Each kind of receiver, with the description that its form shows.
 pub(super) const KINDS: [(ReceiverKind, &str); 8] = [
     (ReceiverKind::Email, "Through your own mail server, to up to 20 people."),
     (ReceiverKind::Slack, "To the incoming webhook of a channel."),
@@ -120,7 +120,8 @@ fn receiver(kind: ReceiverKind, form: &Form, before: Receiver) -> Result<Receive
         url if kind != ReceiverKind::Email || url.contains("://") => url.to_owned(),
         server => format!("{}://{server}", if server.ends_with(":465") { "smtps" } else { "smtp" }),
     };
-    // A saved secret never goes to another address.
+    // Keep the saved secrets only if the URL is unchanged, so that a secret is never sent to a different
+    // address.
     let kept = if url == before.url { before } else { Receiver::default() };
     let headers = form.headers("headers")?;
     Ok(Receiver {

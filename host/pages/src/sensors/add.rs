@@ -66,12 +66,13 @@ fn title(replaces: Option<&str>) -> String {
     replaces.map_or_else(|| "Add a sensor".to_owned(), |name| format!("Replace the sensor of {name}"))
 }
 
-/// The cell of a sample, with its unit if a plugin has stated one.
+/// Formats one cell of a sample, with its unit if the plugin reported one.
 fn shown(sample: &Sample, cell: &str) -> String {
     with_unit(sample.text(cell).unwrap_or_default(), sample.measured.get(cell).map_or("1", |(unit, _)| unit))
 }
 
-/// The manifest id of the running watch with this name, or a new one.
+/// Returns the manifest id of the running watch with this name. If there is no such watch, generates a new
+/// id.
 async fn manifest_id(app: &App, tenant: &str, name: &str) -> Result<String> {
     let running = watches::running(app, Some(tenant)).await?;
     if let Some(watch) = running.iter().find(|watch| watch.name.to_lowercase() == name.to_lowercase()) {

@@ -104,7 +104,7 @@ pub(crate) async fn retire(
     .await
 }
 
-/// Begins a pause, or ends the one in the field `end`.
+/// Starts a pause, or ends the pause that the form field `end` names.
 pub(crate) async fn pause(
     Caller(app, principal): Caller,
     frame: Frame,

@@ -39,7 +39,7 @@ impl Way {
         all.find(|(_, (name, ..))| *name == via).map(|(way, (.., intro))| (way, intro))
     }
 
-    /// The fields that are always shown, and the others.
+    /// Returns two groups of fields: those that are always shown, and those that are rarely needed.
     pub(super) fn groups(&self, form: &mut Form, document: Option<&Document>) -> [Group; 2] {
         let interval = Field::new("interval", "Read every", "Such as 10 s or 5 min").required(true);
         let [user, password] = [
@@ -206,7 +206,8 @@ fn address(form: &Form, name: &str, schemes: &[(&str, u16)]) -> Result<(Url, Str
 
 const HTTP: &[(&str, u16)] = &[("http", 80), ("https", 443)];
 
-/// The capability for a device, and its target.
+/// Parses a form field that names a device. Returns the kind of capability (`serial` or `tcp`), and the port
+/// name or address to grant.
 fn device(form: &Form, name: &str) -> Result<(&'static str, String)> {
     match form.get(name).strip_prefix("serial:") {
         Some(port) => Ok(("serial", port.trim().to_owned())),
@@ -300,7 +301,7 @@ fn parameter_field(parameter: &Parameter) -> Field {
         return field.of(Kind::Password);
     }
     if let Some(values) = parameter.choices() {
-        // The form sends a choice as JSON.
+        // The value of each choice is JSON text, which is what the form submits.
         let choices = values.iter().map(|value| (value.to_string(), text(value)));
         return field.choice([(String::new(), String::new())].into_iter().chain(choices));
     }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-/// Sets a field of an object, or removes it.
+/// Sets a field of a JSON object, or removes the field if `value` is `None`.
 pub(super) fn set(object: &mut Value, name: &str, value: Option<impl Into<Value>>) {
     match value {
         Some(value) => object[name] = value.into(),

@@ -170,7 +170,7 @@ fn from_celsius(asked: &Value, degrees: f64) -> Option<f64> {
     Some(Converter::between("Cel", asked["unit"].as_str()?).ok()?.value(degrees))
 }
 
-/// Removes the rounding error of a conversion.
+/// Rounds to two decimal places, to remove the floating-point error of a unit conversion.
 fn rounded(value: f64) -> f64 {
     (value * 100.0).round() / 100.0
 }

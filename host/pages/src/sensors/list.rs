@@ -34,7 +34,7 @@ struct Row {
     told: Vec<String>,
 }
 
-/// The receivers of a plan in words.
+/// Returns a description of each of a plan's receivers, for display.
 pub(super) fn told(plan: &Plan) -> Vec<String> {
     let words = |route: &Route| {
         let name = route

@@ -1,4 +1,4 @@
-//! The manifest of a watch as text.
+//! The page that shows and edits the manifest of a watch as text.
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};

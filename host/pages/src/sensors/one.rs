@@ -1,4 +1,4 @@
-//! The page of one sensor. Any instrument of a continuous inquiry has one.
+//! The page of one sensor. Every instrument of a continuous inquiry has such a page.
 
 use std::sync::Arc;
 
@@ -51,7 +51,7 @@ struct Sensor {
     /// The lowest and the highest reading of today, each with its time.
     today: Vec<(&'static str, String, Timestamp)>,
     from: String,
-    /// The name of the chosen range, or what is wrong with it.
+    /// The name of the chosen time range, or an error if the range is invalid.
     range: Result<String, AppError>,
     zone: String,
     told: Vec<String>,

@@ -15,7 +15,7 @@ use super::json::set;
 use crate::form::{Field, Form};
 use crate::setup::Sensor;
 
-/// The cell of a sample that a person has picked.
+/// The cell of a sample that the user picked as the sensor's value.
 pub(super) struct Picked {
     pub(super) sample: Saved<Sample>,
     pub(super) cell: String,
@@ -65,7 +65,7 @@ impl Picked {
         fields.into_iter().flatten().collect()
     }
 
-    /// Makes the sensor read this value.
+    /// Configures the sensor to read the picked value.
     pub(super) fn apply(&self, sensor: &mut Sensor, form: &Form) -> Result<()> {
         let sample = &self.sample.value;
         let cell = &self.cell;

@@ -1,11 +1,12 @@
-//! A manifest that forms can edit. Each of its sensors is an instrument and a requirement of the same name. Pure.
+//! A manifest that the sensor forms can edit. Each sensor consists of an instrument and a requirement with
+//! the same name. This module does no I/O.
 
 use inquisitor_app::saved::Sample;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 const LISTS: [&str; 2] = ["instruments", "requirements"];
-/// The keys that come first, in this order.
+/// The keys that are written first when the manifest is serialized, in this order.
 const ORDER: [&str; 14] = [
     "id",
     "name",
@@ -25,7 +26,7 @@ const ORDER: [&str; 14] = [
 
 pub(crate) struct Document(Value);
 
-/// Why a form could spoil a manifest.
+/// The reason why a manifest cannot be edited safely with the forms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NotEditable {
     #[error("its sensors do not each have a source and a requirement of their own")]
@@ -91,7 +92,7 @@ impl Document {
         Some(Sensor { instrument: instrument?, requirement: requirement? })
     }
 
-    /// Adds a sensor, or replaces the one of this name.
+    /// Adds a sensor, or replaces the existing sensor with this name.
     pub(crate) fn put(&mut self, name: &str, mut sensor: Sensor) {
         sensor.requirement["instruments"] = json!([name]);
         for (list, mut entry) in LISTS.into_iter().zip([sensor.instrument, sensor.requirement]) {
@@ -143,7 +144,7 @@ impl Sensor {
         self.instrument.pointer_mut(self.reading()?)
     }
 
-    /// Whether it takes its value from this cell of a message.
+    /// Whether this sensor takes its value from the given cell of the sample message.
     pub(crate) fn reads(&self, sample: &Sample, cell: &str) -> bool {
         let own = &self.instrument["parameters"];
         own["value"] == cell
@@ -155,7 +156,7 @@ impl Sensor {
                 .all(|(name, text)| sample.text(name) == text.as_str())
     }
 
-    /// Whether both would take the same value from some message.
+    /// Whether this sensor and `other` could read the same value from the same message.
     pub(crate) fn overlaps(&self, other: &Self) -> bool {
         let same = |pointer| self.instrument.pointer(pointer) == other.instrument.pointer(pointer);
         let takes_all = [self, other].iter().any(|one| one.instrument["parameters"]["where"].is_null());

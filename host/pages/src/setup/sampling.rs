@@ -37,12 +37,12 @@ const PACE: Duration = Duration::from_millis(20);
 const MAX_DOCUMENT: usize = 256 << 10;
 const MAX_VALUES: usize = 200;
 
-/// The secrets of one form, each with its new name.
+/// The secrets that were entered in one form, each with a generated name.
 #[derive(Default)]
 pub(crate) struct NewSecrets(Vec<(String, SavedSecret)>);
 
 impl NewSecrets {
-    /// Returns the reference that takes the secret's place in a manifest.
+    /// Adds a secret, and returns the `${NAME}` reference to write in the manifest instead of the secret.
     pub(crate) fn add(&mut self, text: &str, holder: SecretHolder) -> Result<String> {
         if text.len() < MIN_SECRET_BYTES {
             return Err(AppError::invalid(format!(
@@ -59,7 +59,7 @@ pub(crate) struct Contact<'a> {
     pub(crate) app: &'a Arc<App>,
     pub(crate) principal: &'a Principal,
     pub(crate) tenant: &'a str,
-    /// Whether a missing address is added to the tenant's policy.
+    /// Whether to add the sensor's address to the tenant's policy if the policy does not allow it yet.
     pub(crate) grants: bool,
 }
 
@@ -68,7 +68,8 @@ fn unreachable(why: impl std::fmt::Display) -> AppError {
 }
 
 impl Contact<'_> {
-    /// Saves a draft, and gets its samples or begins to listen for them. Returns the name of the draft.
+    /// Saves a sensor draft, and then either fetches its samples or starts listening for them. Returns the
+    /// name of the draft.
     pub(crate) async fn begin(&self, mut draft: SensorDraft, secrets: NewSecrets) -> Result<String> {
         let name = uuid::Uuid::new_v4().simple().to_string();
         for (name, secret) in &secrets.0 {
@@ -190,7 +191,7 @@ impl Contact<'_> {
         Ok(sample)
     }
 
-    /// Runs the instrument in an inquiry of its own.
+    /// Takes a sample by running the instrument in a separate inquiry.
     async fn observe(&self, mut instrument: Value) -> Result<Sample> {
         let Self { app, principal, tenant, grants } = *self;
         instrument.as_object_mut().map(|fields| fields.remove("probeInterval"));
@@ -233,7 +234,7 @@ impl Contact<'_> {
     }
 }
 
-/// Lists the values of a document by their JSON Pointers.
+/// Appends the scalar values of a JSON document to `cells`, each with its JSON Pointer.
 fn flatten(value: &Value, pointer: &str, cells: &mut Vec<(String, String)>) {
     match value {
         _ if cells.len() >= MAX_VALUES => {}

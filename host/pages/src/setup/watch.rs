@@ -61,7 +61,7 @@ impl Watch {
     }
 }
 
-/// Validates a manifest for this tenant, whether or not it names one.
+/// Validates a manifest for `tenant`, whether or not the manifest names a tenant.
 pub(crate) async fn validate(
     app: &Arc<App>,
     principal: &Principal,
@@ -123,7 +123,7 @@ pub(crate) async fn submit(
     .id())
 }
 
-/// Submits what a form has written.
+/// Validates and submits a manifest that a form has generated.
 pub(crate) async fn save(
     app: &Arc<App>,
     principal: &Principal,

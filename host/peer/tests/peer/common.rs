@@ -17,10 +17,10 @@ use uuid::Uuid;
 
 pub(crate) const SECRET: &[u8] = b"a secret of the tests, drawn by nobody";
 pub(crate) const PIECE: usize = 64 * 1024;
-/// A time limit that outlasts [`soon`].
+/// A timeout that is longer than the timeout of [`soon`].
 pub(crate) const LONG: Duration = Duration::from_secs(120);
 
-/// Waits for what must happen soon, even on a busy machine.
+/// Awaits a future that is expected to finish quickly. The timeout is generous enough for a busy machine.
 pub(crate) async fn soon<T>(future: impl Future<Output = T>) -> T {
     tokio::time::timeout(Duration::from_secs(60), future).await.expect("it happens soon")
 }
@@ -55,7 +55,7 @@ pub(crate) fn serving() -> ServerOptions {
     }
 }
 
-/// Moves the clock of a runtime with one thread forward.
+/// Advances the clock of a single-threaded Tokio runtime.
 pub(crate) async fn skip(time: Duration) {
     tokio::time::pause();
     tokio::time::advance(time).await;
@@ -91,7 +91,7 @@ pub(crate) struct Subject {
     pub(crate) begun: Semaphore,
     pub(crate) release: Semaphore,
     pub(crate) dropped: Semaphore,
-    /// Where requests came from.
+    /// The addresses that requests came from.
     pub(crate) sources: Mutex<HashSet<SocketAddr>>,
     pub(crate) peers: Mutex<Vec<PeerIdentity>>,
 }
@@ -221,7 +221,7 @@ impl Network {
                         cut = async { is_cut.wait_for(|cut| *cut).await.is_ok() } => cut,
                     };
                     if cut {
-                        // Keeps both sockets open and passes nothing on.
+                        // Keep both sockets open, but forward no data.
                         std::future::pending::<()>().await;
                     }
                 });

@@ -18,7 +18,8 @@ use crate::membership::stranger;
 #[tokio::test]
 async fn garbage_and_silence_end_within_the_handshakes_time() {
     let server = Server::start(&endpoint("b", SECRET), serving()).await;
-    // Silent connections: one after the handshake of TLS, one before it.
+    // Open two connections that send nothing: `silent` has completed the TLS handshake, and `mute` has not
+    // started it.
     let mut silent = stranger(server.address).await;
     let mut mute = TcpStream::connect(server.address).await.unwrap();
     let mut slow = TcpStream::connect(server.address).await.unwrap();
@@ -30,7 +31,7 @@ async fn garbage_and_silence_end_within_the_handshakes_time() {
     // Send the start of a handshake byte by byte. Each byte arrives within the timeout, but the whole
     // handshake does not.
     for byte in [0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3] {
-        // The last bytes may find the connection closed.
+        // The server may close the connection before the last bytes are written.
         let _ = slow.write_all(&[byte]).await;
         skip(LONG / 10).await;
     }
@@ -80,14 +81,16 @@ pub(crate) async fn latencies(channel: &Channel, class: Class, count: usize) -> 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_thousand_strangers_keep_no_member_waiting() {
-    // No stranger times out during the test, so a member that had to wait for one would get no answer.
+    // No unauthenticated connection times out during the test. A member that had to wait for such a timeout
+    // would therefore get no answer.
     let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let known = channel(&endpoint("a", SECRET), "b", server.address);
     let idle = latencies(&known, Class::Consensus, 200).await;
 
     let done = Arc::new(AtomicBool::new(false));
     let (address, is_done) = (server.address, Arc::clone(&done));
-    // From a thread of its own, so that the strangers' work is not done by the members' runtime.
+    // Open the unauthenticated connections from a separate thread, so that this work does not load the
+    // members' runtime.
     let crowd = std::thread::spawn(move || {
         let mut held = VecDeque::new();
         let mut count = 0;
@@ -110,11 +113,11 @@ async fn a_thousand_strangers_keep_no_member_waiting() {
         (count, held)
     });
     let crowded = latencies(&known, Class::Consensus, 200).await;
-    // Members that come now are let in, too.
+    // Members that connect during the flood must be accepted too.
     let mut newcomers = Vec::new();
     for _ in 0..5 {
         let start = Instant::now();
-        // The crowd may push out a newcomer during its handshake. It tries again, as members do.
+        // The flood may evict a new member's connection during its handshake. Retry, as a real member does.
         while echo(&channel(&endpoint("c", SECRET), "b", server.address), Class::Request).await.is_err() {
             assert!(start.elapsed() < LONG / 2, "no newcomer is let in");
         }
@@ -127,7 +130,7 @@ async fn a_thousand_strangers_keep_no_member_waiting() {
         crowded[100], idle[100], crowded[198], idle[198]
     );
     assert!(crowded[199] < LONG / 2, "a request waited for a stranger: {:?}", crowded[199]);
-    // The first strangers are disconnected by now.
+    // By now, the server has closed the earliest unauthenticated connections.
     let mut first = held.into_iter().next().unwrap();
     first.set_read_timeout(Some(LONG / 2)).unwrap();
     assert!(matches!(first.read(&mut [0; 16]), Ok(0)) || first.take_error().is_ok());
@@ -154,7 +157,7 @@ async fn a_body_may_be_as_large_as_its_path_allows() {
     let endless = call("/produce").body(vec![0; 1000]).max_reply_bytes(PIECE as u64 * 3);
     let error = soon(channel.call(Class::Request, endless)).await.unwrap_err();
     assert_eq!(error.kind(), &ErrorKind::TooLarge { limit: PIECE as u64 * 3 });
-    // None of it harmed the connection.
+    // The connection must still work after the requests above.
     echo(&channel, Class::Request).await.unwrap();
     assert_eq!(server.subject.sources.lock().unwrap().len(), 1);
 }

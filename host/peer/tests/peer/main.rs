@@ -1,4 +1,4 @@
-//! Members that talk over real sockets, and strangers that try to.
+//! Tests over real sockets, with members and with unauthenticated clients.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 

@@ -123,7 +123,7 @@ async fn a_stranger_gets_no_byte() {
         let (_, connection) = stream.get_ref();
         let certificate = connection.peer_certificates().unwrap()[0].to_vec();
         assert!(!certificate.windows(10).any(|part| part.eq_ignore_ascii_case(b"inquisitor")));
-        // The member may have hung up before all is written.
+        // The member may close the connection before all bytes are written.
         let _ = stream.write_all(&bytes).await;
         let _ = stream.flush().await;
         let mut answer = Vec::new();
@@ -157,7 +157,7 @@ async fn who_sits_between_cannot_relay_the_proof() {
     assert_eq!(soon(relay).await.unwrap(), b"", "the member saw that the proof is of another session");
     assert_eq!(server.subject.answered.load(Ordering::Relaxed), 0);
 
-    // The control: a relay that leaves TLS untouched is harmless.
+    // As a control, check that a relay that does not terminate TLS causes no failure.
     let network = Network::to(server.address).await;
     echo(&channel(&a, "b", network.address), Class::Request).await.unwrap();
 }

@@ -1,4 +1,4 @@
-//! Peers that go, come back, move, or fall silent.
+//! Tests with peers that stop, restart, change their address, or stop responding.
 
 use std::io;
 use std::net::SocketAddr;
@@ -81,7 +81,7 @@ async fn attempts_are_paced_unless_a_request_is_urgent() {
     soon(channel.call(Class::Request, call("/echo").urgent())).await.unwrap_err();
     assert_eq!(book.asked.load(Ordering::Relaxed), 2);
 
-    // Where the time allows, a request waits for the next attempt.
+    // If its deadline allows, a request waits for the next connection attempt.
     let short = Duration::from_millis(100);
     let channel = by_name(&book, ClientOptions { backoff: short, backoff_max: short, ..client() });
     soon(channel.call(Class::Request, call("/echo"))).await.unwrap_err();
@@ -90,7 +90,7 @@ async fn attempts_are_paced_unless_a_request_is_urgent() {
     echo(&channel, Class::Request).await.unwrap();
 }
 
-/// Panics when it is asked for the first time.
+/// A resolver that panics on its first lookup.
 #[derive(Default)]
 struct Broken(Book);
 
@@ -165,7 +165,7 @@ async fn a_peer_that_falls_silent_is_noticed_within_seconds() {
     soon(server.subject.begun.acquire()).await.unwrap().forget();
     network.cut();
     let error = soon(waiting).await.unwrap().unwrap_err();
-    // The request's own deadline would give another error.
+    // The error must be `Lost`. If the request had run into its own deadline, the error would be different.
     assert!(matches!(error.kind(), ErrorKind::Lost { .. }), "{error}");
     assert!(!error.certainly_not_processed(), "it was, as far as we know");
     assert!(channel.peer().is_none());

@@ -55,7 +55,7 @@ async fn who_does_not_read_stops_who_writes() {
     let sent = sent.load(Ordering::Relaxed);
     assert!(sent <= 4 * 1024 * 1024, "{sent} bytes were sent to nobody");
     server.subject.release.add_permits(1);
-    // The answer comes although the body never ends.
+    // The response arrives even though the request body never ends.
     assert_eq!(soon(holding).await.unwrap().unwrap(), "released");
 }
 

@@ -35,7 +35,7 @@ pub enum ExportError {
     /// The state cannot be read.
     #[error(transparent)]
     Conductor(#[from] ConductorError),
-    /// What is stored is damaged.
+    /// The stored data are corrupt.
     #[error("the stored data cannot be read: {0}")]
     Damaged(String),
 }

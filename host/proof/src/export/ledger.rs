@@ -1,4 +1,5 @@
-//! Finds the ledger entries of a bundle, and proves them against one signed checkpoint.
+//! Finds the ledger entries that belong in a bundle, and creates their inclusion proofs against one signed
+//! checkpoint.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +15,7 @@ use super::members::Members;
 use crate::entries::{Said, time};
 use crate::layout::{self, Attempt};
 
-/// An entry of a kind that bundles hold.
+/// A ledger entry of one of the kinds that bundles contain.
 pub(super) struct Found {
     bytes: Vec<u8>,
     pub(super) entry: Entry,
@@ -53,7 +54,8 @@ impl<'a> Ledger<'a> {
         self.last(id, "inquiry-concluded", self.size()).await?.ok_or(ExportError::NoFinding)
     }
 
-    /// The entry with the finding of a period. It belongs to the inquiry that judged the period, or to a successor.
+    /// Returns the ledger entry that records a period's finding. The entry belongs either to the inquiry that
+    /// evaluated the period or to one of its successors.
     pub(super) async fn closing(&self, period: &Period) -> Result<Found> {
         let mut next = Some(period.inquiry.clone());
         while let Some(id) = next {
@@ -71,7 +73,8 @@ impl<'a> Ledger<'a> {
 
     /// Returns an inquiry's last entry of this kind whose index is below `before`.
     async fn last(&self, id: &InquiryId, kind: &str, mut before: u64) -> Result<Option<Found>> {
-        // A canonical entry has its kind after its body, and in this form. Searching for that is quicker than parsing.
+        // In an entry's canonical JSON, the kind follows the body and has exactly this form. Searching for
+        // this string is faster than parsing each entry.
         let mark = format!(r#""kind":"{kind}","time":"#);
         while let page @ [.., (earliest, _)] =
             self.conductor.last_entries(id, before, MAX_PAGE).await?.as_slice()

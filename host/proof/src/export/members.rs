@@ -16,12 +16,12 @@ pub(super) struct Members {
     /// The writer. It is `None` while a member is being written, and after a write has failed.
     writer: Option<Writer<Box<dyn Write + Send>>>,
     paths: BTreeSet<String>,
-    /// The text of the list.
+    /// The text of `contents.txt`, which lists the members with their digests.
     contents: String,
 }
 
 impl Members {
-    /// `time` is that of the finding.
+    /// Starts a bundle. `time` is the time of the finding, and becomes the modification time of all members.
     pub(super) fn new(output: Box<dyn Write + Send>, time: Timestamp) -> Self {
         let writer = Writer::new(output, u64::try_from(time.as_secs()).unwrap_or(0));
         Self { writer: Some(writer), paths: BTreeSet::new(), contents: format!("{}\n", layout::HEADER) }
@@ -31,7 +31,7 @@ impl Members {
         self.paths.contains(path)
     }
 
-    /// Adds a member, unless there is one at this path.
+    /// Adds a member, unless a member with this path already exists.
     pub(super) async fn add(&mut self, path: impl Into<String>, bytes: impl Into<Bytes>) -> Result<()> {
         let path = path.into();
         let bytes = bytes.into();

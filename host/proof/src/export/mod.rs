@@ -1,5 +1,5 @@
-//! Collects the members of a bundle from the journal. It reads only rows and entries of one inquiry and its lineage, so a bundle
-//! holds nothing of another tenant.
+//! Collects the members of a bundle from the journal. The export reads only the rows and ledger entries of
+//! one inquiry and its lineage, so a bundle never contains another tenant's data.
 
 mod error;
 mod ledger;
@@ -36,11 +36,13 @@ use crate::timestamp::{self, Authority};
 pub struct Wanted<'a> {
     /// Id of the inquiry.
     pub id: &'a InquiryId,
-    /// One of its closed periods.
+    /// If set, export this closed period of the inquiry.
     pub period: Option<&'a Period>,
-    /// Whether the result is the first PDF report, with the bundle attached.
+    /// Whether to output the inquiry's first PDF report with the bundle attached, instead of a plain tar
+    /// file.
     pub as_pdf: bool,
-    /// Whether the reader may have whole files of the host. They may hold more than the inquiry read.
+    /// Whether the bundle may include complete files from the host. Such a file may contain more data than
+    /// the inquiry read.
     pub with_host_files: bool,
     /// The time-stamping authority that stamps the checkpoint, if any.
     pub authority: Option<&'a Authority<'a>>,
@@ -123,12 +125,12 @@ async fn tar(
 
 struct Export<'a> {
     conductor: &'a Conductor,
-    /// The inquiry whose plan the finding has.
+    /// The inquiry whose plan was used to compute the finding.
     id: &'a InquiryId,
     with_host_files: bool,
     members: Members,
     pdf: Option<Vec<u8>>,
-    /// The paths of the files in which a step found no secret.
+    /// The paths of the files that a step has searched for secrets without finding any.
     searched: BTreeSet<String>,
 }
 

@@ -14,12 +14,12 @@ use crate::archive::Bundle;
 /// The maximum number of differences that are listed. Later ones mostly follow from the first.
 const MAX_DIFFERENCES: usize = 20;
 
-/// An error is a difference after which nothing more can be checked.
+/// The result of a check. An `Err` is a difference so severe that verification cannot continue.
 pub(super) type Result<T> = std::result::Result<T, Difference>;
 
 pub(super) struct Audit {
     bundle: Bundle,
-    /// The members that were asked for.
+    /// The paths of the members that a check has requested so far.
     used: BTreeSet<String>,
     pub(super) found: Verification,
 }
@@ -64,7 +64,7 @@ impl Audit {
         self.pinned(path, digest, named_by).ok()
     }
 
-    /// Notes a difference, unless this member has one already.
+    /// Records a difference for a member. Only the first difference of each member is kept.
     pub(super) fn differs(&mut self, member: &str, message: impl std::fmt::Display) {
         let differences = &mut self.found.differences;
         if differences.len() < MAX_DIFFERENCES && differences.iter().all(|known| known.member != member) {
@@ -79,7 +79,8 @@ impl Audit {
         self.used.extend(self.bundle.members.keys().cloned());
     }
 
-    /// Ends the audit. `checked` says whether all checks were made.
+    /// Ends the audit and returns its result. `checked` is `Ok` if all checks ran, or holds the difference
+    /// that stopped them.
     pub(super) fn finish(mut self, checked: Result<()>) -> Verification {
         match checked {
             Err(Difference { member, message }) => self.differs(&member, message),

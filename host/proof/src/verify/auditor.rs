@@ -7,11 +7,11 @@ use inquisitor_report::appendix::Attached;
 
 use crate::timestamp::Certificates;
 
-/// What an auditor holds and trusts, beside the bundle.
+/// The keys, files and trust settings that an auditor supplies in addition to the bundle.
 pub struct Auditor<'a> {
-    /// The key that must have signed. Without it, the keys in the bundle are used.
+    /// The key that must have signed the bundle. If `None`, the keys in the bundle are used.
     pub signer: Option<VerifierKey>,
-    /// The names and the SHA-256 of files that should be reports of the finding.
+    /// The name and SHA-256 of each file that the auditor wants to verify as a report of the finding.
     pub reports: Vec<(String, String)>,
     /// The certificates of the time-stamping authority that must have stamped the checkpoint.
     pub certificates: Option<Certificates>,

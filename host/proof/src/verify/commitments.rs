@@ -12,7 +12,8 @@ use super::ledger::Entries;
 use crate::entries::parse_time;
 use crate::layout::FINDING;
 
-/// `judged` and `replayed` have the readings of the span, in the order of time.
+/// Checks the readings in `span` against the commitments in the ledger. `judged` and `replayed` must contain
+/// the readings of that span in chronological order.
 pub(super) async fn check(
     audit: &mut Audit,
     entries: &Entries,

@@ -3,10 +3,11 @@
 use serde::Serialize;
 use serde_json::Value;
 
-/// The most characters of a value that are shown.
+/// The maximum number of characters that are shown of a value.
 const MAX_SHOWN: usize = 200;
 
-/// A clause such as `at /series/0/values/3 the bundle has 4.5, and the replay gives 9.1`. `None` if the values are equal.
+/// Describes the first difference between two values, in a clause such as `at /series/0/values/3 the bundle
+/// has 4.5, and the replay gives 9.1`. Returns `None` if the values are equal.
 pub(super) fn first_difference(
     recorded: &impl Serialize,
     found: &impl Serialize,

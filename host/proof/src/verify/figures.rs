@@ -1,4 +1,5 @@
-//! The parts of a finding that are compared: its figures and its details, but no sentences.
+//! Selects the parts of a finding that verification compares. Numbers and structured details are compared,
+//! but human-readable sentences are not.
 
 use serde_json::Value;
 
@@ -23,11 +24,12 @@ const WORDING: [&str; 14] = [
 /// The fields within a detail that may hold free text, such as the message of a failed step.
 const FREE_TEXT: [&str; 4] = ["message", "reason", "text", "why"];
 
-/// The cause of a loss comes from the record of a step. A member of an earlier release keeps only its sentence, so the same record may give
-/// a loss with or without this detail.
+/// The field with the structured cause of a data loss, which is excluded from the comparison. The cause comes
+/// from a step's record. A cluster member that runs an earlier release keeps only the sentence for the cause,
+/// so the same record may yield a loss with or without this field.
 const CAUSE_OF_LOSS: &str = "why_detail";
 
-/// A finding without its sentences.
+/// Removes the human-readable sentences from a finding.
 pub(super) fn figures(finding: Value) -> Value {
     map_fields(finding, &|name, field| {
         if WORDING.contains(&name) || name == CAUSE_OF_LOSS {
@@ -40,12 +42,13 @@ pub(super) fn figures(finding: Value) -> Value {
     })
 }
 
-/// Whether the program that drew a finding wrote details. Every finding has a reason, so that program wrote at least one.
+/// Whether the finding was computed by a release that writes structured details. Every finding has a reason,
+/// so such a release always writes `reasons_details`.
 pub(super) fn has_details(finding: &Value) -> bool {
     finding.get("reasons_details").is_some()
 }
 
-/// A finding as an earlier release would have written it.
+/// Removes the structured details from a finding, to match the output of an earlier release.
 pub(super) fn without_details(finding: Value) -> Value {
     map_fields(finding, &|name, field| if is_detail(name) { None } else { Some(without_details(field)) })
 }

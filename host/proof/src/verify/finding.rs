@@ -129,7 +129,8 @@ fn why_not(audit: &mut Audit) -> impl FnOnce(RedrawError) -> String {
     }
 }
 
-/// The reason about the first requirement that failed, or else the first reason.
+/// Returns the explanation for the first requirement that failed. If none failed, returns the finding's first
+/// reason.
 fn reason(finding: &Finding, reader: Reader<'_>) -> Option<String> {
     match finding.requirements.iter().find(|asked| asked.decision == Decision::DoesNotConform) {
         Some(failed) => Some(answer::sentence(failed, reader)),

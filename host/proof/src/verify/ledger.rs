@@ -20,17 +20,17 @@ pub(super) struct Stated<T> {
 
 /// The ledger entries about one finding.
 pub(super) struct Entries {
-    /// The inquiry whose plan the finding has.
+    /// The inquiry whose plan was used to compute the finding.
     pub(super) inquiry: InquiryId,
     pub(super) submitted: Stated<Submitted>,
     /// The time of the submission.
     pub(super) began: Timestamp,
-    /// The submissions of its predecessors with their times, newest first.
+    /// The time, id and submission entry of each of the inquiry's predecessors, newest first.
     pub(super) earlier: Vec<(Timestamp, InquiryId, Stated<Submitted>)>,
     pub(super) concluded: Stated<Concluded>,
     /// When the finding was recorded (RFC 3339).
     pub(super) time: String,
-    /// The name, the digest of the readings and the span, if the finding is that of a period.
+    /// For the finding of a period: the period's name, the digest of its readings, and its time range.
     pub(super) period: Option<(String, String, Range<Timestamp>)>,
     pub(super) attempts: BTreeMap<Attempt, Stated<Recorded>>,
     /// The commitments to readings, by inquiry and batch number. Each has the time of its entry.

@@ -76,7 +76,8 @@ pub(super) async fn draw(
     Ok(Ok(finding))
 }
 
-/// The plans that were replaced during a period, as the ledger has them. `None` if retention had removed one before the export.
+/// Returns the plans that were replaced during a period, according to the ledger. Returns `None` if retention
+/// removed any of them before the export.
 fn replaced(
     audit: &mut Audit,
     entries: &Entries,

@@ -1,4 +1,4 @@
-//! Loads the plugins of a bundle, and checks that its plan follows from its manifest.
+//! Loads the plugins of a bundle, and checks that the bundle's plan matches its manifest.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -23,7 +23,7 @@ use crate::layout::{self, MANIFEST, PLAN};
 /// The plan of a bundle, with its plugins.
 pub(super) struct Question {
     pub(super) plan: Plan,
-    /// By digest.
+    /// The loaded plugins, by digest.
     pub(super) plugins: BTreeMap<Digest, Plugin>,
     /// The first difference between the plan and the one that this program compiles from the manifest.
     pub(super) mismatch: Option<String>,
@@ -88,7 +88,8 @@ pub(super) async fn check(
     Ok(Some(Question { plan, plugins, mismatch }))
 }
 
-/// The plan without the digests of the files that came with the submission. The manifest does not have them.
+/// Removes the parts of a plan that cannot be derived from its manifest. These are the digests of the files
+/// that were sent with the submission, and the plugins' signers.
 fn unsent(mut plan: Plan) -> Plan {
     plan.instruments.values_mut().for_each(|instrument| instrument.signer = None);
     for source in plan.sources_mut() {

@@ -22,10 +22,10 @@ use super::question::Question;
 use super::verification::Difference;
 use crate::layout::{self, Attempt};
 
-/// The processor time for converting one file that is not text.
+/// The CPU time limit for converting one non-text file.
 const CONVERSION: Duration = Duration::from_secs(600);
 
-/// What the replay of an attempt has shown.
+/// The result of replaying an attempt.
 pub(super) enum Shown {
     /// The step calls no instrument.
     NoCall,
@@ -35,7 +35,7 @@ pub(super) enum Shown {
     /// The replay agrees with the record. Holds the path and the SHA-256 of each file that the rows came
     /// from.
     Agrees(Vec<(String, String)>),
-    /// The reason why it cannot be replayed, as a clause.
+    /// The attempt cannot be replayed. The string gives the reason, as a clause for use in a sentence.
     NotReplayed(String),
     Differs(String),
     /// The files give different rows than the instrument read. Another version of the rules may explain that.
@@ -164,7 +164,7 @@ fn inputs(audit: &Audit, source: &Substrate, kept: &[KeptFile]) -> Option<Vec<(S
         .filter(|all| !all.is_empty() && secret::names_in(source.parameters()).is_empty())
 }
 
-/// Parses the files of an attempt again. The inner error says why they give no rows.
+/// Parses the input files of an attempt again. The inner error explains why no rows could be read from them.
 async fn rows(
     audit: &mut Audit,
     source: &Substrate,

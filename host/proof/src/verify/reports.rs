@@ -6,10 +6,11 @@ use super::audit::Audit;
 use crate::archive::Carrier;
 use crate::entries::Artifact;
 
-/// The name of the file to which the bundle was attached.
+/// The name that messages use for the PDF to which the bundle was attached.
 const CARRIER: &str = "This PDF";
 
-/// `held` has the name and the digest of each file that the auditor gave.
+/// Checks the carrier PDF and the auditor's files against the finding's reports. `held` lists the name and
+/// digest of each file that the auditor supplied.
 pub(super) fn check(
     audit: &mut Audit,
     artifacts: &[Artifact],

@@ -1,4 +1,4 @@
-//! Looks for rounds that the bundle of a continuous inquiry lacks.
+//! Checks whether any rounds are missing from the bundle of a continuous inquiry.
 
 use std::collections::BTreeSet;
 

@@ -10,7 +10,8 @@ use super::verification::Difference;
 use crate::layout::{CHECKPOINT, CONTENTS, HEADER, README, SIGNERS, STAMP};
 use crate::timestamp::Stamp;
 
-/// Returns the checkpoint; `None` if the bundle has a later format.
+/// Verifies the signed notes, and returns the checkpoint. Returns `None` if the bundle's format is newer than
+/// this release supports.
 pub(super) fn check(audit: &mut Audit, auditor: &Auditor<'_>) -> Result<Option<SignedCheckpoint>> {
     let (contents, signer) = (audit.text(CONTENTS)?, auditor.signer.as_ref());
     if let Some(format) = later_format(audit, &contents) {
@@ -67,7 +68,8 @@ fn witness(line: &str) -> Option<&str> {
     line.strip_prefix("\u{2014} ")?.split(' ').next().filter(|name| *name != "inquisitor")
 }
 
-/// A note or a proof as the host wrote it, without the signature lines that others have added (<https://c2sp.org/tlog-cosignature>).
+/// Returns a note or a proof as the host wrote it, by removing the signature lines that witnesses have added
+/// (<https://c2sp.org/tlog-cosignature>).
 pub(super) fn without_witnesses(note: &str) -> String {
     let (text, signatures) = note.split_at(note.rfind("\n\n").unwrap_or(note.len()));
     [text]

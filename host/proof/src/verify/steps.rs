@@ -25,7 +25,8 @@ pub(super) struct Steps {
     pub(super) finals: FinalRecords,
     /// The step and round of each record whose replay agrees.
     pub(super) replayed: BTreeSet<(usize, u32)>,
-    /// How the last round of each step read its files, by the position of the step.
+    /// The outcome of each step's last round, which describes how the step read its files. The key is the
+    /// step's index.
     pub(super) outcomes: BTreeMap<usize, StepOutcome>,
 }
 
@@ -39,7 +40,8 @@ struct Tally {
     not_replayed: BTreeMap<String, (String, u64)>,
 }
 
-/// `has_same_rules` says whether this program reads files as the host did.
+/// Checks and replays the attempts in the bundle. `has_same_rules` says whether this release reads files by
+/// the same rules as the host that ran the inquiry.
 pub(super) async fn check(
     audit: &mut Audit,
     entries: &Entries,
@@ -132,7 +134,7 @@ pub(super) async fn check(
     Ok(steps)
 }
 
-/// Checks the members that a record names.
+/// Checks the digests of the bundle members that a step record refers to.
 fn check_parts(audit: &mut Audit, path: &str, record: &StepRecord) -> Result<()> {
     for (member, digest) in layout::blobs(record) {
         audit.pinned(&member, digest, path)?;

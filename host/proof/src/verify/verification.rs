@@ -5,15 +5,15 @@ use inquisitor_findings::format::counted;
 use inquisitor_values::InquiryId;
 use serde::Serialize;
 
-/// The result in a word.
+/// The overall outcome of a verification.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Outcome {
-    /// The finding follows from the bundle.
+    /// All checks passed, so the bundle's data support the finding.
     Agrees,
-    /// Something could not be checked.
+    /// At least one check could not be made.
     Incomplete,
-    /// Something differs.
+    /// At least one check found a difference.
     #[default]
     Differs,
 }
@@ -23,9 +23,9 @@ pub enum Outcome {
 pub struct Subject {
     /// Id of the inquiry.
     pub inquiry: InquiryId,
-    /// The name in its manifest.
+    /// The name that the inquiry's manifest gives.
     pub name: String,
-    /// The name of the period, if the finding is that of a period.
+    /// The name of the period, if the finding covers a period.
     pub period: Option<String>,
     /// The verdict of the finding.
     pub verdict: Verdict,
@@ -41,9 +41,9 @@ pub struct Subject {
 /// A member of the bundle that failed a check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Difference {
-    /// Its path in the bundle.
+    /// The path of the bundle member that differs.
     pub member: String,
-    /// How it differs.
+    /// A description of the difference.
     pub message: String,
 }
 
@@ -56,7 +56,7 @@ impl Difference {
 /// What was proved and what was not. Any of the texts may contain untrusted text from the bundle.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct Verification {
-    /// The result in a word.
+    /// The overall outcome.
     pub outcome: Outcome,
     /// The subject of the bundle, or `None` if the bundle is too damaged to tell.
     pub subject: Option<Subject>,
@@ -72,7 +72,7 @@ pub struct Verification {
     pub plugins: Vec<String>,
     /// All parameters of the instruments and their sources.
     pub settings: Vec<String>,
-    /// The extremes that each instrument gave.
+    /// The lowest and highest readings of each instrument.
     pub readings: Vec<String>,
     /// Everything that changed, created or omitted a value. `None` if the finding was not recomputed.
     pub changes: Option<Vec<String>>,
@@ -80,16 +80,16 @@ pub struct Verification {
     pub reports: Vec<String>,
     /// The differences in the order in which they were found.
     pub differences: Vec<Difference>,
-    /// What could not be checked, and why.
+    /// The checks that could not be made, each with the reason.
     pub gaps: Vec<String>,
-    /// What was proved. Empty if something differs.
+    /// The statements that the verification proved. The list is empty if there is any difference.
     pub proved: Vec<String>,
     /// The claims that this bundle cannot prove, even though it is intact.
     pub not_proved: Vec<String>,
 }
 
 impl Verification {
-    /// The result in a line.
+    /// Returns a one-line summary of the result.
     pub fn headline(&self) -> String {
         let word = format!("{:?}", self.outcome).to_uppercase();
         match (self.outcome, &self.subject) {
@@ -143,7 +143,7 @@ impl Verification {
         ])
     }
 
-    /// The reasons for the result, under their titles.
+    /// Returns the details of the result, as sections that each have a title and a list of lines.
     pub fn sections(&self) -> Vec<(&'static str, Vec<String>)> {
         filled([
             (

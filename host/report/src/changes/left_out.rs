@@ -1,4 +1,4 @@
-//! Rows and readings that the answer does not rest on.
+//! Describes the rows and readings that were left out of the verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -16,7 +16,7 @@ pub use self::plugins::{parameters_in_words, plugin_in_words, release_of};
 pub use self::runs::ranges;
 use crate::{StepOutcome, Times};
 
-/// One line for each change. It begins with the instruments or the file that it is about.
+/// Returns one line for each change to the data. Each line begins with the affected instruments or file.
 pub fn changes(
     plan: &Plan,
     edits: &Edits,
@@ -60,7 +60,8 @@ fn in_all_revisions(
     [own, earlier].concat()
 }
 
-/// Lines such as `a, b: text`, one for each text, in the order in which the texts first occur.
+/// Groups `(name, text)` pairs by their text into lines such as `a, b: text`. The lines are in the order in
+/// which the texts first occur.
 pub fn joined(statements: impl IntoIterator<Item = (String, String)>) -> Vec<String> {
     let mut lines: Vec<(Vec<String>, String)> = Vec::new();
     for (name, text) in statements {

@@ -18,7 +18,7 @@ const RELEASED: &str = include_str!("../../../../plugins/released.txt");
 const CHANGING: [(&str, f64); 5] =
     [("gain", 1.0), ("scale", 1.0), ("offset", 0.0), ("noise", 0.0), ("precision", 0.0)];
 
-/// The first release into which the component with this SHA-256 was built.
+/// Returns the first release that included the component with this SHA-256 digest.
 pub fn release_of(digest: &str) -> Option<&'static str> {
     RELEASED.lines().skip(1).find(|line| line.split(' ').next() == Some(digest))?.rsplit(' ').next()
 }

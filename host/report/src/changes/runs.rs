@@ -1,4 +1,4 @@
-//! Walks over readings, and keeps their extremes.
+//! Iterates over readings and tracks their minimum and maximum values.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -60,7 +60,7 @@ impl Extremes {
     }
 }
 
-/// By instrument, quantity and unit.
+/// Returns the minimum and maximum values for each combination of instrument, quantity and unit.
 pub(super) fn extremes<'a>(runs: impl Iterator<Item = Run<'a>>) -> BTreeMap<[&'a str; 3], Extremes> {
     let mut all: BTreeMap<_, Extremes> = BTreeMap::new();
     for run in runs.filter(|run| !run.values.is_empty()) {

@@ -89,9 +89,10 @@ type Periods<'p> = BTreeMap<&'p str, Vec<RangeInclusive<Timestamp>>>;
 enum Place<'p> {
     /// Outside the periods of all requirements. `ended` counts the periods that ended before the reading.
     OutsideAll { ended: usize },
-    /// Outside the periods of one requirement. The requirements that hold there may have wider limits.
+    /// The reading is outside the periods of one requirement. Other requirements that apply at that time may
+    /// have wider limits.
     Outside { requirement: &'p str, ended: usize },
-    /// No requirement holds at any time.
+    /// No requirement applies to this quantity of the instrument at any time.
     Unlimited,
 }
 

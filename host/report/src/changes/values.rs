@@ -11,7 +11,8 @@ use inquisitor_manifest::spec::{Calibration, Substrate};
 
 use super::runs::{Extremes, Run, extremes, runs};
 
-/// The attributes that declare a change. `docs/reference/contract.md` describes them.
+/// The attributes with which a reading declares that its value was generated or changed.
+/// `docs/reference/contract.md` describes them.
 const DECLARING: [&str; 4] = ["simulated", "inquisitor:gain", "inquisitor:offset", "inquisitor:changed"];
 /// The maximum number of distinct changes listed for a quantity, because a plugin may declare a different
 /// offset for each reading. The extremes still cover all of them.

@@ -16,7 +16,7 @@ pub(super) struct Axis {
     to: f64,
 }
 
-/// Longer labels are written with an exponent.
+/// The maximum length of a plain label. Longer labels are written with an exponent.
 const MAX_LABEL: usize = 9;
 /// The maximum number of labels on a time axis.
 const MAX_MOMENTS: i64 = 12;
@@ -26,7 +26,7 @@ const MAX_MOMENTS: i64 = 12;
 pub(super) struct Tick {
     pub(super) at: f64,
     pub(super) label: String,
-    /// A second line, such as the day of an hour. May be empty.
+    /// The second line of the label, such as the date below a time of day. May be empty.
     pub(super) below: String,
 }
 
@@ -38,7 +38,7 @@ pub(super) fn range(values: impl Iterator<Item = f64>) -> Option<(f64, f64)> {
         .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
 }
 
-/// A range with room at both ends, so that no value lies on the frame.
+/// Widens a range at both ends, so that no value lies on the chart's frame.
 pub(super) fn padded((low, high): (f64, f64)) -> (f64, f64) {
     let room = 0.1 * (high - low);
     (low - room, high + room)
@@ -52,12 +52,13 @@ impl Axis {
         Self { low: low - room, high: high + room, from, to }
     }
 
-    /// Where a value lies.
+    /// Returns the position of `value` in the drawing.
     pub(super) fn at(&self, value: f64) -> f64 {
         self.from + (value - self.low) / (self.high - self.low) * (self.to - self.from)
     }
 
-    /// Distance of labelled values: 1, 2 or 5 times a power of ten, at most eight of them on the axis.
+    /// Returns the distance between ticks. It is 1, 2 or 5 times a power of ten, chosen so that at most eight
+    /// steps fit on the axis.
     fn step(&self) -> f64 {
         let rough = (self.high - self.low) / 8.0;
         let power = 10_f64.powi(rough.log10().floor() as i32);
@@ -65,13 +66,13 @@ impl Axis {
         if step.is_normal() { step } else { f64::MIN_POSITIVE }
     }
 
-    /// Labelled numbers.
+    /// Returns the ticks of the axis, labelled with their values.
     pub(super) fn numbers(&self) -> Vec<Tick> {
         let step = self.step();
         let first = (self.low / step).ceil();
         let values = (0_u32..20).map(|n| (first + f64::from(n)) * step);
         let tick = |value: f64| {
-            // The product may be off by a rounding error.
+            // `value` is a multiple of `step`, and the multiplication may have a rounding error.
             let plain = format::significant(if value.abs() < step / 2.0 { 0.0 } else { value }, 14);
             let short = format!("{:e}", plain.parse().unwrap_or(value));
             let label = if plain.len() > MAX_LABEL && short.len() < plain.len() { short } else { plain };
@@ -80,7 +81,7 @@ impl Axis {
         values.take_while(|value| *value <= self.high + step * 1e-9).map(tick).collect()
     }
 
-    /// Labelled whole numbers.
+    /// Returns only the ticks whose values are whole numbers.
     pub(super) fn whole_numbers(&self) -> Vec<Tick> {
         self.numbers().into_iter().filter(|tick| !tick.label.contains('.')).collect()
     }
@@ -91,7 +92,7 @@ impl Axis {
 pub(super) struct TimeAxis {
     pub(super) first: Timestamp,
     pub(super) last: Timestamp,
-    /// In seconds after `first`.
+    /// The underlying numeric axis, in seconds after `first`.
     seconds: Axis,
 }
 

@@ -46,7 +46,7 @@ pub(super) struct Series<'a> {
     pub(super) excluded: Reduced,
     /// The readings before and after the period, if they are drawn.
     pub(super) outside: [Reduced; 2],
-    /// The worst answer to a requirement at this instrument.
+    /// The worst decision that any requirement reached for this instrument.
     pub(super) decision: Option<Decision>,
     pub(super) ink: Ink,
 }
@@ -54,16 +54,17 @@ pub(super) struct Series<'a> {
 /// The records of a selection.
 #[derive(Debug)]
 pub(super) struct Records<'a> {
-    /// At most [`MAX_SERIES`].
+    /// The series to draw, at most [`MAX_SERIES`].
     pub(super) series: Vec<Series<'a>>,
-    /// Instruments that are not drawn because there are too many.
+    /// The number of instruments that are not drawn because there are too many.
     pub(super) left_out: usize,
-    /// Readings that have no value in the chart's unit.
+    /// The number of readings that cannot be converted to the chart's unit.
     pub(super) incomparable: usize,
 }
 
 impl<'a, 'n: 'a> Selection<'a, 'n> {
-    /// All readings of a quantity, or of the first one that has numbers.
+    /// Selects all readings of the quantity `wanted`. If `wanted` is `None`, uses the first quantity that has
+    /// numeric readings.
     pub(super) fn of_quantity(
         wanted: Option<&str>,
         instruments: Option<&'a [String]>,
@@ -93,7 +94,8 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         }
     }
 
-    /// The readings that a requirement judged, and those of its period that were excluded.
+    /// Selects the readings that a requirement evaluated, and the excluded readings within the requirement's
+    /// period.
     pub(super) fn of_requirement(
         asked: &'a RequirementFinding,
         finding: &'a Finding,
@@ -236,13 +238,13 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         Records { series, left_out, incomparable }
     }
 
-    /// Whether each reading of a record holds until the next one.
+    /// Returns whether each reading of `series` stays valid until the next reading.
     pub(super) fn holds(&self, series: &Series<'_>) -> bool {
         let mut records = self.requirements.iter().flat_map(|asked| &asked.records);
         records.any(|record| record.instrument == series.name && record.holds)
     }
 
-    /// The parts of a record between its gaps.
+    /// Splits `series` at its gaps and returns the continuous parts.
     pub(super) fn parts<'s>(&'s self, series: &'s Series<'_>) -> impl Iterator<Item = &'s [Reading]> {
         let asked = self.requirements.first();
         let own =

@@ -25,7 +25,8 @@ pub(super) fn draw(title: &str, selection: &Selection<'_, '_>, wanted: Option<&[
     let is_wanted = |one: &&Contribution| wanted.is_none_or(|wanted| wanted.contains(&one.instrument));
     let mut all: Vec<&Contribution> = estimate.contributions.iter().filter(is_wanted).collect();
     if all.len() > MAX_INSTRUMENTS {
-        // Instruments that differ must be among those that are drawn.
+        // Sort the instruments that disagree to the front, so that they are drawn even if the list is cut
+        // off.
         all.sort_by_key(|one| one.agrees);
     }
     let shown = &all[..all.len().min(MAX_INSTRUMENTS)];

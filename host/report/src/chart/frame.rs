@@ -7,7 +7,7 @@ use super::axis::{Axis, Tick};
 use super::data::Records;
 use crate::drawing::{Anchor, Drawing, Ink, Pen, Point, Style};
 
-/// Width of a chart in its own units.
+/// The width of a chart, in drawing units.
 const WIDTH: f64 = 720.0;
 const PLOT_HEIGHT: f64 = 250.0;
 const LEGEND_LINE: f64 = 17.0;
@@ -86,7 +86,7 @@ impl Frame {
         self.drawing.text((WIDTH - 2.0, bottom + 31.0), Anchor::End, LABEL, &name);
     }
 
-    /// Adds an entry to the legend, unless it is there.
+    /// Adds an entry to the legend, unless an entry with the same text exists.
     pub(super) fn explain(&mut self, key: Key, text: impl Into<String>) {
         let text = text.into();
         if self.legend.iter().all(|(_, known)| *known != text) {
@@ -123,7 +123,7 @@ impl Frame {
         }
     }
 
-    /// The chart with its legend below it.
+    /// Draws the legend below the chart and returns the finished drawing.
     pub(super) fn finish(self) -> Drawing {
         let Self { mut drawing, left, legend, .. } = self;
         let (mut x, mut y) = (left, drawing.height + 6.0);
@@ -159,7 +159,7 @@ pub(super) fn with_unit(quantity: &str, unit: &str) -> String {
     if unit.is_empty() { quantity.to_owned() } else { format!("{quantity} in {unit}") }
 }
 
-/// A chart that says why it is empty.
+/// Returns a placeholder for an empty chart, with `why` as the explanation.
 pub(super) fn nothing(title: &str, why: &str) -> Drawing {
     let mut drawing = Drawing::new(WIDTH, 90.0);
     drawing.text((2.0, 14.0), Anchor::Start, TITLE, &TITLE.fitted(title, WIDTH - 4.0));

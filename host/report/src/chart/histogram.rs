@@ -1,4 +1,4 @@
-//! How often values occur, with the instruments stacked.
+//! Draws a histogram of the values, with the bars of the instruments stacked.
 
 use super::axis::{Axis, range};
 use super::data::Selection;

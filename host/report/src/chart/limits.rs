@@ -15,11 +15,12 @@ const MIN_WIDTH: f64 = 1.5;
 const SHADE: f64 = 0.12;
 const DEEP_SHADE: f64 = 0.3;
 const GUARD_SHADE: f64 = 0.13;
-/// A pause is a bar along the top, so that it hides no excursion.
+/// The height of the bar that marks a pause. The bar runs along the top of the plot, so that it hides no
+/// excursion.
 const PAUSE_HEIGHT: f64 = 6.0;
 const PAUSE_SHADE: f64 = 0.8;
 
-/// A requirement with its figures in the chart's unit.
+/// A requirement, with the conversion of its values to the chart's unit.
 pub(super) struct Limits<'a> {
     pub(super) asked: &'a RequirementFinding,
     scale: Scale,
@@ -51,7 +52,8 @@ impl<'a> Limits<'a> {
         }
     }
 
-    /// The limits, and the bounds of allowances on a side that has an excursion.
+    /// Returns the horizontal lines to draw: the limits, and the bounds of the allowances. An allowance's
+    /// bound is included only if there is an excursion on that side.
     pub(super) fn levels(&self) -> Vec<Level> {
         let level = |word: &str, value: f64, pen: Pen| Level {
             value: (self.convert)(value),
@@ -122,7 +124,7 @@ impl<'a> Limits<'a> {
         }
     }
 
-    /// Shades the values that are too close to a limit to decide.
+    /// Shades the guard bands, where values are too close to a limit for a decision.
     pub(super) fn draw_guard_bands(&self, frame: &mut Frame) {
         let bands = self.subjects.iter().filter_map(|subject| subject.guard_band);
         let Some(band) = bands.reduce(f64::max).filter(|band| *band > 0.0) else { return };
@@ -218,10 +220,12 @@ fn merged(x: &TimeAxis, stretches: impl Iterator<Item = (Timestamp, Timestamp)>)
     merged
 }
 
-/// The polygons between a line and the height `level`, on the side to which `direction` points.
+/// Returns the polygons enclosed between `line` and the horizontal line at `level`. Only the side of `level`
+/// that the sign of `direction` selects is included.
 fn beyond(line: &[Point], level: f64, direction: f64) -> Vec<Vec<Point>> {
     let is_beyond = |point: &Point| direction * (point.1 - level) > 0.0;
-    // Without a neighbour, the polygon goes straight to the level.
+    // At either end of the line there is no neighbouring point to interpolate with, so the polygon's edge
+    // runs vertically to the level.
     let crossing = |outside: Point, inside: Option<&Point>| match inside {
         Some(inside) => {
             (outside.0 + (inside.0 - outside.0) * (level - outside.1) / (inside.1 - outside.1), level)

@@ -1,7 +1,7 @@
 //! Charts of the readings, for reports and as SVG files. `docs/reference/reports.md` lists the kinds and their parameters.
 //!
-//! `data` selects the readings and `reduced` shortens long records. Each kind has a module that draws it into a `frame`.
-//! `plot` gives the same data to a page, which draws them itself.
+//! `data` selects the readings and `reduced` shortens long records. Each kind has a module that draws it into
+//! a `frame`. `plot` provides the same data for web pages that draw the chart themselves.
 
 mod axis;
 mod data;
@@ -75,7 +75,8 @@ fn options(visualization: &Visualization) -> Result<Options, Vec<ParameterProble
     reader.finish(options)
 }
 
-/// Problems with the parameters of a chart; empty if there are none. For checks before an inquiry runs.
+/// Returns the problems with a chart's parameters, if any. This allows validating them before an inquiry
+/// runs.
 pub fn check_chart(visualization: &Visualization) -> Vec<ParameterProblem> {
     options(visualization).err().unwrap_or_default()
 }
@@ -102,7 +103,7 @@ pub fn chart(
     Ok(Chart { svg: drawing.svg(&title), title })
 }
 
-/// A chart that the manifest asks for, and its title.
+/// Draws a chart that the manifest requests. Returns its title and the drawing.
 pub(crate) fn draw(
     visualization: &Visualization,
     finding: &Finding,
@@ -125,7 +126,8 @@ pub(crate) fn draw(
     Ok((title, drawing))
 }
 
-/// The chart of a requirement's period, and its title. `shows_outside` adds the readings around the period.
+/// Draws the chart for a requirement's period. Returns its title and the drawing. `shows_outside` adds the
+/// readings before and after the period.
 pub(crate) fn draw_requirement(
     asked: &RequirementFinding,
     finding: &Finding,
@@ -140,7 +142,8 @@ pub(crate) fn draw_requirement(
     (title, drawing)
 }
 
-/// The file of the first time series that shows all instruments of a quantity, if the manifest asks for one.
+/// Returns the file name of the first time series chart that shows `quantity` for all instruments, or `None`
+/// if the manifest requests no such chart.
 pub(crate) fn file_of(quantity: &str, visualizations: &[Visualization], finding: &Finding) -> Option<String> {
     let first = finding.estimates.first().map(|estimate| estimate.quantity.as_str());
     let is_whole = |options: Options| {

@@ -15,7 +15,7 @@ use super::reduced::{Reading, Reduced};
 use crate::drawing::{Drawing, Ink, Pen, Point};
 use crate::times::Times;
 
-/// Diameter of a reading that is drawn as a dot, and of an excluded one.
+/// The diameters of the dots for a usable reading (`DOT`) and for an excluded reading (`EXCLUDED_DOT`).
 const DOT: f64 = 4.5;
 const EXCLUDED_DOT: f64 = 3.0;
 /// A grey line with fewer points than this also gets a dot for each reading.
@@ -65,7 +65,8 @@ pub(super) fn draw(
     let (first, last) =
         outside().fold((first, last), |(first, last), one| (first.min(one.time), last.max(one.time)));
 
-    // Excluded readings do not set the scale: they may lie so far off that all others are one flat line.
+    // Excluded readings do not affect the scale. They may be such extreme outliers that the other readings
+    // would appear as a flat line.
     let levels: Vec<_> = limits.iter().flat_map(Limits::levels).collect();
     let of_estimate = estimate.iter().flat_map(|course| course.upper.kept.iter().chain(&course.lower.kept));
     let values = usable()
@@ -126,8 +127,8 @@ pub(super) fn draw(
     frame.finish()
 }
 
-/// Extends the chart to the period of a requirement, so that empty time before and after the readings is visible. A running
-/// inquiry keeps only its latest readings, and its chart begins with them.
+/// Extends the time range to the period of a requirement, so that time without readings is visible at both
+/// ends. If a running inquiry has kept only its latest readings, the range starts at the first kept reading.
 fn with_period(
     (first, last): (Timestamp, Timestamp),
     asked: &RequirementFinding,
@@ -146,7 +147,7 @@ fn draw_period(frame: &mut Frame, x: &TimeAxis, limits: &[Limits<'_>]) {
     }
 }
 
-/// The positions of a record's readings. A line ends at each gap.
+/// Converts the readings of `series` to lines of points in the drawing. A new line starts after each gap.
 fn lines_of(
     series: &Series<'_>,
     selection: &Selection<'_, '_>,

@@ -1,4 +1,5 @@
-//! One quantity against another, read by the same instrument at the same moment.
+//! Draws a scatter plot of one quantity against another. Each point pairs two readings that the same
+//! instrument took at the same time.
 
 use std::collections::{BTreeSet, HashMap};
 

@@ -19,7 +19,7 @@ use crate::times::Times;
 
 /// The maximum number of points in all lines together. This bounds the size of the data.
 const ALL_POINTS: usize = 4 * MAX_POINTS;
-/// The significant digits of a value.
+/// The number of significant digits to which values are rounded.
 const DIGITS: u8 = 10;
 
 /// An x and a value. The x is a time in milliseconds since the Unix epoch, or the number of a row. A point
@@ -29,13 +29,14 @@ type Point = (f64, Option<f64>);
 /// One quantity over time.
 #[derive(Debug, Clone, Serialize)]
 pub struct Plot {
-    /// The unit as people write it.
+    /// The unit, formatted for display.
     pub unit: String,
     /// Whether the readings have times. If not, they are numbered.
     pub has_times: bool,
     /// One line for each instrument, and one for their consensus.
     pub lines: Vec<Line>,
-    /// The period of the requirements. The chart includes it, so that a silence at its end is visible.
+    /// The period of the requirements. The chart covers all of it, so that missing readings at its end are
+    /// visible.
     pub period: Option<(f64, f64)>,
     /// Whether older readings of the period are no longer kept. The chart then begins with its first reading.
     pub is_recent: bool,
@@ -60,18 +61,18 @@ pub struct Plot {
 /// The record of an instrument, of a consensus or of a derived quantity.
 #[derive(Debug, Clone, Serialize)]
 pub struct Line {
-    /// Its name.
+    /// The name of the instrument, consensus or derived quantity.
     pub name: String,
     /// The index of its colour. A line without a colour either needs no attention or is the consensus.
     pub color: Option<usize>,
-    /// The readings that count.
+    /// The readings that no axiom excluded.
     pub points: Vec<Point>,
     /// The readings that an axiom excluded.
     pub excluded: Vec<Point>,
 }
 
 impl Plot {
-    /// The quantities that can be plotted. Those of requirements come first.
+    /// Returns the quantities that can be plotted. Quantities that have a requirement come first.
     pub fn quantities(finding: &Finding) -> Vec<&str> {
         let required = finding.requirements.iter().map(|asked| asked.quantity.as_str());
         let mut all: Vec<&str> = Vec::new();
@@ -129,7 +130,7 @@ impl Plot {
         plot
     }
 
-    /// The same plot as the reports draw it, as an SVG document.
+    /// Returns the plot as an SVG document, drawn the same way as in reports.
     pub fn svg(quantity: &str, finding: &Finding, numbers: &Numbers<'_>, times: &Times) -> String {
         let selection =
             Selection::of_quantity(Some(quantity), None, finding, numbers).numbered_if_simultaneous();
@@ -195,7 +196,7 @@ fn line<'a>(parts: impl Iterator<Item = &'a [Reading]>, x: impl Fn(Timestamp) ->
     points
 }
 
-/// Milliseconds with three decimal places.
+/// Converts a timestamp to milliseconds since the Unix epoch, with three decimal places.
 fn milliseconds(time: Timestamp) -> f64 {
     (time.as_nanos() / 1000) as f64 / 1000.0
 }

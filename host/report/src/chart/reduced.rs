@@ -1,4 +1,5 @@
-//! Reduces a record of any length to what a chart can show, in one pass and without losing an extreme.
+//! Downsamples a record of any length to the number of points that a chart can show. It needs one pass and
+//! preserves the extreme values.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -15,9 +16,9 @@ pub(super) struct Reading {
 /// only the least and the greatest reading of each are kept.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Reduced {
-    /// In time order after [`Self::finish`].
+    /// The readings that remain after downsampling. They are sorted by time after [`Self::finish`].
     pub(super) kept: Vec<Reading>,
-    /// Number of all readings.
+    /// The total number of readings, including those that were dropped.
     pub(super) count: usize,
     /// The length of an interval is 2 to the power of this. It only grows, so that each interval is a union
     /// of earlier intervals.
@@ -25,7 +26,7 @@ pub(super) struct Reduced {
 }
 
 impl Reduced {
-    /// Readings may come in any order.
+    /// Adds a reading. Readings may be added in any order.
     pub(super) fn push(&mut self, reading: Reading) {
         self.count += 1;
         self.kept.push(reading);

@@ -12,7 +12,7 @@ pub(super) fn all(page: &mut Page, finding: &Finding, reader: Reader<'_>) {
         let it = if finding.requirements.len() > 1 { name(&asked.id) } else { "it".to_owned() };
         page.section(&format!("To settle {it}"), "");
         for (line, condition) in wording::advice(finding, asked, reader) {
-            // The line stays whole, so that it can be copied.
+            // Do not wrap the line, so that it can be copied.
             page.unbroken_line(&[plain(" ".repeat(INDENT)), (BOLD, printable(&line).into_owned())]);
             page.line(2 * INDENT, 2 * INDENT, &[plain(printable(&condition))]);
         }

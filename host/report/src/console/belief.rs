@@ -1,4 +1,4 @@
-//! The state over time.
+//! The summary's section on the belief, which estimates the system's state over time.
 
 use anstyle::Style;
 use inquisitor_findings::finding::BeliefFinding;

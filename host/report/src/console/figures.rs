@@ -34,7 +34,7 @@ pub(super) fn estimates(page: &mut Page, finding: &Finding, times: &Times, reade
     page.columns(&determined.chain(undetermined).collect::<Vec<_>>(), "quantity", "quantities");
 }
 
-/// Remarks that a reader of an estimate's figures must know.
+/// Returns the remarks that are needed to interpret an estimate's figures.
 fn remarks(estimate: &Estimate, times: &Times, reader: Reader<'_>) -> String {
     let instruments = format::counted(estimate.contributions.len(), "instrument");
     let mut remarks = vec![format!("{instruments}, {}", format::counted(estimate.readings, "reading"))];

@@ -1,4 +1,5 @@
-//! The summary for a terminal: the short verdict first, then what it rests on, aligned and at most `width` columns wide.
+//! The summary for a terminal. The short verdict comes first, followed by the evidence for it. The text is
+//! aligned and at most `width` columns wide.
 
 mod advice;
 mod belief;
@@ -33,7 +34,7 @@ pub fn console_summary(input: &Summary<'_>, audience: Audience, width: usize, co
     write(input, audience, Page::new(width.clamp(MIN_WIDTH, MAX_WIDTH), color), &Times::of(input.steps, None))
 }
 
-/// The summary as part of a report.
+/// Returns the summary without colours, for inclusion in a report.
 pub(crate) fn plain_summary(input: &Summary<'_>, audience: Audience, width: usize, times: &Times) -> String {
     write(input, audience, Page::new(width, false), times)
 }

@@ -46,7 +46,8 @@ impl Page {
     pub(super) fn line(&mut self, indent: usize, hang: usize, pieces: &[Piece]) {
         self.text.push_str(&" ".repeat(indent));
         let mut column = indent;
-        // Width of the blanks before the next word, and whether the line has no word yet.
+        // `blanks` is the number of spaces before the next word. `is_empty` is true while the line has no
+        // word.
         let (mut blanks, mut is_empty) = (0, true);
         for (style, piece) in pieces {
             // Successive words of one style share one escape sequence.
@@ -77,7 +78,7 @@ impl Page {
         self.text.push('\n');
     }
 
-    /// A line that stays one line, however long it is.
+    /// Writes a line without wrapping it, however long it is.
     pub(super) fn unbroken_line(&mut self, pieces: &[Piece]) {
         for (style, piece) in pieces {
             self.styled(*style, piece);
@@ -136,7 +137,7 @@ impl Page {
         self.rest(rows.len(), one, many);
     }
 
-    /// Says how many lines of a section are left out.
+    /// Writes a line that states how many lines of a section were omitted, if any were.
     pub(super) fn rest(&mut self, total: usize, one: &str, many: &str) {
         if total > MAX_LINES {
             let more = counted_as(total - MAX_LINES, one, many);
@@ -145,7 +146,7 @@ impl Page {
     }
 }
 
-/// A name of at most [`MAX_NAME`] columns.
+/// Returns `text` in printable form, truncated to [`MAX_NAME`] columns.
 pub(super) fn name(text: &str) -> String {
     let text = printable(text);
     if text.width() <= MAX_NAME {

@@ -44,7 +44,7 @@ fn one(page: &mut Page, asked: &RequirementFinding, audience: Audience, times: &
     let mut reasons = Vec::new();
     for one in &figures {
         for reason in wording::subject::reasons(one.subject, &scale, reader) {
-            // The headline stands a few lines above, so its words are not repeated.
+            // Skip a reason that the headline, a few lines above, already gives.
             if !headline.ends_with(&reason) {
                 reasons.push((&one.subject.subject, reason));
             }
@@ -62,7 +62,7 @@ fn one(page: &mut Page, asked: &RequirementFinding, audience: Audience, times: &
     method.for_each(|line| page.line(INDENT, 2 * INDENT, &[(DIM, printable(&line).into_owned())]));
 }
 
-/// The answer at one instrument.
+/// Returns the row that shows the decision and the key figures for one instrument.
 fn row(figures: &KeyFigures<'_>, scale: &Scale) -> Vec<Piece> {
     let subject = figures.subject;
     let (style, mark) = match subject.decision {

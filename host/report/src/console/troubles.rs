@@ -73,7 +73,7 @@ pub(super) fn failures(page: &mut Page, steps: &[StepOutcome]) {
             0 => String::new(),
             attempts => format!(" after {}", counted(attempts, "attempt")),
         };
-        // The line names the outcome already.
+        // The line already shows the outcome, so remove it from the message.
         let message = step.message.as_deref().map(|text| without_outcome(text, "failed"));
         let message = message.map(|message| format!(": {}", printable(message))).unwrap_or_default();
         page.line(

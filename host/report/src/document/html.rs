@@ -22,7 +22,8 @@ impl Document {
     fn write_html(&self, page: &mut String) -> fmt::Result {
         page.push_str("<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n");
         page.push_str("<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n");
-        // Even if a text ever got through as markup, the browser would run and load nothing.
+        // This policy stops the browser from running or loading anything, even if some text were left
+        // unescaped.
         page.push_str("<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n");
         let title = escape_html(&self.title);
         writeln!(page, "<title>{title}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>")?;
@@ -108,7 +109,7 @@ fn table(table: &Table, page: &mut String) -> fmt::Result {
     writeln!(page, "</tbody></table></div>")
 }
 
-/// The attribute `class`, if there is any.
+/// Returns the `class` attribute for `name` and `tone`, or an empty string if there are no classes.
 fn class(name: &str, tone: Option<Decision>) -> String {
     let tone = match tone {
         None => "",
@@ -122,7 +123,7 @@ fn class(name: &str, tone: Option<Decision>) -> String {
     }
 }
 
-/// Escaped text in which short names do not break at their hyphens.
+/// Escapes `text` for HTML, and marks up short hyphenated words so that lines do not break inside them.
 fn inline(text: &str) -> String {
     const LONG: usize = 24;
     let word = |word: &str| match word.contains('-') && word.len() <= LONG {

@@ -1,4 +1,5 @@
-//! A report as blocks of plain text, and its writers. The writers escape all text, so that none of it can become markup.
+//! A report as blocks of plain text, and a writer for each output format. The writers escape all text, so
+//! that it cannot be interpreted as markup.
 
 mod html;
 mod markdown;
@@ -17,7 +18,7 @@ const SIGNED: [&str; 3] = ["Name", "Date", "Signature"];
 /// A report.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Document {
-    /// Such as `Compliance report`.
+    /// The kind of report, such as `Compliance report`.
     pub(crate) kind: &'static str,
     pub(crate) title: String,
     /// A reference that appears on every printed page, so that a loose page can be traced.
@@ -39,7 +40,7 @@ pub(crate) enum Block {
         headlines: Vec<Cell>,
         sentences: Vec<String>,
     },
-    /// Lines or options to copy, each with the condition under which it is right.
+    /// Suggested manifest lines or options to copy, each with the condition under which it applies.
     Advice(Vec<(String, String)>),
     /// Names with their values.
     Facts(Vec<(String, String)>),
@@ -53,7 +54,8 @@ pub(crate) enum Block {
     Code(String),
     Chart {
         title: String,
-        /// The file beside the report that Markdown refers to. Without one, Markdown has no chart.
+        /// The name of the chart's file, which the Markdown output links to and which lies next to the
+        /// report. If `None`, the Markdown output omits the chart.
         file: Option<String>,
         drawing: Drawing,
     },
@@ -84,11 +86,11 @@ impl From<Decision> for Cell {
 pub(crate) struct Figure {
     pub(crate) name: String,
     pub(crate) value: Cell,
-    /// May be empty.
+    /// An additional note. May be empty.
     pub(crate) note: String,
 }
 
-/// Rows under a header; every row has as many cells.
+/// A table with a header. Every row has as many cells as the header.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Table {
     /// Names of the columns, and whether each is aligned to the right.
@@ -96,7 +98,7 @@ pub(crate) struct Table {
     pub(crate) rows: Vec<Vec<Cell>>,
 }
 
-/// The decision whose colour a verdict has.
+/// Maps a verdict to the decision that is shown in the same colour.
 fn tone(verdict: Verdict) -> Option<Decision> {
     match verdict {
         Verdict::Verified => Some(Decision::Conforms),

@@ -4,10 +4,10 @@ use rustybuzz::{Direction, Face, UnicodeBuffer};
 use ttf_parser::GlyphId;
 
 pub(crate) struct Font {
-    /// Its PostScript name.
+    /// The font's PostScript name.
     pub(crate) name: String,
     pub(crate) file: &'static [u8],
-    /// Its position in a file with several fonts.
+    /// The font's index within a file that contains several fonts.
     pub(crate) index: u32,
     pub(crate) face: Face<'static>,
 }
@@ -15,7 +15,7 @@ pub(crate) struct Font {
 /// A positioned glyph. Its lengths are for a font of size 1.
 pub(crate) struct Glyph {
     pub(crate) id: GlyphId,
-    /// The character that a search or a copy finds.
+    /// The character that this glyph represents when the text is searched or copied.
     pub(crate) letter: char,
     pub(crate) advance: f64,
     /// The displacement to the right and upwards, as needed for an accent.
@@ -36,7 +36,8 @@ impl Font {
         f64::from(units) / f64::from(self.face.units_per_em())
     }
 
-    /// The glyph of a character by itself. A character that the font lacks becomes U+FFFD.
+    /// Returns the glyph for a single character, without text shaping. A character that the font lacks
+    /// becomes U+FFFD.
     pub(super) fn glyph(&self, letter: char) -> Glyph {
         let drawn = |letter: char| Some((letter, self.face.glyph_index(letter)?));
         let (letter, id) = drawn(similar(letter))

@@ -53,7 +53,7 @@ impl Weight {
         self.runs(text).iter().flat_map(|run| &run.glyphs).map(|glyph| glyph.advance).sum()
     }
 
-    /// A line of text from left to right.
+    /// Splits a line of text into runs of glyphs, in visual order from left to right.
     pub(crate) fn runs(self, text: &str) -> Vec<Run> {
         if text.is_empty() {
             return Vec::new();

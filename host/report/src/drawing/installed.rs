@@ -1,4 +1,5 @@
-//! The fonts of this machine. They are listed when a text first has a character that the built-in font lacks.
+//! The fonts installed on this machine. They are scanned the first time that a text contains a character that
+//! the built-in font lacks.
 
 use std::collections::HashMap;
 use std::sync::{LazyLock, OnceLock};
@@ -10,9 +11,10 @@ use super::face::Font;
 
 struct Installed {
     database: Database,
-    /// The plainest fonts come first. Each is loaded at its first use, and then stays in memory.
+    /// The installed fonts, with regular styles and weights first. Each font is loaded on first use and then
+    /// stays in memory.
     fonts: Vec<(ID, OnceLock<Option<Font>>)>,
-    /// The position of the first font with each character.
+    /// Maps each code point to the index in `fonts` of the first font that contains it.
     first_with: HashMap<u32, usize>,
 }
 
@@ -43,7 +45,8 @@ static INSTALLED: LazyLock<Installed> = LazyLock::new(|| {
     Installed { database, fonts, first_with }
 });
 
-/// Visits the characters of a font that has outlines and may be embedded.
+/// Calls `visit` with each code point of a font. Does nothing if the font has no outlines, is a colour font,
+/// or may not be embedded.
 fn each_character(file: &[u8], index: u32, mut visit: impl FnMut(u32)) {
     let Ok(face) = Face::parse(file, index) else { return };
     let tables = face.tables();
@@ -62,7 +65,7 @@ fn each_character(file: &[u8], index: u32, mut visit: impl FnMut(u32)) {
     }
 }
 
-/// A font that has this character.
+/// Returns an installed font that contains `letter`, if there is one.
 pub(super) fn with(letter: char) -> Option<&'static Font> {
     let Installed { database, fonts, first_with } = &*INSTALLED;
     let (id, font) = &fonts[*first_with.get(&u32::from(letter))?];

@@ -31,16 +31,16 @@ pub(crate) enum Shape {
 /// One line of printable text.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Text {
-    /// A point on the baseline.
+    /// The position of the text, as a point on its baseline.
     pub(crate) at: Point,
     pub(crate) anchor: Anchor,
-    /// Degrees, counterclockwise around `at`.
+    /// The rotation in degrees, counterclockwise around `at`.
     pub(crate) angle: f64,
     pub(crate) style: Style,
     pub(crate) text: String,
 }
 
-/// Which part of a text lies at its point.
+/// The horizontal alignment of a text relative to its position.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Anchor {
     Start,
@@ -76,10 +76,10 @@ const SERIES: [(u32, u32); 6] = [
 ];
 
 impl Ink {
-    /// How many records have a colour of their own.
+    /// The number of distinct colours for data series.
     pub(crate) const SERIES: usize = SERIES.len();
 
-    /// 0xRRGGBB on light paper, and on a dark screen.
+    /// Returns the colour as 0xRRGGBB, first for a light background and then for a dark one.
     pub(crate) fn colors(self) -> (u32, u32) {
         match self {
             Self::Text => (0x1f2328, 0xe6edf3),
@@ -113,7 +113,7 @@ impl Pen {
     }
 }
 
-/// How letters look.
+/// The size, weight and colour of text.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Style {
     pub(crate) size: f64,
@@ -191,7 +191,7 @@ impl Drawing {
         self.areas(vec![rectangle(top_left, bottom_right)], ink, opacity);
     }
 
-    /// Covers a rectangle with diagonal lines. The lines of all rectangles lie on one grid.
+    /// Covers a rectangle with diagonal lines. All rectangles use the same grid, so their lines align.
     pub(crate) fn hatch(&mut self, (left, top): Point, (right, bottom): Point) {
         const SPACING: f64 = 7.0;
         self.area((left, top), (right, bottom), Ink::Muted, 0.1);

@@ -6,11 +6,11 @@ use super::font::Weight;
 use super::{Anchor, Drawing, Ink, Point, Shape, Text};
 use crate::text::escape_html;
 
-/// Pixels for each unit, if the picture is shown alone.
+/// The number of pixels per drawing unit when the SVG is displayed on its own.
 const ZOOM: f64 = 4.0 / 3.0;
 
 impl Drawing {
-    /// An SVG document. Screen readers say `title`.
+    /// Returns the drawing as an SVG document. `title` is the text for screen readers.
     pub(crate) fn svg(&self, title: &str) -> String {
         let mut svg = String::new();
         // Writing to a string cannot fail.
@@ -58,7 +58,7 @@ impl Drawing {
     }
 }
 
-/// Ends a `path` element with its points.
+/// Writes the points of a `path` element as its `d` attribute, and closes the element.
 fn path(svg: &mut String, parts: &[Vec<Point>]) -> fmt::Result {
     svg.push_str(" d=\"");
     for part in parts {

@@ -10,7 +10,8 @@ use super::{paging, rows};
 use crate::audience::Audience;
 
 impl Audience {
-    /// An error or an assumption of the file reader, with its advice in this reader's terms.
+    /// Formats an error or an assumption that the file parser reported, with the advice phrased for this
+    /// audience.
     pub fn explain(self, explanation: &Explanation) -> String {
         let mut text = String::new();
         for piece in explanation.pieces() {
@@ -26,16 +27,18 @@ impl Audience {
         text
     }
 
-    /// A sentence that an earlier version stored without its fields, with its advice in this reader's terms.
+    /// Rephrases the advice in `stored` for this audience. `stored` is a sentence that an earlier version
+    /// saved as plain text, without structured fields.
     pub fn words(self, stored: &str) -> String {
         self.explain(&legacy::advice::parse(stored))
     }
 }
 
-/// Why data were lost, and what this reader can do about it. The text is short, and has no control characters.
+/// Explains why data were lost and what the audience can do about it. The text is short and has no control
+/// characters.
 pub fn cause(cause: &Cause, audience: Audience) -> String {
     let words = words(cause, audience);
-    // No field of the forms for sensors prevents a loss.
+    // Omit the advice for the sensor forms, because none of their fields can prevent a loss.
     let text = if audience == Audience::SensorForm { words.fact } else { words.sentence() };
     escape(&text, MAX_WHY)
 }
@@ -44,7 +47,7 @@ pub fn cause(cause: &Cause, audience: Audience) -> String {
 pub(crate) fn fact(cause: &Cause) -> String {
     let fact = words(cause, Audience::Manifest).fact;
     match cause {
-        // These causes are whole sentences.
+        // These causes hold a ready-made sentence, so any advice has to be cut from its text.
         Cause::Failed { .. } | Cause::Reported { .. } | Cause::Sentence { .. } => {
             escape(legacy::losses::without_advice(&fact), MAX_WHY)
         }
@@ -60,7 +63,8 @@ fn words(cause: &Cause, audience: Audience) -> Words {
         }
         Cause::MissingPages { problem } => paging::problem(problem),
         Cause::Failed { message } => Words::fact(message),
-        // A plugin gets the file reader's errors as text, and may repeat one with its advice for a manifest.
+        // A plugin receives the file parser's errors as text and may report one again. That text has advice
+        // for manifest authors, so rephrase it for this audience.
         Cause::Reported { message: text } | Cause::Sentence { text } => Words::fact(audience.words(text)),
         Cause::DriverChanged => Words::fact("the host stopped, or the cluster's leader changed"),
         Cause::StoppedWhileListening => Words::fact("a host stopped while it listened"),

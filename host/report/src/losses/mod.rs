@@ -1,4 +1,5 @@
-//! The causes of losses in words, and the unreadable rows and messages of a finding as summaries and reports list them.
+//! Describes the causes of losses in words, and lists a finding's unreadable rows and messages for summaries
+//! and reports.
 
 mod cause;
 mod paging;
@@ -14,17 +15,17 @@ pub(crate) use self::cause::fact;
 use crate::audience::Audience;
 use crate::times::Times;
 
-/// One row or message, or the first of several that the finding sums up.
+/// An unreadable row or message. If the finding groups several of them, this describes the first.
 pub(crate) struct Unreadable<'a> {
     pub(crate) instrument: &'a str,
-    /// Empty if the rows have no times.
+    /// The formatted time span of the rows. Empty if the rows have no times.
     pub(crate) when: String,
-    /// The line or the topic, and the text.
+    /// The description of the problem, with the line or topic and the unreadable text.
     pub(crate) why: String,
     pub(crate) number: u64,
 }
 
-/// The entries in time order, and the number of rows that they stand for.
+/// Returns the finding's unreadable entries in time order, and the total number of rows that they represent.
 pub(crate) fn unreadable<'a>(
     finding: &'a Finding,
     audience: Audience,
@@ -38,7 +39,8 @@ pub(crate) fn unreadable<'a>(
         } else {
             String::new()
         };
-        // The advice of a requirement gives the whole line for the texts that may stand for missing readings.
+        // If the text may be a placeholder for a missing reading, omit the advice here. The requirement's
+        // advice already gives the complete line for such texts.
         let why =
             if loss.cause.may_be_placeholder() { fact(&loss.cause) } else { cause(&loss.cause, audience) };
         rows.push(Unreadable { instrument: &one.instrument, when, why, number: loss.number() });

@@ -1,4 +1,5 @@
-//! Why pages of an API's answer may be missing, in words. Only a manifest can read an API.
+//! Explains why pages of an API response may be missing. The advice is for manifest authors, because only a
+//! manifest can use an API as a source.
 
 use inquisitor_findings::loss::{Excerpt, PagingProblem};
 

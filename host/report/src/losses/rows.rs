@@ -1,4 +1,4 @@
-//! A row that could not be read, in words.
+//! Describes a row that could not be read.
 
 use inquisitor_findings::loss::{
     CellProblem, Channel, DecimalComma, Place, PointProblem, RowFault, UnreadableRow,
@@ -89,7 +89,7 @@ fn fault(fault: &RowFault, audience: Audience) -> Words {
     }
 }
 
-/// The words continue "holds `x`, which".
+/// Describes the problem with a cell. The text continues a sentence that ends in "holds `x`, which".
 fn cell(problem: &CellProblem, audience: Audience) -> Words {
     const NULL_VALUES: &str = "if it stands for a missing reading, add it to `null_values`";
     // A user of `check` cannot follow advice that names a parameter without its value.

@@ -1,4 +1,4 @@
-//! Every cause, for every reader.
+//! Tests the wording of every cause for every audience.
 
 use inquisitor_findings::legacy::losses::stored_sentence;
 use inquisitor_findings::loss::Cause;
@@ -7,10 +7,12 @@ use serde_json::{Value, json};
 use super::cause;
 use crate::audience::Audience;
 
-/// Each text from outside has this word, so that a test can look for it after redaction.
+/// Every untrusted text in these tests contains this word, so that a test can check whether redaction removed
+/// it.
 const FOREIGN: &str = "foreign";
 
-/// A cause of each code. Each object has the fields of all variants of its type, and a variant reads only its own.
+/// Returns one cause for each code. Each JSON object has the fields of all variants of its type, and
+/// deserialization picks only the fields that a variant needs.
 fn all_causes() -> Vec<Cause> {
     let excerpt = |name: &str| json!({ "text": format!("{FOREIGN} {name}") });
     let text = |name: &str| format!("{FOREIGN}-{name}");
@@ -83,7 +85,8 @@ fn all_causes() -> Vec<Cause> {
     causes.into_iter().map(|cause| serde_json::from_value(cause).unwrap()).collect()
 }
 
-/// Each line is followed by those that differ from it. A stored sentence must never change.
+/// Lists the stored sentence of each cause, followed by the wordings that differ from it. A stored sentence
+/// must never change.
 #[test]
 fn causes_in_words() {
     let mut lines = Vec::new();

@@ -1,9 +1,9 @@
-//! A cause in words, with its fact and its advice apart.
+//! The description of a cause, with the fact and the advice kept separate.
 
 /// A cause in words.
 pub(super) struct Words {
     pub(super) fact: String,
-    /// What the reader can do about it.
+    /// Advice on what the reader can do about the cause.
     pub(super) advice: Option<String>,
 }
 
@@ -16,7 +16,7 @@ impl Words {
         Self { fact: fact.into(), advice: Some(advice.into()) }
     }
 
-    /// These words with a text before the fact.
+    /// Prepends `start` to the fact.
     pub(super) fn after(self, start: &str) -> Self {
         Self { fact: format!("{start}{}", self.fact), ..self }
     }

@@ -9,7 +9,7 @@ use crate::document::Block;
 use crate::text::sentence;
 use crate::wording;
 
-/// The most alarms that are listed. The others are counted.
+/// The maximum number of alarms to list. Further alarms are only counted.
 const MAX_ALARMS: usize = 500;
 
 impl Report<'_, '_> {

@@ -1,4 +1,4 @@
-//! The question of the state over time, and its answer.
+//! The report's section on the belief: the question about the system's state over time, and its answer.
 
 use inquisitor_findings::format;
 use inquisitor_manifest::spec::StateRange;

@@ -11,7 +11,7 @@ use crate::wording::{Scale, difference_unit};
 /// coverage factor.
 const MANY: f64 = 1000.0;
 
-/// The rows of a budget, and the instruments that have it.
+/// The rows of an uncertainty budget, and the instruments that share this budget.
 struct Budget<'a> {
     quantity: &'a str,
     instruments: Vec<&'a str>,
@@ -81,7 +81,8 @@ fn of_instruments(finding: &Finding) -> Vec<Budget<'_>> {
     budgets
 }
 
-/// A row for each line, and one for the combination of several.
+/// Returns a table row for each line of the budget. If there are several lines, adds a row with their
+/// combined uncertainty.
 fn rows(lines: &[BudgetLine], unit: &str, convert: impl Fn(f64) -> f64) -> Vec<Vec<String>> {
     let written = |uncertainty: f64| {
         format::with_unit(&format::significant(convert(uncertainty), 3), difference_unit(unit))

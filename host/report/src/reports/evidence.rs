@@ -1,4 +1,4 @@
-//! Where the answer comes from: the steps, the input, the software, and how to check it all.
+//! The report's sections on evidence: the steps, the input, the software, and how to verify them.
 
 use std::collections::BTreeSet;
 
@@ -70,7 +70,7 @@ impl Report<'_, '_> {
     pub(super) fn provenance(&mut self) {
         let plan = self.input.plan;
         let submitted = whole_second(self.input.submitted);
-        // This time is the host's, so it has a zone even if the files have none.
+        // The submission time comes from the host's clock, so it has a time zone even if the files have none.
         let submitted =
             if self.times.is_as_written() { Times::utc().at(submitted) } else { self.times.at(submitted) };
         let mut facts = vec![

@@ -74,7 +74,7 @@ impl Report<'_, '_> {
         self.table::<String>(&header, rows.collect());
     }
 
-    /// How far beyond its rule a reading lies, in the rule's unit.
+    /// Formats the amount by which an excluded reading violates its axiom, in the axiom's unit.
     fn margin(&self, exclusion: &Exclusion) -> String {
         let Some(margin) = exclusion.margin else { return String::new() };
         let unit =

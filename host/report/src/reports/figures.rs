@@ -94,7 +94,7 @@ impl Report<'_, '_> {
         self.section("Derived quantities", &header, finding.derived.iter().map(row).collect());
     }
 
-    /// What each instrument contributed, and how far it is from the estimate.
+    /// Adds a table with each instrument's contribution to an estimate and its difference from that estimate.
     pub(super) fn contributions(&mut self) {
         let finding = self.finding;
         let mut rows = Vec::new();
@@ -107,7 +107,7 @@ impl Report<'_, '_> {
                     format::plus_minus(one.value, one.expanded_uncertainty, &estimate.unit),
                     text::percent(one.weight),
                     one.readings.to_string(),
-                    // Without an uncertainty there is nothing to compare with.
+                    // Omit the difference if it has no uncertainty to compare it with.
                     one.difference_uncertainty
                         .map(|expanded| format::plus_minus(one.difference, Some(expanded), unit))
                         .unwrap_or_default(),

@@ -1,4 +1,5 @@
-//! The beginning and the end of a report: the verdict, what would settle it, and the statement that people sign.
+//! The beginning and the end of a report: the verdict, advice for undecided requirements, and the statement
+//! that people sign.
 
 use inquisitor_findings::finding::Verdict;
 use inquisitor_findings::format::{self, counted_as};
@@ -58,7 +59,7 @@ impl Report<'_, '_> {
         }
     }
 
-    /// What was measured, the derived quantities first.
+    /// Returns a sentence for each measured value, starting with the derived quantities.
     fn results(&self) -> impl Iterator<Item = String> {
         let derived = self.finding.derived.iter().filter_map(|one| {
             let result = one.result.as_ref()?;
@@ -86,7 +87,7 @@ impl Report<'_, '_> {
         }
     }
 
-    /// The answers in full, as they can be quoted, and the lines to sign on.
+    /// Adds the full answers in a quotable form, followed by the signature lines.
     pub(super) fn statement(&mut self) {
         self.heading("Statement and signatures");
         for answer in verdict::answers(self.finding, self.reader()) {

@@ -64,7 +64,9 @@ impl Report<'_, '_> {
     }
 }
 
-/// Whether a calibration was valid from the first reading to the last. `None` if it states only such things as a resolution.
+/// Returns a cell that states whether a calibration was valid from the first reading to the last. Returns
+/// `None` if the calibration has no certificate, dates, points or offset, for example if it gives only a
+/// resolution.
 fn status(calibration: &Calibration, span: Option<(Timestamp, Timestamp)>) -> Option<Cell> {
     let Calibration { certificate, date, due, points, .. } = calibration;
     if certificate.is_none() && date.or(*due).is_none() && points.is_empty() {
@@ -82,7 +84,8 @@ fn status(calibration: &Calibration, span: Option<(Timestamp, Timestamp)>) -> Op
     Some(Cell { text: text.to_owned(), tone })
 }
 
-/// The unit of a calibration's figures: its own, or that of the instrument's readings.
+/// Returns the unit of a calibration's values. If the calibration states no unit, uses the unit of the
+/// instrument's readings.
 pub(super) fn unit<'a>(observed: &'a [Observed], id: &str, calibration: &'a Calibration) -> &'a str {
     let is_meant =
         |quantity: &String| calibration.quantity.as_ref().is_none_or(|calibrated| calibrated == quantity);

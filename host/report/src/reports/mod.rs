@@ -1,4 +1,4 @@
-//! What each report contains.
+//! Defines the sections of each kind of report.
 
 mod alarms;
 mod belief;
@@ -33,7 +33,7 @@ pub(crate) struct Report<'a, 'n> {
     numbers: &'a Numbers<'n>,
     times: &'a Times,
     options: &'a ArtifactOptions,
-    /// Names and descriptions of the files that the report carries.
+    /// The names and descriptions of the files that are attached to the report.
     attachments: &'a [(String, String)],
     blocks: Vec<Block>,
 }
@@ -96,7 +96,7 @@ impl<'a, 'n> Report<'a, 'n> {
         self.provenance();
     }
 
-    /// Everything that the finding holds.
+    /// Writes the detailed report, which shows everything in the finding.
     fn detailed_report(&mut self) -> Result<(), ReportError> {
         self.head();
         self.subject();
@@ -124,7 +124,8 @@ impl<'a, 'n> Report<'a, 'n> {
         Ok(())
     }
 
-    /// For an auditor: the verdict, the chart and the key figures, then the evidence, then lines to sign on.
+    /// Writes the report for auditors. The verdict, the chart and the key figures come first, then the
+    /// evidence, then the signature lines.
     fn compliance_report(&mut self) {
         self.head();
         self.subject();

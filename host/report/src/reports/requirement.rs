@@ -174,7 +174,7 @@ impl Report<'_, '_> {
         self.note(method.chain(key_figures::about_means(asked, self.times)));
     }
 
-    /// The rule of each requirement with its numbers.
+    /// Adds a section for each requirement that explains its decision rule with the actual numbers.
     pub(super) fn rules(&mut self) {
         for asked in worst_first(self.finding) {
             self.heading(&self.titled("Decision rule", asked));
@@ -182,7 +182,8 @@ impl Report<'_, '_> {
         }
     }
 
-    /// The heading of a section that each requirement has.
+    /// Returns the heading for a section about the requirement `asked`. The heading includes the
+    /// requirement's id if there are several requirements.
     pub(super) fn titled(&self, title: &str, asked: &RequirementFinding) -> String {
         if self.finding.requirements.len() > 1 { format!("{title}: {}", asked.id) } else { title.to_owned() }
     }

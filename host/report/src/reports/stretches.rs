@@ -1,4 +1,5 @@
-//! Why a requirement has its answer: excursions, the use of allowances, gaps, and the reasons of each instrument.
+//! The sections that explain a requirement's decision: excursions, the use of allowances, gaps, and the
+//! reasons for each instrument.
 
 use inquisitor_findings::finding::{RequirementFinding, SubjectFinding};
 use inquisitor_findings::format;
@@ -20,9 +21,9 @@ struct Stretch<'a> {
     from: Timestamp,
     until: Timestamp,
     subject: &'a str,
-    /// Empty for a gap.
+    /// The formatted extreme value of an excursion. Empty for a gap.
     extreme: String,
-    /// If there are too many rows, those with the least weight are left out.
+    /// The importance of the row. If there are too many rows, the rows with the lowest weight are omitted.
     weight: f64,
 }
 
@@ -130,7 +131,8 @@ impl Report<'_, '_> {
         }));
     }
 
-    /// How much of each allowance was used, at the subjects that used any.
+    /// Adds a table that shows how much of each allowance was used. Subjects that used no allowance are
+    /// omitted.
     fn allowances(&mut self, asked: &RequirementFinding, scale: &Scale) {
         let against = |(least, most): (TimeSpan, TimeSpan), permitted: Option<TimeSpan>| {
             let Some(permitted) = permitted else { return String::new() };

@@ -1,4 +1,5 @@
-//! What an inspector looks for first: who checked what, and with which loggers.
+//! The section that an inspector reads first: who ran the check, what was checked, and which loggers were
+//! used.
 
 use inquisitor_findings::files::Logger;
 use inquisitor_findings::{format, units};
@@ -37,7 +38,7 @@ impl Report<'_, '_> {
         self.table(&HEADER, rows);
     }
 
-    /// What the files of an instrument say about it.
+    /// Returns the logger details from each file that the instrument `id` read.
     pub(super) fn loggers(&self, id: &str) -> impl Iterator<Item = &Logger> {
         let steps = self.input.steps.iter().filter(move |step| step.instrument.as_deref() == Some(id));
         steps.flat_map(|step| &step.files).map(|file| &file.logger)
@@ -69,7 +70,8 @@ impl Report<'_, '_> {
 
     /// Returns the instrument's accuracy in the unit of the limits, if it is given as a plain number.
     fn accuracy(&self, id: &str, planned: &PlannedInstrument) -> Option<String> {
-        /// More digits would only show the rounding of a conversion.
+        /// The number of significant digits to show. More digits would only expose rounding errors from the
+        /// unit conversion.
         const DIGITS: u8 = 6;
         let mut requirements = self.finding.requirements.iter().filter(|asked| asked.expression.is_none());
         let scale =

@@ -3,8 +3,8 @@
 use inquisitor_findings::alarm::{Alarm, Incident, Progress};
 use inquisitor_findings::format;
 
-/// The incident of an alarm, such as `temperature 9.4 °C, above 8 °C`. The peak and the present value follow if they differ from the
-/// reading that raised the alarm.
+/// Describes the incident that raised an alarm, such as `temperature 9.4 °C, above 8 °C`. The peak and the
+/// current value are appended if they differ from the reading that raised the alarm.
 pub fn summary(alarm: &Alarm) -> String {
     let raised = incident(&alarm.incident);
     let Some(Progress { latest, peak }) = alarm.progress else { return raised };
@@ -26,7 +26,7 @@ fn incident(incident: &Incident) -> String {
     }
 }
 
-/// A value with the unit of an incident, and as few digits as tell it from the limit.
+/// Formats `value` with the incident's unit, using just enough digits to distinguish it from the limit.
 pub fn value(incident: &Incident, value: f64) -> String {
     let rounded = |digits: usize| format!("{value:.digits$e}").parse().unwrap_or(value);
     let short = (3..16).map(rounded).find(|rounded| ![Some(*rounded), Some(value)].contains(&incident.limit));

@@ -68,7 +68,8 @@ pub fn short(finding: &RequirementFinding, reader: Reader<'_>) -> String {
     }
 }
 
-/// How far a value lies beyond the nearer limit.
+/// Returns how far `value` lies beyond the nearer limit. The result is negative if the value is within the
+/// limits.
 fn depth(finding: &RequirementFinding, value: f64) -> f64 {
     let above = finding.max.map(|max| value - max);
     let below = finding.min.map(|min| min - value);
@@ -113,7 +114,8 @@ pub fn sentence(finding: &RequirementFinding, reader: Reader<'_>) -> String {
     }
 }
 
-/// All reasons of a single subject, or the first reason of each of several.
+/// Returns all reasons if there is only one subject. For several subjects, returns the first reason of each,
+/// up to `MAX_TOLD` reasons.
 fn reasons(subjects: &[&SubjectFinding], scale: &Scale, reader: Reader<'_>) -> Vec<String> {
     if let [only] = subjects {
         return subject::reasons(only, scale, reader);
@@ -167,7 +169,7 @@ fn period(finding: &RequirementFinding, reader: Reader<'_>) -> String {
     let is_untimed =
         !finding.records.is_empty() && finding.records.iter().all(|record| record.max_gap.is_none());
     if finding.until == Timestamp::EPOCH || is_untimed {
-        // Without readings, or without their times, there is no period.
+        // There is no period to state if there are no readings, or if the readings have no times.
         return String::new();
     }
     let time = |time: Timestamp| reader.time(time);
@@ -203,7 +205,7 @@ fn named(finding: &RequirementFinding, subjects: &[&SubjectFinding]) -> String {
     format!("at {}", names(subjects.iter().map(|subject| subject.subject.as_str()), MAX_NAMED))
 }
 
-/// The first names of a list; the others are counted.
+/// Joins the first `most` names with commas. Any further names are summarized as "and N more".
 pub(super) fn names<'a>(all: impl ExactSizeIterator<Item = &'a str>, most: usize) -> String {
     let more = all.len().saturating_sub(most);
     let named: Vec<&str> = all.take(most).collect();

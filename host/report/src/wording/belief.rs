@@ -1,4 +1,4 @@
-//! The answer of a belief.
+//! The sentences that state the result of a belief.
 
 use inquisitor_findings::finding::{BeliefFinding, Finding};
 use inquisitor_findings::format::{counted, elapsed, plain, probability_in_words, significant, with_unit};
@@ -6,7 +6,7 @@ use inquisitor_values::TimeSpan;
 
 use super::reader::Reader;
 
-/// The asserted state is decided.
+/// Returns the sentence for a belief whose decided state is the asserted state.
 pub(super) fn held(belief: &BeliefFinding, quantity: &str, decide_at: f64) -> String {
     format!(
         "{} held throughout with a probability of {} (decided from {}), by {quantity} at {}",
@@ -17,7 +17,8 @@ pub(super) fn held(belief: &BeliefFinding, quantity: &str, decide_at: f64) -> St
     )
 }
 
-/// Another state is decided. `None` if the finding has no decided state.
+/// Returns the sentence for a belief whose decided state differs from the asserted state. Returns `None` if
+/// the finding has no decided state.
 pub(super) fn did_not_hold(
     finding: &Finding,
     quantity: &str,
@@ -47,7 +48,8 @@ pub(super) fn did_not_hold(
     ))
 }
 
-/// No state is probable enough, or a part of the time was not seen.
+/// Returns the sentence for an undecided belief, where no state is probable enough or part of the time has no
+/// readings.
 pub(super) fn undecided(belief: &BeliefFinding, decide_at: f64) -> String {
     let last: Vec<String> = belief
         .final_probabilities

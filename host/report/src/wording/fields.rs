@@ -1,4 +1,5 @@
-//! The fields of a finding's figures whose sentences may name a parameter. Each is worded from its detail, if the finding has that.
+//! The text fields of a finding's figures that may mention a parameter. Each text is built for the reader
+//! from the field's structured detail. If the finding has no such detail, the stored text is used.
 
 use inquisitor_findings::finding::{DerivedFinding, Estimate, Rule, Undetermined};
 
@@ -29,7 +30,7 @@ pub(crate) fn refused(derived: &DerivedFinding, reader: Reader<'_>) -> String {
     }
 }
 
-/// The rule that excluded a reading.
+/// Describes the rule that excluded a reading. Falls back to the text `stored` if there is no `detail`.
 pub(crate) fn rule(detail: Option<&Rule>, stored: &str, reader: Reader<'_>) -> String {
     match detail {
         Some(detail) => figures::rule(detail, reader),

@@ -1,4 +1,4 @@
-//! Data that were not read.
+//! The phrases that describe data that were not read.
 
 use inquisitor_findings::format::{counted_as, elapsed};
 use inquisitor_findings::loss::{Cause, Loss, LostData, MAX_WHY, Part};
@@ -35,7 +35,8 @@ pub(super) fn unreadable_rows(count: u64, first: Option<&LostData>, reader: Read
 /// Why the data were lost.
 pub(super) fn cause(loss: &Loss, reader: Reader<'_>) -> String {
     match &loss.cause {
-        // Only such a sentence can have times and advice that are not fields.
+        // This legacy cause has its times and advice embedded in the text, so the text must be rewritten for
+        // the reader. All other causes keep them in fields.
         Cause::Sentence { text } => reader.stored_sentence(&escape(text, MAX_WHY)),
         cause => crate::losses::cause(cause, reader.audience),
     }

@@ -1,4 +1,4 @@
-//! The reader of a sentence, who decides how times and settings are written.
+//! The reader of a sentence, which determines how times and settings are formatted.
 
 use inquisitor_findings::{format, legacy};
 use inquisitor_values::{Parameter, Setting, Timestamp};
@@ -6,12 +6,12 @@ use inquisitor_values::{Parameter, Setting, Timestamp};
 use crate::audience::Audience;
 use crate::times::Times;
 
-/// Whom a sentence is worded for.
+/// The audience and the time format for which a sentence is written.
 #[derive(Debug, Clone, Copy)]
 pub struct Reader<'a> {
     /// How the reader asked the question.
     pub audience: Audience,
-    /// `None` writes times in RFC 3339.
+    /// The formatter for times. If `None`, times are written in RFC 3339.
     pub(super) times: Option<&'a Times>,
 }
 
@@ -19,7 +19,7 @@ impl<'a> Reader<'a> {
     /// The reader of the sentences that a finding stores: the author of a manifest, with times in RFC 3339.
     pub const STORED: Self = Self { audience: Audience::Manifest, times: None };
 
-    /// A person who reads times as `times` writes them.
+    /// Creates a reader for `audience`, with times formatted by `times`.
     pub fn new(audience: Audience, times: &'a Times) -> Self {
         Self { audience, times: Some(times) }
     }
@@ -39,7 +39,8 @@ impl<'a> Reader<'a> {
         self.audience.setting(setting)
     }
 
-    /// A sentence that was stored without its details, as far as possible in the reader's terms.
+    /// Adapts a sentence that was stored without structured details. Its times and advice are rewritten for
+    /// this reader as far as possible.
     pub(crate) fn stored_sentence(self, sentence: &str) -> String {
         if self.times.is_none() {
             return sentence.to_owned();

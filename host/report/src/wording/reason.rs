@@ -18,7 +18,8 @@ pub fn reasons(finding: &Finding, reader: Reader<'_>) -> Vec<String> {
     finding.reasons_details.iter().enumerate().map(word).collect()
 }
 
-/// `None` if the finding lacks the part that the reason is about, or has that part only as a sentence.
+/// Returns the sentence for `reason`. Returns `None` if the part of the finding that the reason refers to is
+/// missing, or is stored only as text.
 pub(super) fn sentence(finding: &Finding, reason: &Reason, reader: Reader<'_>) -> Option<String> {
     Some(match reason {
         Reason::TooManyReadings { readings, max_readings } => format!(
@@ -99,7 +100,7 @@ pub(super) fn sentence(finding: &Finding, reason: &Reason, reader: Reader<'_>) -
             sentence
         }
         Reason::StepFailed { step, instrument, message } => {
-            // The message may come from a plugin, so it is only text.
+            // The message may come from a plugin, so it is plain text without structured details.
             format!(
                 "step {step} of instrument {instrument} brought no readings: {}",
                 reader.stored_sentence(message)

@@ -146,7 +146,8 @@ fn list_of(changes: &[String], reader: Reader<'_>) -> String {
     if changes.is_empty() {
         "no change".to_owned()
     } else if reader.audience == Audience::SensorForm {
-        // The ledger has each change as a line that names a field of the manifest.
+        // Give only the number of changes, because the ledger describes each change in terms of manifest
+        // fields.
         format!("{}, which the report lists", counted(changes.len(), "change"))
     } else {
         changes.join("; ")

@@ -1,4 +1,5 @@
-//! Advice: the setting that would settle an undecided requirement, and the condition under which it is right.
+//! Advice on undecided requirements: the setting that would allow a decision, and the condition under which
+//! that setting is appropriate.
 
 use inquisitor_findings::finding::{Advice, Finding, Remedy, RequirementFinding, Side};
 use inquisitor_findings::format::elapsed;
@@ -7,7 +8,8 @@ use inquisitor_values::Setting;
 use super::reader::Reader;
 use crate::audience::Audience;
 
-/// For each piece of advice on a requirement, what the reader should write, and the condition under which that is right.
+/// Returns the advice on a requirement as pairs: the line or option that the reader should write, and the
+/// condition under which it is appropriate.
 pub fn advice(finding: &Finding, asked: &RequirementFinding, reader: Reader<'_>) -> Vec<(String, String)> {
     let line_and_condition = |remedy: &Remedy| {
         for_check(finding, asked, remedy, reader).unwrap_or_else(|| {
@@ -18,7 +20,7 @@ pub fn advice(finding: &Finding, asked: &RequirementFinding, reader: Reader<'_>)
     asked.advice_details.iter().map(line_and_condition).collect()
 }
 
-/// A piece of advice as one of a finding's reasons.
+/// Formats a piece of advice as a sentence for the finding's list of reasons.
 pub(super) fn sentence(
     finding: &Finding,
     asked: &RequirementFinding,
@@ -32,7 +34,8 @@ pub(super) fn sentence(
     format!("to settle {}, write `{field}: {value}` {condition}", asked.id)
 }
 
-/// The line of a manifest. Its condition also says where the line goes.
+/// Returns the advice as a manifest line. Where needed, the condition also states where in the manifest the
+/// line belongs.
 pub(super) fn for_manifest(remedy: &Remedy) -> Advice {
     if let Remedy::Sentence { advice, .. } = remedy {
         return advice.clone();
@@ -46,7 +49,8 @@ pub(super) fn for_manifest(remedy: &Remedy) -> Advice {
     Advice { field, value, condition }
 }
 
-/// The option of `check` or the field of its form, with the condition. `None` if the reader gets the manifest's line.
+/// Returns the advice as an option of `check` or a form field, together with its condition. Returns `None` if
+/// the reader should be shown the manifest line instead.
 fn for_check(
     finding: &Finding,
     asked: &RequirementFinding,
@@ -56,7 +60,8 @@ fn for_check(
     let setting = setting(remedy)?;
     let option = reader.audience.remedy(&setting, finding, asked, reader.times?)?;
     let condition = match setting {
-        // Only `--stuck` lets `check` exclude a reading that may be true, so its user is told to leave that option out.
+        // In `check`, only `--stuck` can exclude a reading that may be correct. The advice is therefore to
+        // omit that option, and the condition is worded to match.
         Setting::BoundAxiom { .. } if reader.audience != Audience::SensorForm => {
             "if the value that did not change was true".to_owned()
         }
@@ -65,7 +70,8 @@ fn for_check(
     Some((option, condition))
 }
 
-/// `None` for stored advice whose line this program does not understand.
+/// Returns the setting that `remedy` recommends. Returns `None` for advice that was stored as text and whose
+/// line cannot be parsed.
 fn setting(remedy: &Remedy) -> Option<Setting> {
     Some(match remedy.clone() {
         Remedy::StateAccuracy { widest } => Setting::Accuracy { value: widest },
@@ -135,7 +141,7 @@ fn condition(remedy: &Remedy) -> String {
     condition.to_owned()
 }
 
-/// Where the line goes in a manifest, if that needs saying.
+/// Describes where in the manifest the recommended line belongs. Returns `None` if that needs no explanation.
 fn place(remedy: &Remedy) -> Option<&'static str> {
     match remedy {
         Remedy::StateAccuracy { widest: Some(_) } | Remedy::SelectRows => {

@@ -1,5 +1,5 @@
-//! The decision rule of one requirement in sentences, with its numbers. A reader who has them and the readings can recompute
-//! the decision.
+//! Describes the decision rule of one requirement in sentences, with the actual numbers. These sentences and
+//! the readings are enough to recompute the decision.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use inquisitor_values::TimeSpan;
 use super::answer::{limits, names};
 use super::scale::{Scale, difference_unit};
 
-/// The rule, one step in each item.
+/// Returns the decision rule as a list with one item for each step.
 pub fn steps(finding: &RequirementFinding) -> Vec<String> {
     let scale = Scale::of(finding);
     let mut steps = vec![format!(
@@ -83,7 +83,7 @@ fn guard_band(finding: &RequirementFinding, scale: &Scale) -> String {
     )
 }
 
-/// What an allowance covers, as a sentence.
+/// Describes in one sentence which excursions an allowance permits.
 pub fn allowance(one: &Permitted, scale: &Scale) -> String {
     let side = |level: Option<f64>, bound: Option<f64>, direction: &str, reach: &str| {
         let bound = bound.map(|bound| format!(" and {reach} {}", scale.limit(bound)));

@@ -1,4 +1,5 @@
-//! The figures of a requirement as people read them: in the unit in which its limits were written, with the digits that matter.
+//! Formats the figures of a requirement for people. Values are shown in the unit in which the limits were
+//! written, rounded to the digits that matter.
 
 use inquisitor_findings::finding::{Extreme, RequirementFinding};
 use inquisitor_findings::format::{significant, with_uncertainty, with_unit};
@@ -17,9 +18,9 @@ const ROUNDED: f64 = 0.1;
 pub struct Scale {
     unit: String,
     converter: Option<Converter>,
-    /// The limits and the bounds of allowances, converted.
+    /// The limits and the bounds of the allowances, converted to `unit`.
     limits: Vec<f64>,
-    /// Decimal places that the extremes of all subjects need.
+    /// The number of decimal places needed to show the extreme values of all subjects.
     places: usize,
 }
 
@@ -49,17 +50,18 @@ impl Scale {
         scale
     }
 
-    /// UCUM code of everything that this scale writes.
+    /// Returns the UCUM code of the unit in which this scale formats values.
     pub fn unit(&self) -> &str {
         &self.unit
     }
 
-    /// A value in [`Self::unit`].
+    /// Converts a value to [`Self::unit`].
     pub fn convert(&self, value: f64) -> f64 {
         self.converter.as_ref().map_or(value, |converter| converter.value(value))
     }
 
-    /// An uncertainty or a guard band of the value `at`, in [`Self::unit`].
+    /// Converts `difference` to [`Self::unit`]. `difference` is an uncertainty or a guard band at the value
+    /// `at`.
     pub fn convert_difference(&self, at: f64, difference: f64) -> f64 {
         self.converter.as_ref().map_or(difference, |converter| converter.uncertainty(at, difference))
     }
@@ -95,7 +97,7 @@ impl Scale {
         }
     }
 
-    /// A limit without its unit, as it was written.
+    /// Formats a limit without its unit, with the digits that the user originally wrote.
     pub fn limit_number(&self, limit: f64) -> String {
         let limit = self.convert(limit);
         // Converting zero between temperature scales leaves a small rounding error.
@@ -108,13 +110,15 @@ impl Scale {
         with_unit(&self.limit_number(limit), &self.unit)
     }
 
-    /// An uncertainty or a guard band of the value `at` with two digits, such as `0.47 K`.
+    /// Formats an uncertainty or a guard band at the value `at` with two significant digits, such as
+    /// `0.47 K`.
     pub fn difference(&self, at: f64, difference: f64) -> String {
         with_unit(&significant(self.convert_difference(at, difference), 2), difference_unit(&self.unit))
     }
 }
 
-/// The unit of differences: kelvin for degrees Celsius.
+/// Returns the unit for differences between values in the unit `code`. This is kelvin for degrees Celsius,
+/// and `code` itself otherwise.
 pub fn difference_unit(code: &str) -> &str {
     if code == "Cel" { "K" } else { code }
 }
@@ -133,7 +137,8 @@ fn places(value: f64, uncertainty: Option<f64>, limits: &[f64]) -> usize {
     decimals(significant(value, digits_beside(value, limits))).max(of_uncertainty)
 }
 
-/// The significant digits that show how far a value lies from every limit that it does not equal; at least three.
+/// Returns how many significant digits `value` needs so that its distance from each limit remains visible
+/// after rounding. Limits that equal the value are ignored. The result is at least three.
 fn digits_beside(value: f64, limits: &[f64]) -> u8 {
     let rounded = |value: f64, digits: u8| significant(value, digits).parse().unwrap_or(value);
     let is_true = |digits: &u8| {

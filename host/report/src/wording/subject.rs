@@ -1,4 +1,4 @@
-//! The reasons for the answer at one subject of a requirement.
+//! The sentences that explain a requirement's decision for one subject.
 
 use inquisitor_findings::finding::{
     Counted, Decision, Exceedance, ExcludedBy, InstrumentReading, JudgedReading, NoReadingCause, Overload,
@@ -44,7 +44,7 @@ pub(super) fn summary(subject: &SubjectFinding, scale: &Scale, reader: Reader<'_
     facts.join("; ")
 }
 
-/// A fact in a few words, and the details that continue it.
+/// A sentence in two parts: a short fact, and the details that follow it in the long form.
 struct Sentence {
     fact: String,
     details: String,
@@ -224,7 +224,7 @@ impl Writer<'_> {
         )
     }
 
-    /// The time with a space before it, or nothing for rows without times.
+    /// Returns " at " followed by the time, or an empty string for rows without times.
     fn at(&self, time: Option<Timestamp>) -> String {
         match time {
             Some(time) => format!(" at {}", self.reader.time(time)),

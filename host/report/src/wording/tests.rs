@@ -1,4 +1,5 @@
-//! Snapshots of the sentences. `cases.json` has at least one case for each code, as a finding stores it.
+//! Snapshot tests of the sentences. `cases.json` has at least one case for each code, in the form in which a
+//! finding stores it.
 
 use std::collections::BTreeSet;
 use std::fmt::{Debug, Write as _};
@@ -24,7 +25,8 @@ fn finding() -> Finding {
     serde_json::from_value(cases("Finding")).unwrap()
 }
 
-/// The stored sentence of each case of a type. If the user of the form reads other words or other times, those follow.
+/// Returns the stored sentence for each test case of type `T`. The sentence for a user of the form follows if
+/// its wording or times differ.
 fn sentences<T>(word: impl Fn(&T, Reader<'_>) -> String) -> String
 where
     T: Serialize + DeserializeOwned + JsonSchema + PartialEq + Debug,

@@ -1,4 +1,4 @@
-//! Data that were not judged.
+//! The sentences about data that were not evaluated.
 
 use inquisitor_findings::finding::Unjudged;
 use inquisitor_findings::format::elapsed;

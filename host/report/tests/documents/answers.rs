@@ -1,4 +1,4 @@
-//! The answer to a requirement in words: its digits, its unit, and what it puts first.
+//! Tests how the answer to a requirement is worded: its digits, its unit, and the order of its facts.
 
 use inquisitor_findings::alarm::{Pause, Signature, mark_pauses};
 use inquisitor_manifest::spec::{Allowance, DecisionRule, Subject};
@@ -10,7 +10,7 @@ use crate::common::{Case, MINUTE, START, loggers};
 /// The standard uncertainty of a logger that states ± 0.5 K.
 const HALF_A_KELVIN: f64 = 0.288_675_134_594_812_9;
 
-/// 5 °C, except for these runs of readings: first position, length and value.
+/// Returns `length` readings of 5 °C, except within `runs`. Each run is a start index, a length and a value.
 fn record(length: usize, runs: &[(usize, usize, f64)]) -> Vec<f64> {
     let mut values = vec![5.0; length];
     for (first, length, value) in runs {
@@ -63,7 +63,7 @@ fn figures_never_contradict_the_verdict() {
             series.unit = "g".into();
             (asked.unit, asked.min, asked.max) = (None, None, Some(100.002));
         }),
-        // A record at 12 °C for two hours and eight seconds, where two hours are permitted.
+        // The readings stay at 12 °C for two hours and eight seconds, and the allowance permits two hours.
         loggers(&[("a", &[12.0; 122])], 1, 0.1, |asked, series| {
             series.times[121] = START + 120 * MINUTE + TimeSpan::from_secs(8);
             let longest = Some(120 * MINUTE);

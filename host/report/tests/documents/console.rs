@@ -1,4 +1,4 @@
-//! What a person sees after `inquisitor run`.
+//! Tests the summary that `inquisitor run` prints.
 
 use crate::common::{
     Case, HOSTILE, believed, fridge, good, hello_world, hostile, interrupted, measured, silent, undecided,

@@ -1,4 +1,4 @@
-//! Reports and charts as people get them.
+//! Tests the rendered reports and charts.
 
 #![allow(
     missing_docs,

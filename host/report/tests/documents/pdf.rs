@@ -16,7 +16,7 @@ fn streams(case: &Case) -> Vec<String> {
     let inflated = |start: usize| {
         let mut content = Vec::new();
         ZlibDecoder::new(&pdf[start..]).read_to_end(&mut content).unwrap();
-        // One character for each byte.
+        // Map each byte to one character, so that binary data survive in the string.
         content.into_iter().map(char::from).collect()
     };
     (0..pdf.len()).filter(|at| pdf[..*at].ends_with(b">>\nstream\n")).map(inflated).collect()
@@ -26,7 +26,7 @@ fn bytes(stream: &str) -> Vec<u8> {
     stream.chars().map(|letter| u8::try_from(letter).unwrap()).collect()
 }
 
-/// The bytes of a PDF string, which is hexadecimal or has escapes.
+/// Decodes a PDF string literal, which is either hexadecimal or text with escapes.
 fn string(written: &str) -> Vec<u8> {
     let inner = bytes(&written[1..written.len() - 1]);
     let number = |digits: &[u8], radix| u8::from_str_radix(str::from_utf8(digits).unwrap(), radix).unwrap();
@@ -48,7 +48,7 @@ fn string(written: &str) -> Vec<u8> {
     read
 }
 
-/// The lines of each page, as a viewer finds them through the fonts' maps to Unicode.
+/// Extracts the text lines of each page as a PDF viewer would, through the fonts' Unicode maps.
 fn pages(case: &Case) -> Vec<Vec<String>> {
     let streams = streams(case);
     let code = |written: &[u8]| u16::from_be_bytes([written[0], written[1]]);
@@ -57,7 +57,7 @@ fn pages(case: &Case) -> Vec<Vec<String>> {
             stream.lines().filter(|line| line.starts_with('<')).filter_map(|line| line.split_once(' '));
         pairs.map(|(glyph, letter)| (code(&string(glyph)), code(&string(letter)))).collect()
     };
-    // The bold font, then the regular one.
+    // The file has the map of the bold font first, then the map of the regular font.
     let fonts: Vec<_> = streams.iter().filter(|stream| stream.contains("beginbfchar")).map(map).collect();
     let lines = |page: &String| {
         let line = |object: &str| {

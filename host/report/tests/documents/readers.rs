@@ -1,4 +1,4 @@
-//! Each reader gets a finding in their own terms, whether or not it was stored with details.
+//! Tests that a finding is worded for each audience, whether or not it was stored with structured details.
 
 use inquisitor_findings::files::Zone;
 use inquisitor_findings::finding::Finding;
@@ -27,12 +27,13 @@ fn cases() -> [Case; 10] {
     ]
 }
 
-/// The page for the author of a manifest and for the user of the form, and the report that shows the most reasons.
+/// Renders three views of a case: the page for a manifest author, the page for a user of the form, and the
+/// compliance report, which shows the most reasons.
 fn shown(case: &Case) -> [String; 3] {
     let times = Times::of(&case.steps, time_zone_named("Asia/Tokyo"));
     let page = |audience| format!("{:#?}", Overview::of(&case.input().summary(), audience, &times));
     let report = case.text(ArtifactKind::ComplianceReport, ArtifactFormat::Markdown);
-    // The form always asks a question.
+    // The form always creates a requirement, so skip this view for cases without one.
     let form = if case.finding.requirements.is_empty() { String::new() } else { page(Audience::Form) };
     [page(Audience::Manifest), form, report]
 }

@@ -9,7 +9,7 @@ use wasmtime::component::Resource;
 pub(crate) trait Taped: Sized {
     fn write(&self, to: &mut Writer);
 
-    /// `None` if the tape is damaged.
+    /// Reads a value from the tape. Returns `None` if the tape is damaged.
     fn read(from: &mut Reader) -> Option<Self>;
 
     /// Writes the items of a list. Types that occur in long lists override this to write them in one copy.
@@ -70,7 +70,7 @@ fn advance<'a>(tape: &'a [u8], part: &mut std::ops::Range<usize>, length: usize)
     Some(taken)
 }
 
-/// LEB128.
+/// A `u64` is encoded as a variable-length integer (LEB128).
 impl Taped for u64 {
     fn write(&self, to: &mut Writer) {
         let mut rest = *self;
@@ -127,7 +127,8 @@ macro_rules! like_u64 {
 }
 like_u64!(u16, u32);
 
-/// Eight bytes in little-endian order, which is how all hosts have them in memory.
+/// Implements [`Taped`] for eight-byte number types. They are encoded in little-endian order, which is also
+/// their memory layout on all hosts.
 macro_rules! eight_bytes {
     ($($type:ty),*) => {$(
         impl Taped for $type {
@@ -240,7 +241,7 @@ tuple!(A 0, B 1, C 2);
 tuple!(A 0, B 1, C 2, D 3);
 tuple!(A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7);
 
-/// Implements [`Taped`] for a record: its fields in this order.
+/// Implements [`Taped`] for a record by encoding its fields in the listed order.
 macro_rules! fields {
     ($type:ty: $($field:ident),* $(,)?) => {
         impl $crate::tape::Taped for $type {
@@ -256,7 +257,8 @@ macro_rules! fields {
 }
 pub(crate) use fields;
 
-/// Implements [`Taped`] for a variant or an enum: the position of its case in this list, and the case's value.
+/// Implements [`Taped`] for a variant or an enum. The encoding is the index of the case in the given list,
+/// followed by the case's value.
 macro_rules! variants {
     ($type:ty: $($case:ident $(($value:ident))?),* $(,)?) => {
         const _: () = {

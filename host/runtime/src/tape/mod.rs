@@ -1,7 +1,7 @@
-//! The tape of a step: every answer that the host gave to the component, in order.
+//! The tape of a step records the result of every host call that the component made, in order.
 //!
-//! A component is deterministic apart from these answers. So a replay needs no network, no files and no clock: it takes each
-//! answer from the tape. `docs/design/proof.md` describes the format.
+//! Given these results, a component is deterministic. A replay therefore needs no network, files or clock,
+//! because it reads each result from the tape. `docs/design/proof.md` describes the format.
 
 mod encoding;
 
@@ -35,12 +35,14 @@ enum State {
 }
 
 impl Tape {
-    /// A tape that records up to `room` bytes. The step goes on when it is full.
+    /// Creates a tape that records up to `room` bytes. If the tape overflows, the step continues without
+    /// being recorded.
     pub fn recording(room: usize) -> Self {
         Self::of(State::Recording { writer: Writer::default(), room })
     }
 
-    /// A tape that gives the answers in `bytes`, which may be damaged. The step then reaches nothing outside the sandbox.
+    /// Creates a tape that replays the results recorded in `bytes`, which may be damaged. A step that uses
+    /// this tape accesses nothing outside the sandbox.
     pub fn playing(bytes: Vec<u8>) -> Self {
         Self::of(State::Playing { reader: Reader::new(bytes), calls: 0 })
     }
@@ -103,7 +105,7 @@ impl Tape {
         Some(Err(Ended(Failure::Host { message: place.clone() })))
     }
 
-    /// Appends an answer if this tape records.
+    /// Appends the result of a host call if the tape is recording.
     pub(crate) fn record<T: Taped>(&self, call: &str, answer: &T) {
         let Some(state) = &self.0 else { return };
         let mut state = state.lock();

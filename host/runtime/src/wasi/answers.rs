@@ -13,7 +13,8 @@ use crate::guest::Guest;
 use crate::linking::Returned;
 use crate::tape::{Reader, Taped, Writer, fields, variants};
 
-/// Implements [`Returned`] for an error type of wasmtime, which holds either a code for the component or a trap.
+/// Implements [`Returned`] for results with one of wasmtime's error types. Such an error holds either an
+/// error code for the component or a trap.
 macro_rules! code_or_trap {
     ($error:ty => $code:ty, $convert:expr) => {
         impl<T: Taped + Send + 'static> Returned for Result<T, $error> {

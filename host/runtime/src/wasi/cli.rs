@@ -1,5 +1,5 @@
-//! `wasi:cli`: no environment, no arguments, an empty standard input, output that becomes log lines, and `exit`, which
-//! ends the call.
+//! Implements `wasi:cli`. The environment, the arguments and standard input are empty. Output becomes log
+//! lines, and `exit` ends the call.
 
 use bytes::Bytes;
 use inquisitor_folder::confine::FolderGrant;
@@ -15,7 +15,7 @@ use wasmtime_wasi::{FsPerms, I32Exit};
 use crate::guest::Guest;
 use crate::logs::Lines;
 
-/// Bytes that a standard stream takes at once.
+/// The maximum number of bytes that a standard stream accepts in one write.
 const PERMIT: usize = 64 << 10;
 
 impl environment::Host for Guest {
@@ -85,7 +85,8 @@ impl preopens::Host for Guest {
     }
 }
 
-/// A standard stream. Always ready; what it takes is bounded by the log's limit.
+/// A standard output or error stream. It is always ready for writing. The log's limit bounds how much of the
+/// output is kept.
 struct LineStream(Lines);
 
 impl OutputStream for LineStream {

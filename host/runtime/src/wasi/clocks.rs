@@ -9,14 +9,15 @@ use wasmtime_wasi::p2::{DynPollable, Pollable, subscribe};
 
 use crate::guest::Guest;
 
-/// What both clocks claim as their resolution. A constant, so that it is the same wherever the component runs.
+/// The resolution that both clocks report. It is a constant, so that a component sees the same value on every
+/// host.
 const RESOLUTION: u64 = 1;
 
 const SECOND: i64 = 1_000_000_000;
 
 impl wall_clock::Host for Guest {
     fn now(&mut self) -> wasmtime::Result<wall_clock::Datetime> {
-        // A clock before 1970 is shown as 1970: the type has no sign.
+        // Clamp a time before 1970 to the epoch, because the WASI type is unsigned.
         let now = Timestamp::now().as_nanos().max(0);
         Ok(wall_clock::Datetime {
             seconds: (now / SECOND).unsigned_abs(),

@@ -1,4 +1,5 @@
-//! `wasi:http`: passes a guest's requests to the guarded client, and bounds each answer.
+//! Implements `wasi:http`. It passes a guest's requests to the guarded HTTP client, and limits the size of
+//! each response.
 
 use std::sync::Arc;
 
@@ -14,10 +15,10 @@ use wasmtime_wasi_http::{Error, RequestOptions, WasiBody, WasiHttpHooks};
 /// read yet is not in the host's memory.
 const MAX_BODY: usize = 64 << 20;
 
-/// Bytes of a request's body that are taken from the guest at once.
+/// The maximum number of bytes of a request body that the guest can write at once.
 const CHUNK: usize = 64 << 10;
 
-/// The gate, in the form in which wasmtime's HTTP calls it.
+/// Adapts the network [`Gate`] to the interface that wasmtime's HTTP implementation calls.
 pub(crate) struct HttpGate {
     gate: Arc<Gate>,
 }
@@ -69,7 +70,7 @@ impl WasiHttpHooks for HttpGate {
     }
 }
 
-/// Records or plays a request. Both bodies are read whole.
+/// Records or replays an HTTP request. The request body and the response body are both read completely.
 async fn tapped(
     tap: Tap,
     gate: Arc<Gate>,

@@ -55,8 +55,8 @@ fn io(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     error.resource("error", |guest, this| HostError::drop(&mut guest.table, this))?;
     functions!(error, "[method]error.", HostError, |guest| &mut guest.table, to_debug_string(this));
 
-    // `poll` needs no limit here: the limit on arguments bounds the list of pollables, and the limit on resources bounds the
-    // futures that are made of it.
+    // `poll` needs no limit of its own. The limit on argument size bounds the list of pollables, and the
+    // limit on resources bounds the number of futures created from that list.
     let mut poll = interface(linker, "io/poll")?;
     poll.resource("pollable", |guest, this| HostPollable::drop(&mut guest.table, this))?;
     async_functions!(poll, "", Host, |guest| &mut guest.table, poll(pollables));
@@ -269,7 +269,7 @@ fn requests(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     response_types(&mut types)
 }
 
-/// The other half of `wasi:http/types`.
+/// Links the part of `wasi:http/types` that deals with responses.
 fn response_types(types: &mut Interface<'_>) -> wasmtime::Result<()> {
     use http::types::{
         HostFutureIncomingResponse as Awaited, HostFutureTrailers as Trailers, HostIncomingBody as Body,

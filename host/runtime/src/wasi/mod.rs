@@ -22,7 +22,7 @@ pub(crate) use self::link::link;
 use crate::guest::Guest;
 use crate::version::serves;
 
-/// The interfaces of WASI 0.2 that link.
+/// The WASI 0.2 interfaces that the host provides.
 const INTERFACES: [&str; 29] = [
     "wasi:cli/environment",
     "wasi:cli/exit",
@@ -55,7 +55,8 @@ const INTERFACES: [&str; 29] = [
     "wasi:sockets/udp-create-socket",
 ];
 
-/// Names of all interfaces that link, with the lowest version that toolchains ask for.
+/// Returns the names of all WASI interfaces that the host provides, each with the lowest version that
+/// toolchains request.
 pub(crate) fn interfaces() -> impl Iterator<Item = String> {
     INTERFACES.iter().map(|interface| format!("{interface}@0.2.0"))
 }
@@ -65,7 +66,7 @@ pub(crate) fn provides(import: &str) -> bool {
     INTERFACES.iter().any(|interface| serves(import, interface, (0, 2)))
 }
 
-/// Whether an import is of WASI 0.3, which a synchronous contract cannot have.
+/// Returns whether an import belongs to WASI 0.3, which the synchronous plugin contract cannot support.
 pub(crate) fn is_wasi_03(import: &str) -> bool {
     import.starts_with("wasi:")
         && import

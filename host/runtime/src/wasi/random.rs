@@ -8,7 +8,8 @@ use wasmtime_wasi::p2::bindings::random::{insecure, insecure_seed, random};
 use crate::ended::Ended;
 use crate::guest::Guest;
 
-/// Bytes of random data in one call. Programs ask for seeds and keys; for more they can call again.
+/// The maximum number of random bytes in one call. Programs typically need only seeds and keys, and can call
+/// again for more.
 const MAX_RANDOM_BYTES: u64 = 64 << 10;
 
 impl Guest {

@@ -27,7 +27,7 @@ use super::tap::Recorded;
 use super::tls;
 use crate::guest::Guest;
 
-/// Bytes that are read ahead at most.
+/// The maximum number of bytes to read ahead.
 const AHEAD: usize = 16 << 10;
 
 /// How long a server may take to complete the TLS handshake.
@@ -87,7 +87,7 @@ async fn finish_tcp(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketRes
 struct ReadAhead {
     inner: DynInputStream,
     ahead: Bytes,
-    /// The error that ended reading ahead, until the guest reads it.
+    /// The error that stopped the read-ahead. It is kept until the guest reads it.
     ended: Option<StreamError>,
 }
 
@@ -97,7 +97,8 @@ impl Pollable for ReadAhead {
         while self.ahead.is_empty() && self.ended.is_none() {
             self.inner.ready().await;
             match self.inner.read(AHEAD) {
-                // There was nothing to read. After this, `ready` asks the system again.
+                // The stream reported that it was ready but had no data. After this empty read, `ready` polls
+                // the operating system again.
                 Ok(nothing) if nothing.is_empty() => tokio::task::yield_now().await,
                 Ok(bytes) => self.ahead = bytes,
                 Err(error) => self.ended = Some(error),

@@ -153,7 +153,7 @@ impl OutputStream for Writer {
     }
 
     fn write(&mut self, bytes: Bytes) -> StreamResult<()> {
-        // This bounds what the host holds for the guest.
+        // This check limits how much data the host buffers for the guest.
         if bytes.len() > self.check_write()? {
             return Err(StreamError::trap("more was written than `check-write` allows"));
         }

@@ -8,7 +8,7 @@ use inquisitor_values::Denial;
 use wasmtime_wasi::WasiCtxBuilder;
 use wasmtime_wasi::sockets::SocketAddrUse;
 
-/// Set up sockets behind the gate.
+/// Enables sockets, and makes `gate` check every address that they use.
 pub(super) fn allow<'a>(builder: &'a mut WasiCtxBuilder, gate: &Arc<Gate>) -> &'a mut WasiCtxBuilder {
     let gate = Arc::clone(gate);
     builder.allow_tcp(true).allow_udp(true).allow_ip_name_lookup(true).socket_addr_check(

@@ -69,7 +69,7 @@ impl ip_name_lookup::Host for Guest {
             _ => self.wasi.gate.serial_address(&name),
         };
         if let Some(address) = stand_in {
-            // wasmtime resolves an address to itself, without asking a name server.
+            // Given a literal IP address, wasmtime returns that address without querying a name server.
             return ip_name_lookup::Host::resolve_addresses(
                 &mut self.sockets(),
                 network,

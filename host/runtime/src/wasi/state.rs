@@ -1,4 +1,4 @@
-//! The state that WASI keeps for one session. The other files of this folder implement the interfaces on it.
+//! The WASI state of one session. The other modules in this folder use it to implement the interfaces.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -19,7 +19,7 @@ use super::socket_gate;
 /// them in memory.
 const MAX_HEADER_BYTES: usize = 16 << 10;
 
-/// A socket that the guest has connected to a serial port, or to a device of a recording.
+/// A socket that the guest has connected to a serial port, or to a device that is replayed from a recording.
 pub(super) struct SerialSocket {
     pub(super) address: SocketAddr,
     /// The peer to connect to, or `None` once the guest has finished connecting.
@@ -34,14 +34,15 @@ pub(super) enum Peer {
 /// The WASI state of one session.
 pub(crate) struct Wasi {
     pub(super) gate: Arc<Gate>,
-    /// Sockets, made when the guest first uses them: most guests never do, and making them costs as much as a small
-    /// observation.
+    /// The WASI context for sockets, created on first use. Most guests never use sockets, and creating the
+    /// context costs as much as a small observation.
     context: Option<WasiCtx>,
     pub(super) http: WasiHttpCtx,
     pub(super) http_gate: HttpGate,
-    /// The name that each lookup in progress asks for, by its resource.
+    /// The host name of each lookup in progress, keyed by resource id.
     pub(super) lookups: HashMap<u32, String>,
-    /// The sockets that lead to serial ports, by their resource. An entry is removed when its number is used again.
+    /// The sockets that are connected to serial ports, keyed by resource id. An entry is removed when its id
+    /// is reused.
     pub(super) serial_sockets: HashMap<u32, SerialSocket>,
 }
 

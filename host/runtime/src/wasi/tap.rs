@@ -11,7 +11,7 @@ use wasmtime_wasi::p2::{
     DynInputStream, DynOutputStream, InputStream, OutputStream, Pollable, StreamError, StreamResult,
 };
 
-/// Bytes that a played device takes at once.
+/// The maximum number of bytes that a replayed device accepts in one write.
 const ROOM: usize = 64 << 10;
 
 pub(super) struct Recorded<S> {
@@ -68,7 +68,7 @@ impl OutputStream for Recorded<DynOutputStream> {
     }
 }
 
-/// The streams of a device that the player has connected.
+/// Returns the input and output streams of a replayed device to which `player` has connected.
 pub(super) fn played(player: Arc<Player>, device: String) -> (DynInputStream, DynOutputStream) {
     (Box::new(Answers(player.clone(), device.clone())), Box::new(Questions(player, device)))
 }
@@ -84,7 +84,8 @@ impl Pollable for Answers {
             }
             tokio::time::sleep_until(due.into()).await;
         }
-        // The guest sends nothing while it waits, so no answer can come.
+        // No response is pending, and the guest cannot send a request while it waits here. The stream
+        // therefore never becomes ready.
         std::future::pending::<()>().await;
     }
 }

@@ -21,7 +21,7 @@ const RECORD: usize = 16 << 10;
 /// Bytes that encryption may add to what the guest wrote.
 const OVERHEAD: usize = 1 << 10;
 
-/// What both directions share.
+/// The TLS connection, shared by the input and output streams.
 #[derive(Clone)]
 struct Shared(Arc<Mutex<ClientConnection>>);
 
@@ -30,7 +30,7 @@ impl Shared {
         self.0.lock()
     }
 
-    /// Encrypted bytes that are to be sent.
+    /// Takes the encrypted bytes that are waiting to be sent.
     fn outgoing(&self) -> Result<Bytes, String> {
         let (mut connection, mut bytes) = (self.lock(), Vec::new());
         while connection.wants_write() {
@@ -83,7 +83,7 @@ fn told(error: StreamError) -> String {
 struct Reader {
     shared: Shared,
     wire: DynInputStream,
-    /// What is decrypted and not read yet.
+    /// Decrypted bytes that the guest has not read yet.
     plain: BytesMut,
     /// Whether the server has signalled the end of its data.
     is_over: bool,

@@ -1,4 +1,5 @@
-//! Conversions between the world's types and the host's own, by hand: the world may change, the host's types stay.
+//! Conversions between the WIT world's types and the host's own types. They are written by hand, so that the
+//! world can change without affecting the host's types.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +19,7 @@ const MAX_DESCRIPTION: usize = 256 << 10;
 /// The maximum number of readings outside of series, regardless of the limit on all readings. Each takes a
 /// few hundred bytes of the host's memory.
 const MAX_SINGLE_READINGS: u64 = 1_000_000;
-/// Bytes of a guest's error message that are kept.
+/// The maximum length of a guest's error message, in bytes.
 const MAX_MESSAGE: usize = 4 << 10;
 
 pub(super) fn error(error: types::Error) -> Failure {
@@ -45,7 +46,8 @@ fn value(value: types::Value) -> Value {
     }
 }
 
-/// Attributes by name. `owner` names what they belong to, for error messages.
+/// Converts a list of attributes into a map by name. `owner` describes the item that they belong to, for
+/// error messages.
 pub(super) fn attributes(
     list: Vec<types::Attribute>,
     owner: impl Fn() -> String,
@@ -76,7 +78,7 @@ pub(super) fn attributes(
     Ok(map)
 }
 
-/// Readings as the host keeps them. Columns are moved, not copied.
+/// Converts a guest's observation into the host's type. The columns are moved rather than copied.
 pub(super) fn observation(observation: types::Observation, limit: u64) -> Result<Observation, Failure> {
     let singles = observation.readings.len() as u64;
     let count = singles + observation.series.iter().map(|series| series.values.len() as u64).sum::<u64>();

@@ -1,4 +1,5 @@
-//! `context`, `state` and `types`: facts, log, progress, cancellation, kept bytes.
+//! Implements the imports `context`, `state` and `types`. They give the guest the inquiry's facts, logging,
+//! progress reports, cancellation and stored state.
 
 use std::time::{Duration, Instant};
 
@@ -11,7 +12,7 @@ use crate::logs::{self, MAX_ATTRIBUTES};
 
 /// Progress reports that come faster than this are dropped, except the report of completion.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
-/// Bytes of a progress message that are kept.
+/// The maximum length of a progress message, in bytes.
 const MAX_PROGRESS_MESSAGE: usize = 256;
 
 impl Guest {
@@ -60,7 +61,7 @@ impl context::Host for Guest {
             context::Level::Warn => LogLevel::Warn,
             context::Level::Error => LogLevel::Error,
         };
-        // Over the limit the line is only counted, so its attributes need no conversion.
+        // If the log is full, the line is dropped and only counted, so skip converting its attributes.
         let attributes = if self.logs.is_full() {
             Vec::new()
         } else {
@@ -72,7 +73,8 @@ impl context::Host for Guest {
     }
 
     fn progress(&mut self, fraction: f64, message: String) -> wasmtime::Result<()> {
-        // An earlier report by the host must not hold back the guest's first one.
+        // Reset the rate limit, so that an earlier progress report by the host does not suppress the guest's
+        // first report.
         if !std::mem::replace(&mut self.reports_progress, true) {
             self.last_progress = None;
         }

@@ -32,7 +32,7 @@ struct Series {
     attributes: Vec<types::Attribute>,
 }
 
-/// A list that is packed as soon as it has left the guest.
+/// A list that is converted to its packed form as soon as it has been read from the guest's memory.
 struct Packed<T>(Vec<u8>, PhantomData<T>);
 
 impl From<Vec<i64>> for Packed<i64> {
@@ -49,7 +49,8 @@ impl From<Vec<f64>> for Packed<f64> {
     }
 }
 
-// SAFETY: the layout and the type check are those of `Vec<T>`, which does all reading of the guest's memory below.
+// SAFETY: the layout and the type check are the same as for `Vec<T>`. The `Lift` implementation below
+// delegates all reads of the guest's memory to `Vec<T>`.
 #[allow(unsafe_code)]
 unsafe impl<T: ComponentType> ComponentType for Packed<T> {
     type Lower = <Vec<T> as ComponentType>::Lower;
@@ -61,7 +62,8 @@ unsafe impl<T: ComponentType> ComponentType for Packed<T> {
     }
 }
 
-// SAFETY: as above.
+// SAFETY: the layout is the same as for `Vec<T>`, and all reads of the guest's memory are delegated to
+// `Vec<T>`.
 #[allow(unsafe_code)]
 unsafe impl<T: Lift> Lift for Packed<T>
 where

@@ -22,23 +22,24 @@ use crate::version::serves;
 use bindings::exports::inquisitor::instrument::instrument::Step;
 use bindings::inquisitor::instrument as own;
 
-/// Our own interfaces, as a component imports them.
+/// Inquisitor's own interfaces, under the names by which a component imports them.
 const IMPORTS: [&str; 4] = [
     "inquisitor:instrument/context",
     "inquisitor:instrument/state",
     "inquisitor:instrument/substrate",
     "inquisitor:instrument/types",
 ];
-/// What an instrument exports.
+/// The interfaces that every instrument must export.
 const EXPORTS: [&str; 2] = ["inquisitor:instrument/instrument", "inquisitor:instrument/metadata"];
-/// The version that this module serves. Components for a later 1.x load too, unless they need something newer.
+/// The version of the world that this module implements. Components built for a later 1.x version also load,
+/// unless they use something that was added in that version.
 const VERSION: (u64, u64) = (1, 0);
 
 pub(crate) fn interfaces() -> impl Iterator<Item = String> {
     IMPORTS.iter().map(|interface| format!("{interface}@1.0.0"))
 }
 
-/// Whether an import is one of ours.
+/// Returns whether `import` is one of Inquisitor's own interfaces, in a supported version.
 pub(crate) fn provides(import: &str) -> bool {
     IMPORTS.iter().any(|interface| serves(import, interface, VERSION))
 }
@@ -67,7 +68,8 @@ pub(crate) struct Pre(bindings::InstrumentPluginPre<Guest>);
 
 pub(crate) struct Instance(bindings::InstrumentPlugin);
 
-/// What a guest's function returned, if it did not trap: a value, or the guest's own error.
+/// The result of a call into the guest. The outer error is a trap, and the inner error is a failure of the
+/// instrument.
 type GuestResult<T> = wasmtime::Result<Result<T, Failure>>;
 
 impl Pre {
@@ -83,7 +85,8 @@ impl Pre {
 }
 
 impl Instance {
-    /// The instrument's description of itself, checked. The inner error says what is wrong with it.
+    /// Calls `describe` and validates the instrument's description. The inner error explains why the
+    /// description is invalid.
     pub(crate) async fn describe(
         &self,
         store: &mut Store<Guest>,
@@ -132,7 +135,7 @@ impl Instance {
         let readings = store.data().limits.readings;
         Ok(match observed {
             Ok(observation) => convert::observation(observation, readings).and_then(|observation| {
-                // A packed observation is checked once it is complete.
+                // A packed observation is checked later, after its series have been unpacked.
                 if store.data().packed.is_none() {
                     contract::check_observation(&observation, description)?;
                 }

@@ -1,4 +1,5 @@
-//! `substrate`: batches from the source into the guest, column by column, each column moved and not copied.
+//! Implements the import `substrate`, which passes batches from the data source to the guest. Each column is
+//! moved rather than copied.
 
 use std::sync::Arc;
 
@@ -22,7 +23,8 @@ use crate::tape::{fields, variants};
 /// chooses these numbers. A real source has few columns.
 const MAX_SELECTED: usize = 4_096;
 
-/// Progress is reported from this row on. Fewer rows are read in an instant.
+/// The first row at which progress is reported. Sources with fewer rows are read too quickly to need progress
+/// reports.
 const FIRST_REPORTED_ROW: u64 = 100_000;
 
 type HostResult<T> = wasmtime::Result<Result<T, SubstrateError>>;
@@ -48,7 +50,7 @@ pub(super) fn link(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     Ok(())
 }
 
-/// Run `work` on a thread that may block, or right here if the source never blocks.
+/// Runs `work` on a blocking thread if `may_block` is true, and otherwise on the current thread.
 async fn off_thread<T: Send + 'static>(
     may_block: bool,
     work: impl FnOnce() -> T + Send + 'static,
@@ -65,7 +67,7 @@ async fn off_thread<T: Send + 'static>(
 }
 
 impl Guest {
-    /// Report how much of a long file was read. A batch without rows means that many rows were skipped.
+    /// Reports how much of a long file has been read. An empty batch means that the source skipped many rows.
     fn report_reading(&mut self, batch: &Batch) {
         if !self.reports_progress
             && (batch.rows == 0 || batch.first_row >= FIRST_REPORTED_ROW)
@@ -132,7 +134,8 @@ impl substrate::HostRows for Guest {
             if !matches!(&batch, Ok(Some(batch)) if batch.rows == 0) {
                 break batch;
             }
-            // The source may search for long. Let other tasks on this thread run, and let the call end at its limit.
+            // The source may scan for a long time before it finds a row. Yield, so that other tasks on this
+            // thread can run and the call's time limit can be enforced.
             tokio::task::yield_now().await;
         };
         self.table.get_mut(&reader)?.rows = Some(rows);

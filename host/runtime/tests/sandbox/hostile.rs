@@ -1,4 +1,4 @@
-//! A component that misbehaves ends with a named outcome, and the host goes on.
+//! Tests that a misbehaving component ends with a specific failure, and that the host keeps working.
 
 use std::time::Duration;
 
@@ -120,7 +120,7 @@ async fn a_table_ends_at_its_limit() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn many_memories_are_counted_together() {
-    // Three memories of 40 pages each beside the guest's own, each well below the limit.
+    // Add three memories of 40 pages each to the guest's own memory. Each one alone is well below the limit.
     let mut component = guest("plain");
     for _ in 0..3 {
         component = with_core_module(&component, "(module (memory 40))");

@@ -181,7 +181,8 @@ async fn code_is_compiled_once_and_loaded_from_disk_after() {
     second.load(&bytes).await.unwrap();
     assert!(matches!(second.load(&guest("hostile")).await, Err(LoadError::Io { .. })));
 
-    // A damaged file is compiled again, and without a compiler that is an error and not a crash.
+    // Damaged code in the cache must be compiled again. Without a compiler, this must result in an error
+    // rather than a crash.
     let file = std::fs::read_dir(folder.path()).unwrap().flatten().map(|entry| entry.path());
     let file = file.into_iter().find(|path| path.extension().is_some_and(|end| end == "cwasm")).unwrap();
     let mut code = std::fs::read(&file).unwrap();

@@ -1,4 +1,4 @@
-//! Components in the sandbox: good ones, hostile ones, many at once.
+//! Tests the sandbox with well-behaved components, hostile components, and many concurrent sessions.
 
 #![allow(
     missing_docs,

@@ -1,4 +1,4 @@
-//! A step that is played from its tape comes to the same result, and reaches nothing outside the sandbox.
+//! Tests that replaying a step from its tape gives the same result and accesses nothing outside the sandbox.
 
 use std::sync::Arc;
 

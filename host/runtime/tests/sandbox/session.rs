@@ -1,4 +1,4 @@
-//! The life of a well-behaved session.
+//! Tests the life cycle of a well-behaved session.
 
 use std::sync::Arc;
 

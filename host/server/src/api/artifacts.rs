@@ -63,7 +63,7 @@ async fn artifact(
     headers: HeaderMap,
 ) -> Result<Response> {
     let artifacts = inquiries::artifacts(&app, &principal, &id).await?;
-    // The name is only compared with those of the inquiry. It never becomes a path.
+    // The name is only compared with the names of the inquiry's artifacts. It is never used as a file path.
     let found = artifacts.items.into_iter().find(|known| known.name == name);
     let Artifact { name, digest, .. } = found.ok_or_else(|| {
         HttpError::not_found(format!("the inquiry {id} has no report `{}`", shortened(&name)))

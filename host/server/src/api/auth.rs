@@ -1,4 +1,4 @@
-//! Passes each request through the gate, and gives its principal to the handler.
+//! Authenticates each request at the gate, and passes the resulting principal to the handler.
 
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ pub(crate) async fn enter(State(app): State<Arc<App>>, request: Request, next: N
     response
 }
 
-/// Runs a request if the gate lets it in.
+/// Runs the request's handler if the gate admits the request.
 pub async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next) -> Result<Response> {
     let credentials = sent_credentials(&request, cookies);
     let (principal, _slot) = app.gate.enter(credentials, RequestId::of(request.extensions()))?;
@@ -49,7 +49,8 @@ pub async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next)
         connection.has_good_key();
     }
     request.extensions_mut().insert(principal.clone());
-    // No handler has looked anything up yet, so refusing a limited key here reveals nothing.
+    // No handler has looked up any resource yet, so rejecting a push-only key here does not reveal which
+    // resources exist.
     let allowed = if principal.push_to.is_none() || is_push(&request) {
         Ok(())
     } else {
@@ -60,7 +61,7 @@ pub async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next)
         Ok(()) => next.run(request).await,
         Err(error) => HttpError::App(error).into_response(),
     };
-    // The access log is outside of this middleware and needs the principal too.
+    // Attach the principal to the response for the access log, which runs outside of this middleware.
     response.extensions_mut().insert(principal);
     Ok(response)
 }
@@ -72,14 +73,15 @@ impl FromRequestParts<Arc<App>> for Caller {
     type Rejection = HttpError;
 
     async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self> {
-        // Only a route outside of `enter` has no principal.
+        // The principal is missing only if the route is not behind the `enter` middleware.
         let principal = parts.extensions.get().cloned();
         let nobody = || HttpError::App(AppError::Unauthenticated(NO_GOOD_KEY.to_owned()));
         Ok(Self(app.clone(), principal.ok_or_else(nobody)?))
     }
 }
 
-/// Extracts the id of the inquiry that the path's `{id}` names, which may be the id of its manifest.
+/// Extracts the inquiry id from the path parameter `{id}`. The parameter may also be a manifest's id, which
+/// is resolved to its inquiry.
 pub struct Named(pub InquiryId);
 
 impl FromRequestParts<Arc<App>> for Named {

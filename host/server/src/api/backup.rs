@@ -21,7 +21,7 @@ use super::extract::NoQuery;
 use super::problems::Usual;
 use crate::problem::{HttpError, Result};
 
-/// Seconds after which a client may ask again if another backup is being made.
+/// The number of seconds that a client should wait before retrying if another backup is in progress.
 const RETRY_SECONDS: u64 = 30;
 
 /// The free disk space that a backup requires. A backup first writes to the log and the state, and the member
@@ -79,7 +79,7 @@ async fn backup(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
     ];
     let sending = Sending { app, principal, left: backup.bytes(), backup, _turn: turn };
     let pieces = stream::try_unfold(sending, |mut sending| async move {
-        // The headers are already sent, so an error can only cut the answer off.
+        // The headers have already been sent, so an error can only truncate the response.
         let piece = sending.piece().await?;
         Ok::<_, HttpError>(piece.map(|piece| (piece, sending)))
     });

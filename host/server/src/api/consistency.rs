@@ -17,14 +17,15 @@ use utoipa::openapi::{ObjectBuilder, Required, Type};
 use crate::problem::{HttpError, Result};
 
 const PARAMETER: &str = "consistency";
-/// Header of local reads: index of the last log entry that this member has applied.
+/// The response header of a local read that gives the index of the last log entry that this member has
+/// applied.
 static APPLIED: HeaderName = HeaderName::from_static("inquisitor-applied-index");
 /// Header of local reads: milliseconds since this member last heard from its leader. A leader reports the
 /// time since it last heard from a majority.
 static AGE: HeaderName = HeaderName::from_static("inquisitor-state-age-ms");
 
-/// Before a handler runs, wait until this member is up to date, unless the client asked for a local read. The parameter is
-/// removed from the query, so handlers need not know it.
+/// Waits until this member is up to date before the handler runs, unless the client requested a local read.
+/// The query parameter that requests a local read is removed, so handlers do not need to accept it.
 pub(super) async fn enforce(
     State(app): State<Arc<App>>,
     mut request: Request,
@@ -56,7 +57,7 @@ pub(super) async fn enforce(
         return Ok(response);
     }
     catch_up(&app).await?;
-    // While it waited, this member may have learned that the key was revoked.
+    // Check the key again, because this member may have learned of its revocation while waiting.
     if let Some(principal) = request.extensions().get::<Principal>() {
         app.gate.check_holds(principal)?;
     }
@@ -65,7 +66,7 @@ pub(super) async fn enforce(
 
 /// Wait until this member has applied everything that any member acknowledged before this call.
 async fn catch_up(app: &App) -> Result<()> {
-    // A single member has already applied whatever it acknowledged.
+    // The only member of a cluster has already applied every write that it acknowledged.
     if app.conductor.is_alone() {
         return Ok(());
     }

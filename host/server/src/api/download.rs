@@ -11,7 +11,8 @@ use inquisitor_resources::shares::Share;
 
 use super::large;
 
-/// Browsers may only show an artifact, with its inline styles and `data:` images.
+/// The content security policy for artifacts. It lets browsers only display an artifact, with its inline
+/// styles and `data:` images.
 const POLICY: &str =
     "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 

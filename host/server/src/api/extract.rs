@@ -1,4 +1,4 @@
-//! What handlers read from a request. Whatever is wrong with it becomes a [`HttpError`].
+//! Extractors and helpers that read parts of a request. They report invalid input as an [`HttpError`].
 
 use axum::extract::{FromRequestParts, rejection};
 use bytes::Bytes;
@@ -55,7 +55,7 @@ impl<S: Send + Sync, T: DeserializeOwned + Send> FromRequestParts<S> for Path<T>
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self> {
         match axum::extract::Path::<T>::from_request_parts(parts, state).await {
             Ok(path) => Ok(Self(path.0)),
-            // A path that does not parse cannot name anything that exists.
+            // Respond with 404, because a path that cannot be parsed cannot refer to an existing resource.
             Err(rejection::PathRejection::FailedToDeserializePathParams(_)) => {
                 Err(HttpError::not_found("there is nothing under this path"))
             }
@@ -73,11 +73,11 @@ fn text(error: &dyn std::error::Error) -> String {
     deepest.to_string()
 }
 
-/// The whole body, of at most `limit` bytes.
+/// Reads the whole body, which may have at most `limit` bytes.
 ///
 /// # Errors
-/// 413 if it is longer, whatever `Content-Length` says. 400 if the connection ends early. Otherwise the problem of the layer
-/// that stopped the body, such as a timeout.
+/// 413 if the body exceeds the limit, regardless of `Content-Length`. 400 if the connection ends early. If a
+/// middleware layer aborted the body, for example on a timeout, that layer's error is returned.
 pub async fn body(body: axum::body::Body, limit: u64) -> Result<Bytes> {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
     match Limited::new(body, limit).collect().await {
@@ -119,8 +119,8 @@ pub fn content_type(headers: &HeaderMap) -> Result<Option<String>> {
     Ok(Some(essence))
 }
 
-/// Check that the body has one of these types, or no `Content-Type`, and is not compressed. A compressed body could grow to
-/// any size.
+/// Checks that the body has one of the content types `types`, or no `Content-Type` at all. Also rejects
+/// compressed bodies, because they could expand to any size.
 pub(crate) fn expect_type(headers: &HeaderMap, types: &[&str]) -> Result<()> {
     let is_other = |name, usual: &[u8]| {
         headers.get_all(name).iter().any(|coding| !coding.as_bytes().eq_ignore_ascii_case(usual))
@@ -144,7 +144,8 @@ pub(crate) fn expect_type(headers: &HeaderMap, types: &[&str]) -> Result<()> {
     }
 }
 
-/// Whether the client already has the version with this tag (`If-None-Match`). `tag` is without its quotes.
+/// Returns whether `If-None-Match` shows that the client already has the version with the ETag `tag`. Pass
+/// `tag` without quotes.
 pub(crate) fn has_already(headers: &HeaderMap, tag: &str) -> bool {
     headers
         .get_all(header::IF_NONE_MATCH)
@@ -166,7 +167,7 @@ pub(crate) fn prefers(headers: &HeaderMap, wanted: &str, usual: &str) -> bool {
         for range in accepts.iter().flat_map(|value| value.split(',')) {
             let mut parts = range.split(';').map(str::trim);
             let name = parts.next().unwrap_or_default().to_ascii_lowercase();
-            // The most specific range decides.
+            // If several media ranges match, use the weight of the most specific range.
             let rank = match name.as_str() {
                 name if name == media => 3,
                 name if name.strip_suffix("/*") == Some(group) => 2,
@@ -183,7 +184,7 @@ pub(crate) fn prefers(headers: &HeaderMap, wanted: &str, usual: &str) -> bool {
     };
     match (quality(wanted), quality(usual)) {
         (Some((_, wanted)), None) => wanted > 0.0,
-        // With equal weights, the more specific range wins.
+        // If both types have the same weight, prefer the type that matched the more specific media range.
         (Some((rank, wanted)), Some((usual_rank, usual))) => {
             wanted > usual || (wanted == usual && wanted > 0.0 && rank > usual_rank)
         }

@@ -1,4 +1,4 @@
-//! Sends a large response, which holds much memory until the client has read it.
+//! Sends a large response. Such a response occupies a lot of memory until the client has read it.
 
 use axum::body::Body;
 use bytes::Bytes;
@@ -7,7 +7,7 @@ use inquisitor_resources::shares::Share;
 
 /// Returns a body that holds the response slot `turn` until all bytes are sent.
 pub(crate) fn body(turn: Share, bytes: Bytes) -> Body {
-    // One frame is enough: the connection splits every answer into parts.
+    // A single frame is enough, because the connection layer splits every response into chunks.
     let whole = stream::unfold((Some(bytes), turn), |(bytes, turn)| async move {
         Some((Ok::<_, std::convert::Infallible>(bytes?), (None, turn)))
     });

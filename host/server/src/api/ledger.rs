@@ -30,7 +30,7 @@ use super::large;
 use super::problems::{OfSomething, Usual};
 use crate::problem::{HttpError, Result};
 
-/// Entries that an export reads at once.
+/// The number of ledger entries that an export reads at a time.
 const SLICE: usize = 500;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
@@ -46,7 +46,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct CheckpointQuery {
-    /// How many entries the ledger had then. If left out, the checkpoint is the current one.
+    /// The ledger size, in entries, for which to return the checkpoint. Defaults to the current size.
     pub(super) size: Option<u64>,
 }
 
@@ -124,7 +124,7 @@ async fn inclusion(Caller(app, principal): Caller, Query(query): Query<Inclusion
         return Ok(Json(proof).into_response());
     }
     let mut document = serde_json::to_vec(&proof).map_err(|error| HttpError::internal(&error))?;
-    // The rounds are JSON already, so they are put into the document without parsing them.
+    // The rounds are already JSON, so splice them into the document without parsing them.
     document.pop();
     document.extend_from_slice(b",\"rounds\":[");
     document.extend_from_slice(&rounds.join(&b','));
@@ -156,9 +156,9 @@ impl Rounds {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ConsistencyQuery {
-    /// The earlier size.
+    /// The number of entries in the earlier ledger.
     from: u64,
-    /// The later size. If left out, the current size.
+    /// The number of entries in the later ledger. Defaults to the current size.
     to: Option<u64>,
 }
 
@@ -195,7 +195,7 @@ async fn export(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
     let checkpoint = ledger::checkpoint(&app, &principal, None).await?;
     let export = Export { app, principal, checkpoint, next: 0, is_over: false };
     let lines = stream::try_unfold(export, |mut export| async move {
-        // The headers are already sent, so an error can only cut the answer off.
+        // The headers have already been sent, so an error can only truncate the response.
         let lines = export.lines().await?;
         Ok::<_, HttpError>(lines.map(|lines| (lines, export)))
     });
@@ -207,7 +207,8 @@ async fn export(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
     Ok((headers, Body::from_stream(lines)).into_response())
 }
 
-/// The ledger as it was when the export began. It only grows, so these entries do not change.
+/// The state of a running export. It covers the entries that existed when the export began. The ledger is
+/// append-only, so these entries cannot change.
 struct Export {
     app: Arc<App>,
     principal: Principal,

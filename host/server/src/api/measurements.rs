@@ -24,7 +24,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct MeasurementsQuery {
-    /// For keys above tenants: the tenant whose inquiries are shown. If left out, `default`.
+    /// The tenant whose inquiries are shown, for keys that do not belong to a tenant. Defaults to `default`.
     #[param(max_length = 63)]
     tenant: Option<String>,
 }

@@ -97,12 +97,12 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(backup::routes())
 }
 
-/// Routes that take no key.
+/// Returns the routes that require no API key.
 fn open() -> OpenApiRouter<Arc<App>> {
     ops::open_routes().merge(raft::open_routes()).routes(routes!(openapi)).routes(routes!(openapi_v1))
 }
 
-/// The routes of the API and those of `pages`, with the middleware around them.
+/// Builds the router that serves the API and `pages`, wrapped in their middleware.
 pub(crate) fn service(app: Arc<App>, pages: Router<Arc<App>>) -> Router {
     // The layers are listed from outermost to innermost. `enter` comes before `bounded`, so that
     // unauthenticated clients cannot take request slots from clients with a key. They share one
@@ -131,17 +131,17 @@ pub(crate) fn service(app: Arc<App>, pages: Router<Arc<App>>) -> Router {
     router.merge(pages).layer(around_all).with_state(app)
 }
 
-/// The description of the API as it is served.
+/// The OpenAPI document, serialized and ready to serve.
 pub(crate) struct Document {
     pub(crate) bytes: Bytes,
     /// The bytes, compressed once with gzip. Anybody may request the document, so it is not compressed again
     /// for each request.
     pub(crate) gzip: Option<Bytes>,
-    /// SHA-256 of the bytes.
+    /// The ETag, which is the SHA-256 digest of `bytes`.
     pub(crate) tag: String,
 }
 
-/// The description of the API, made once.
+/// Returns the OpenAPI document, which is built on first use.
 pub(crate) fn document() -> &'static Document {
     static DOCUMENT: LazyLock<Document> = LazyLock::new(|| {
         // utoipa's document can always be written as JSON; a test checks that.
@@ -204,7 +204,8 @@ fn describe() -> OpenApi {
             ("delete", &mut item.delete),
         ];
         for (method, operation) in operations {
-            // By default the ids are the handlers' names, which repeat across files.
+            // Derive the operation id from the method and path. The default id is the handler's name, which
+            // is not unique across files.
             if let Some(operation) = operation {
                 operation.operation_id = Some(operation_id(method, path));
                 // Routes outside `/v1` are about this member alone, so `consistency` does not apply.
@@ -232,7 +233,8 @@ fn describe() -> OpenApi {
     openapi
 }
 
-/// `get_v1_inquiries_id` for `GET /v1/inquiries/{id}`.
+/// Builds an operation id from a method and a path, such as `get_v1_inquiries_id` for
+/// `GET /v1/inquiries/{id}`.
 fn operation_id(method: &str, path: &str) -> String {
     let words = path.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     std::iter::once(method).chain(words).collect::<Vec<_>>().join("_")

@@ -18,7 +18,7 @@ use super::extract::NoQuery;
 use super::problems::Usual;
 use crate::problem::Result;
 
-/// Routes that take no key.
+/// Returns the routes that require no API key.
 pub(super) fn open_routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(health)).routes(routes!(ready)).routes(routes!(metrics))
 }

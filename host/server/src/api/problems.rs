@@ -1,4 +1,4 @@
-//! The problems that endpoints document in `openapi.json`.
+//! The error responses that endpoints document in `openapi.json`.
 
 use std::collections::BTreeMap;
 

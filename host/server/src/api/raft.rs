@@ -18,7 +18,7 @@ use super::json::Json;
 use super::problems::{OfSomething, Usual};
 use crate::problem::{HttpError, Result};
 
-/// Routes that take no key.
+/// Returns the routes that require no API key.
 pub(super) fn open_routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(raft_status))
 }
@@ -68,7 +68,8 @@ async fn transfer(
         handed.map_err(|error| HttpError::conflict(error.to_string()))?;
     }
     let Some(wanted) = transfer.to else { return Ok(axum::Json(status::raft(&app).await?)) };
-    // This member may not have heard of the election yet, and another election may have followed it.
+    // Catch up before checking the leader. This member may not have learned the election's result yet, and
+    // another election may have happened since.
     app.conductor.linearize().await?;
     let raft = status::raft(&app).await?;
     match raft.members.iter().find(|member| member.leader && member.name != wanted) {

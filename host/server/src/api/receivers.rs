@@ -1,4 +1,4 @@
-//! The receivers that a tenant keeps, and tests of receivers.
+//! The endpoints that manage a tenant's receivers and send test notices to receivers.
 
 use std::sync::Arc;
 
@@ -33,7 +33,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct TenantQuery {
-    /// The tenant. Without it, that of the key, else `default`.
+    /// The tenant. Defaults to the key's tenant, or to `default` if the key has none.
     #[param(max_length = 63)]
     tenant: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! The ledger in the signed formats of C2SP.
+//! Routes that serve the ledger's keys, checkpoints and proofs in the signed formats of C2SP.
 
 use std::sync::Arc;
 

@@ -110,7 +110,7 @@ fn the_document_is_the_same_each_time() {
     assert_eq!(document().tag.len(), 64);
 }
 
-/// A page of the manual's reference. The tests compare it with what is served.
+/// Reads a page of the manual's reference. The tests compare the page with what the host serves.
 fn reference_page(name: &str) -> String {
     let path = format!("{}/../../docs/reference/{name}", env!("CARGO_MANIFEST_DIR"));
     std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("cannot read {path}: {error}"))
@@ -134,7 +134,7 @@ fn the_manual_lists_every_operation_and_no_other() {
     assert_eq!(listed, served);
 }
 
-/// The method and the path of a command of the documentation: `curl … $HOST/path`.
+/// Extracts the method and the path from a `curl … $HOST/path` command in the documentation.
 fn request(command: &str) -> Option<(&str, &str)> {
     let rest = command.split_once("$HOST/")?.1;
     let end = rest.find([' ', '?', '\'', '"']).unwrap_or(rest.len());

@@ -43,7 +43,7 @@ async fn upload(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQue
     Ok(Json(view(upload)))
 }
 
-/// An upload as clients see it.
+/// Converts an upload record into the form that clients see.
 pub(super) fn view(upload: UploadRecord) -> Upload {
     let UploadRecord { id, digest, size, result, .. } = upload;
     let pending = Upload { id, status: UploadStatus::Pending, digest, size, plugin: None, problem: None };

@@ -5,13 +5,14 @@ use http::{HeaderMap, header};
 /// Whether a browser's session cookie is accepted instead of a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cookies {
-    /// It counts.
+    /// A session cookie may authenticate the request.
     Accepted,
-    /// Only a key counts.
+    /// Cookies are ignored, so the client must authenticate with a key.
     Ignored,
 }
 
-/// The value of the cookie with this name. Other programs on the same machine may have set cookies that are not text.
+/// Returns the value of the cookie with this name. Skips cookies that are not valid UTF-8, which other
+/// programs on the same machine may have set.
 pub fn cookie<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
     let pairs =
         headers.get_all(header::COOKIE).iter().flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));

@@ -9,7 +9,8 @@ use inquisitor_app::gate::{AuthError, SESSION_COOKIE, SentCredentials};
 use super::cookie::{Cookies, cookie};
 use super::site::{is_from_other_site, is_of_this_machine};
 
-/// The routes that take rows. Only they accept Basic credentials, and keys that are limited to a manifest.
+/// The routes that accept pushed rows. Only these routes accept Basic credentials and keys that are limited
+/// to a manifest.
 pub(crate) const PUSH_ROUTES: [&str; 3] =
     ["/v1/inquiries/{id}/rows", "/v1/manifests/{id}/rows", "/api/v2/write"];
 
@@ -18,7 +19,7 @@ const MAX_KEY: usize = 512;
 
 static KEY_HEADER: HeaderName = HeaderName::from_static("x-inquisitor-key");
 
-/// The pattern of the route that a request has reached.
+/// Returns the path pattern of the route that matched the request.
 pub(crate) fn route(request: &Request) -> &str {
     request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str)
 }
@@ -46,9 +47,11 @@ pub(crate) fn has_key(headers: &HeaderMap) -> bool {
         || cookie(headers, SESSION_COOKIE).is_some()
 }
 
-/// The key in the headers of a request, or else what may stand in for one.
+/// Returns the key in the request's headers. If there is no key, returns the alternatives: the session
+/// cookie, and whether the request is local.
 pub(crate) fn sent_credentials(request: &Request, cookies: Cookies) -> SentCredentials<'_> {
-    // A browser may have kept Basic credentials for a proxy's challenge, and adds them to the requests of any site.
+    // A browser may have cached Basic credentials after a proxy's challenge. It then adds them to requests
+    // that any site causes, so they are not accepted on cross-site requests.
     let takes_basic = is_push(request) && !is_from_other_site(request, None);
     match key_in(request.headers(), takes_basic) {
         Ok(Some(key)) => SentCredentials::Key(key),

@@ -1,4 +1,5 @@
-//! Reads from a request what the gate needs: its key, its cookie, and the site that has caused it.
+//! Extracts the data that the gate needs to authenticate a request: the key, the cookie, and the site that
+//! caused the request.
 
 pub mod cookie;
 mod key;

@@ -31,7 +31,7 @@ pub(super) fn is_of_this_machine(request: &Request) -> bool {
 }
 
 fn host(request: &Request) -> Option<&str> {
-    // HTTP/2 has the name in the URI.
+    // HTTP/2 carries the host name in the URI.
     let in_uri = request.uri().authority().map(http::uri::Authority::as_str);
     in_uri.or_else(|| request.headers().get(header::HOST)?.to_str().ok())
 }

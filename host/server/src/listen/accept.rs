@@ -29,10 +29,10 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(60);
 /// left.
 const BACKOFF: Duration = Duration::from_millis(100);
 
-/// A socket that listens, and how its connections are served.
+/// A listening socket, with the settings for serving its connections.
 pub(crate) struct Listening {
     listener: TcpListener,
-    /// The address; for port 0, with the port that the system chose.
+    /// The bound address. If port 0 was requested, this has the port that the system chose.
     pub(crate) address: SocketAddr,
     pub(crate) tls: Option<Arc<Tls>>,
     connections: usize,
@@ -71,8 +71,8 @@ enum Accepted {
     Worker(Box<Tunnel>),
 }
 
-/// Accept connections and the tunnels of workers, and serve them until `stop` becomes true. Then close the socket and wait for
-/// what is under way. Dropping the future ends the connections at once.
+/// Accepts client connections and worker tunnels, and serves them until `stop` becomes true. Then closes the
+/// socket and waits for requests in progress. Dropping the future ends the connections at once.
 pub(crate) async fn run(
     listening: Listening,
     mut tunnels: mpsc::Receiver<Tunnel>,

@@ -9,8 +9,8 @@ use http::Version;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
-/// How long a connection may be idle between two requests. Common proxies reuse idle connections for up to a minute. This is
-/// longer, so that they never use one that is being closed.
+/// How long a connection may be idle between two requests. Common proxies reuse idle connections for up to a
+/// minute. This timeout is longer, so that a proxy never reuses a connection that the host is closing.
 const IDLE: Duration = Duration::from_secs(75);
 /// How long a chunk of a response may wait for the client to read it. With HTTP/2 flow control, a client can
 /// stall a response while its connection stays active.
@@ -24,21 +24,21 @@ pub(super) struct Activity {
     /// Whether bytes arrived while no request was in progress, which means that the head of a new request has
     /// begun.
     head_begun: AtomicBool,
-    /// Whether it is HTTP/2, where some bytes belong to no request.
+    /// Whether the connection uses HTTP/2, where some bytes belong to no request.
     is_http2: AtomicBool,
     /// The time since which a response chunk has waited for the client, by request number.
     untaken: Mutex<HashMap<u64, Instant>>,
 }
 
 impl Activity {
-    /// Bytes came in.
+    /// Records that bytes arrived on the connection.
     pub(super) fn read(&self) {
         if self.under_way.load(Ordering::Relaxed) == 0 {
             self.head_begun.store(true, Ordering::Relaxed);
         }
     }
 
-    /// A request has begun.
+    /// Records that a request has begun.
     pub(super) fn begin(self: &Arc<Self>, version: Version) -> UnderWay {
         self.is_http2.store(version == Version::HTTP_2, Ordering::Relaxed);
         let number = self.begun.fetch_add(1, Ordering::Relaxed);
@@ -46,7 +46,7 @@ impl Activity {
         UnderWay { activity: self.clone(), number, is_untaken: false }
     }
 
-    /// Whether a part of an answer has waited for the client for too long.
+    /// Whether the client has left a part of a response unread for too long.
     fn is_stuck(&self) -> bool {
         self.untaken().values().any(|since| since.elapsed() >= UNTAKEN)
     }
@@ -91,7 +91,7 @@ impl Drop for UnderWay {
     }
 }
 
-/// Checks a connection at intervals, and says when it has been idle for too long.
+/// Checks a connection at intervals to detect when it has been idle for too long.
 pub(super) struct Watch {
     activity: Arc<Activity>,
     every: Duration,
@@ -206,7 +206,7 @@ mod tests {
         let mut untaken = activity.begin(Version::HTTP_2);
         let mut silent = activity.begin(Version::HTTP_2);
         silent.handed_on();
-        // The client asks for more and there is nothing yet, as in a stream of events.
+        // The client is ready for more data but none is available yet, as in an event stream.
         silent.asked();
         untaken.handed_on();
         for _ in 0..5 {

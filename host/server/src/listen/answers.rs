@@ -16,7 +16,7 @@ use crate::credentials::has_key;
 
 /// The overhead of a response and its stream, in KiB, in addition to the body.
 const EACH: usize = 16;
-/// KiB that compressing an answer takes.
+/// The memory needed to compress one response, in KiB.
 const COMPRESSING: usize = 256;
 /// The minimum size in bytes of a response that is compressed.
 pub(crate) const COMPRESSED_FROM: u64 = 4096;
@@ -25,7 +25,7 @@ const WHAT: &str = "KiB of answers that were not taken yet";
 /// The paths of health probes. For these, the status code alone is a useful response.
 const PROBES: [&str; 2] = ["/health", "/ready"];
 
-/// Whether the client takes an answer as gzip (RFC 9110, section 12.5.3).
+/// Whether the client accepts gzip-compressed responses (RFC 9110, section 12.5.3).
 pub(crate) fn accepts_gzip(headers: &HeaderMap) -> bool {
     let lists = headers.get_all(header::ACCEPT_ENCODING).iter().filter_map(|list| list.to_str().ok());
     lists.flat_map(|list| list.split(',')).any(|coding| {
@@ -51,7 +51,8 @@ pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next:
     let is_packed = accepts_gzip(request.headers());
     let is_probe = PROBES.contains(&request.uri().path());
     let source = holder.as_ref().map(|holder| holder.source.as_str());
-    // A request without a key is handled only if there is room for its answer. Probes are always answered.
+    // A request without a key is handled only if memory can be reserved for its response. Health probes are
+    // always answered.
     let is_strange = !is_probe && !has_key(request.headers());
     let stranger = if is_strange && request.version() == Version::HTTP_2 { holder.clone() } else { None };
     let _place =
@@ -71,7 +72,7 @@ pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next:
     };
     match shares.take(whose, kibibytes, WHAT) {
         Ok(share) => {
-            // The connection holds the memory until it has handed on the last byte.
+            // The connection keeps the memory reserved until it has sent the last byte.
             response.extensions_mut().insert(Arc::new(share));
             response
         }

@@ -16,7 +16,7 @@ use tokio::time::{Instant, Sleep, sleep_until};
 
 use crate::problem::{HttpError, Result};
 
-/// Memory of the host, in KiB, that the body of one request takes until the request is answered.
+/// The host memory, in KiB, that is reserved for one request body until the request is answered.
 #[derive(Clone)]
 pub(super) struct BodyMemory {
     pub(super) memory: Shares,
@@ -26,7 +26,7 @@ pub(super) struct BodyMemory {
 
 impl BodyMemory {
     /// # Errors
-    /// If there is not enough memory, or the tenant has its share already.
+    /// If there is not enough memory, or the tenant has already used up its share.
     fn take(&self, kibibytes: usize) -> Result<()> {
         if kibibytes == 0 {
             return Ok(());
@@ -45,7 +45,7 @@ fn take(memory: &Shares, tenant: Option<&str>, kibibytes: usize) -> Result<Share
 /// Reserves memory for the decompressed form of a body.
 ///
 /// # Errors
-/// If there is not enough.
+/// If there is not enough memory.
 pub(crate) fn reserve(memory: &Shares, tenant: Option<&str>, bytes: usize) -> Result<Share> {
     take(memory, tenant, bytes * BODY_WEIGHT / 1024)
 }
@@ -57,7 +57,7 @@ pub(super) struct TimedBody {
     /// The deadline for the whole body. `None` for an upload, which may continue as long as data keep
     /// arriving.
     whole: Option<Instant>,
-    /// Runs while the body waits for the client.
+    /// A timer that runs while the body waits for data from the client.
     waiting: Option<Pin<Box<Sleep>>>,
     /// The memory budget that the body counts against. `None` for an upload, which is written to a file.
     weighed: Option<BodyMemory>,
@@ -80,7 +80,7 @@ impl TimedBody {
         Body::new(Self { body, idle, whole, waiting: None, weighed, came: 0 })
     }
 
-    /// Reserve memory for a frame. At the end of the body, also for parsing it.
+    /// Reserves memory for a frame. At the end of the body, also reserves memory for parsing the body.
     fn weigh(&mut self, frame: Option<&Frame<Bytes>>) -> Result<()> {
         let Some(weighed) = &self.weighed else { return Ok(()) };
         let before = self.came;
@@ -140,7 +140,7 @@ mod tests {
     use super::*;
     use futures::{StreamExt as _, stream};
 
-    /// A part every 4 seconds.
+    /// Returns a body that yields one part every 4 seconds.
     fn slow(parts: usize) -> Body {
         let parts = stream::iter(0..parts).then(|_| async {
             tokio::time::sleep(Duration::from_secs(4)).await;
@@ -190,7 +190,7 @@ mod tests {
         assert_eq!(read_of("a", 6).await.unwrap().len(), 6 << 10);
         assert_eq!(read_of("a", 1).await.unwrap_err().status(), 503);
         assert_eq!(read_of("b", 1).await.unwrap().len(), 1 << 10);
-        // An incomplete body takes only as much as has come.
+        // An incomplete body reserves memory only for the bytes that have arrived.
         taken.lock().clear();
         let endless = parts(6).into_data_stream().chain(stream::pending());
         let endless = Body::from_stream(endless);

@@ -28,7 +28,7 @@ use super::slots::{Bounds, OpenConnection};
 const MAX_HEADER_BYTES: usize = 64 << 10;
 /// The maximum number of concurrent requests on one HTTP/2 connection.
 const MAX_STREAMS: u32 = 128;
-/// HTTP/2 requests that a client may begin and reset before the host has looked at them.
+/// The maximum number of HTTP/2 requests that a client may open and reset before the host has accepted them.
 const MAX_RESETS: usize = 20;
 /// The interval at which a silent HTTP/2 client is pinged, and the time that it has to answer.
 const PING_EVERY: Duration = Duration::from_secs(30);
@@ -39,7 +39,8 @@ const MAX_SEND_BUFFER: usize = 256 << 10;
 /// cannot tell whether the client reads them.
 const PART: usize = 64 << 10;
 
-/// Serve the connection until it ends, or until `stop` becomes true and what is under way is done.
+/// Serves the connection until it ends, or until `stop` becomes true and the requests in progress have
+/// finished.
 pub(super) async fn serve<I>(
     io: I,
     activity: Arc<Activity>,
@@ -74,8 +75,8 @@ pub(super) async fn serve<I>(
                 return;
             }
             _ = looks.tick() => {
-                // hyper's own timeout for headers does not help: it does not apply before the first byte or to HTTP/2, and
-                // it closes idle connections that proxies still use.
+                // hyper's own header timeout is not suitable. It does not apply before the first byte or to
+                // HTTP/2. It also closes idle connections that proxies still use.
                 if watch.is_over(bounds.is_crowded()) {
                     if closing {
                         return;
@@ -136,7 +137,7 @@ struct PartwiseBody {
     /// What is left of the last frame of the body.
     rest: Bytes,
     under_way: UnderWay,
-    /// The memory that `answers` reserved for it.
+    /// The memory that the `answers` middleware reserved for this response.
     _memory: Option<Arc<Share>>,
 }
 

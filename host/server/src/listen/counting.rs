@@ -11,7 +11,8 @@ use inquisitor_app::metrics::{Http, PendingRequest};
 /// The label of requests whose path has no route.
 const NO_ROUTE: &str = "none";
 
-/// Counts a request. This must be a layer of the router and not around it, or the route is unknown.
+/// Counts a request. This middleware must be added as a layer of the router. If it wraps the router instead,
+/// the matched route is unknown.
 pub(crate) async fn count(State(metrics): State<Arc<Http>>, request: Request, next: Next) -> Response {
     let route = request
         .extensions()

@@ -24,15 +24,17 @@ static REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 const MAX_REQUEST_ID: usize = 128;
 /// The log has at most this many characters of a problem's detail.
 const MAX_WHY: usize = 300;
-/// Uploads of plugins: the only routes whose body may take as long as data keep coming.
+/// The routes for plugin uploads. Only on these routes may a body take unlimited time, provided that data
+/// keep arriving.
 const UPLOADS: [(&Method, &str); 2] = [(&Method::POST, "/v1/plugins"), (&Method::PUT, "/plugins")];
 
-/// Id of a request: the client's, if it sent a good one, or else a generated one.
+/// The id of a request. It is the id that the client sent if that is valid, and a generated id otherwise.
 #[derive(Debug, Clone)]
 pub struct RequestId(Arc<str>);
 
 impl RequestId {
-    /// The id of the request with these extensions; empty only outside of [`outermost`].
+    /// Returns the request id stored in these extensions. The id is empty only if the request has not passed
+    /// through [`outermost`].
     pub fn of(extensions: &Extensions) -> &str {
         extensions.get::<Self>().map_or("", |id| &id.0)
     }
@@ -49,7 +51,7 @@ impl RequestId {
     }
 }
 
-/// Gives a request its id, writes the access log, and puts the id into problems.
+/// Assigns an id to the request, writes the access log, and adds the id to problem responses.
 pub(crate) async fn outermost(mut request: Request, next: Next) -> Response {
     let began = Instant::now();
     let id = RequestId::of_headers(request.headers());
@@ -110,7 +112,7 @@ fn log(method: &Method, response: &Response, why: Option<&str>, began: Instant) 
     }
 }
 
-/// Turns a panic into a 500, so that a defect harms only the request that met it.
+/// Turns a panic into a 500 response, so that a bug affects only the request that triggered it.
 pub(crate) async fn panics(State(metrics): State<Arc<Metrics>>, request: Request, next: Next) -> Response {
     match AssertUnwindSafe(next.run(request)).catch_unwind().await {
         Ok(response) => response,

@@ -27,7 +27,7 @@ const KNOWN: (usize, Duration) = (64 << 20, Duration::from_secs(5));
 /// The same limits for an unauthenticated client.
 const STRANGER: (usize, Duration) = (1 << 20, Duration::from_secs(1));
 
-/// Throw away what is left of the body of a refused request before the refusal is sent.
+/// Reads and discards the remaining body of a refused request before the refusal is sent.
 pub(crate) async fn linger(request: Request, next: Next) -> Response {
     // Draining is unnecessary for HTTP/2, which can refuse a single stream, and for a client that waits for
     // `100 Continue`, which has sent no body yet.
@@ -41,7 +41,7 @@ pub(crate) async fn linger(request: Request, next: Next) -> Response {
     if !response.status().is_success() {
         let is_known = response.extensions().get::<Principal>().is_some();
         let (most, patience) = if is_known { KNOWN } else { STRANGER };
-        // The answer is sent even if the time is up.
+        // The response is sent even if discarding the body times out.
         let _ = tokio::time::timeout(patience, shared.throw_away(most)).await;
     }
     response

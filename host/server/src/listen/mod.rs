@@ -3,8 +3,8 @@
 //! - `accept`: the accept loop; `slots`: how many connections there may be, in all and from one source.
 //! - `connection`: one connection, HTTP/1.1 or HTTP/2; `activity`: how long it may be idle.
 //! - `turns`: which connection is served next.
-//! - `sender`: whose request a worker has passed on.
-//! - `linger`: reading on after a refusal.
+//! - `sender`: tells a worker which principal sent a forwarded request.
+//! - `linger`: discards the remaining body of a refused request.
 //! - `counting`: the metrics of requests.
 //! - `tls`: certificates, and reloading them.
 //! - `layers`: middleware around every request: its id, the access log, panics; `body`: time and memory for bodies of

@@ -8,7 +8,7 @@ use inquisitor_app::gate::Principal;
 /// This header is sent only to workers, which remove it.
 static SENDER: HeaderName = HeaderName::from_static("inquisitor-sender");
 
-/// Writes the principal of a response into its header.
+/// Copies the principal from the response's extensions into the `inquisitor-sender` header.
 pub(super) fn tell(response: &mut Response) {
     let json =
         response.extensions().get::<Principal>().and_then(|principal| serde_json::to_vec(principal).ok());
@@ -17,7 +17,8 @@ pub(super) fn tell(response: &mut Response) {
     }
 }
 
-/// Turns the header back into the principal of the response. Returns whether the request had a good key.
+/// Removes the `inquisitor-sender` header and stores its principal in the response's extensions. Returns
+/// whether the request had a valid key.
 pub(crate) fn learn_sender(response: &mut Response) -> bool {
     let value = response.headers_mut().remove(&SENDER);
     let principal = value.and_then(|value| serde_json::from_slice::<Principal>(value.as_bytes()).ok());

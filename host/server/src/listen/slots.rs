@@ -30,21 +30,22 @@ const KEPT: usize = 64;
 /// How long a reserved connection may be idle, or take to send the head of a request. The actual limit may be
 /// up to twice as long.
 const KEPT_TIMEOUT: Duration = Duration::from_secs(1);
-/// The paths that reserved connections answer.
+/// The paths that are served on connections in the reserved slots.
 const PROBES: [&str; 4] = ["/health", "/ready", "/metrics", "/raft/status"];
 
-/// How long a client may take to show a good key. After that, its connection may be closed for others.
+/// How long a client has to present a valid key. After that, its connection may be closed to make room for
+/// other clients.
 const SHOWS_KEY: Duration = Duration::from_secs(1);
 /// How long a new connection waits for the slot of a connection that is being closed for it.
 const MAKES_ROOM: Duration = Duration::from_millis(100);
 
 /// The shared state of a connection, which is needed to decide whether another connection may take its slot.
 pub(crate) struct OpenConnection {
-    /// The address or network that it comes from.
+    /// The address or network that the connection comes from.
     pub(super) source: String,
     since: Instant,
     has_good_key: AtomicBool,
-    /// Whether a worker is at its other end.
+    /// Whether the peer of this connection is a worker.
     pub(super) is_tunnel: AtomicBool,
     /// Cancelled when another connection needs the slot.
     pub(super) taken_away: CancellationToken,
@@ -75,19 +76,21 @@ impl OpenConnection {
         self.has_good_key.load(Ordering::Relaxed)
     }
 
-    /// Note that a request on it had a good key.
+    /// Records that a request on this connection had a valid key.
     pub(crate) fn has_good_key(&self) {
         self.has_good_key.store(true, Ordering::Relaxed);
     }
 }
 
 pub(super) struct Bounds {
-    /// How long a client may take to send the headers of a request; up to twice that after the first one.
+    /// How long a client may take to send the headers of a request. Requests after the first may take up to
+    /// twice as long.
     pub(super) header_timeout: Duration,
     /// The slots of all connections, and the source of this connection. `None` for a reserved connection,
     /// which always counts as crowded.
     pub(super) others: Option<(Shares, String)>,
-    /// Attached to each request, so that the gate can note a good key.
+    /// The connection. It is attached to each request, so that the gate can record that the client presented
+    /// a valid key.
     pub(super) holder: Arc<OpenConnection>,
 }
 
@@ -131,7 +134,8 @@ impl Slots {
         }
     }
 
-    /// One of the usual slots, if the source may have one and one is free or can be freed.
+    /// Takes a regular (not reserved) slot. Returns `None` if the source may not have one, or if no slot is
+    /// free or can be freed.
     async fn usual(&self, source: &str) -> Option<Share> {
         if self.usual.is_taken_by_others(Some(source), 1) {
             // Unauthenticated clients may reconnect faster than their grace period expires. A known address
@@ -164,7 +168,8 @@ impl Slots {
         holders.push_back(Arc::downgrade(holder));
     }
 
-    /// A slot for a connection from this address: a usual one, or else a reserved one.
+    /// Returns a slot for a connection from this address: a regular slot if possible, and a reserved slot
+    /// otherwise.
     pub(super) async fn slot(&self, from: IpAddr) -> Slot {
         let source = source(from);
         let holder = OpenConnection::new(source.clone(), Turns::new(&self.queues, &source));

@@ -18,7 +18,8 @@ use tokio_rustls::server::TlsStream;
 
 use crate::error::ServerError;
 
-/// How often the files are read. Their contents are compared, so it does not matter how a file is replaced.
+/// How often the certificate and key files are reread. Changes are detected by comparing contents, so it does
+/// not matter how a file is replaced.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 /// The maximum size in bytes of a certificate chain or a key.
 const MAX_FILE: u64 = 1 << 20;
@@ -28,11 +29,11 @@ pub(crate) struct Tls {
     acceptor: TlsAcceptor,
     current: Arc<Current>,
     files: TlsFiles,
-    /// What the files held at the start.
+    /// The contents of the files at startup.
     loaded: Pem,
 }
 
-/// The contents of both files, to see that they changed.
+/// The contents of the certificate and key files, kept to detect changes.
 #[derive(Clone, PartialEq, Eq)]
 struct Pem {
     certificate: Vec<u8>,

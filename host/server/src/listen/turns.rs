@@ -52,13 +52,13 @@ impl Default for Queues {
 }
 
 impl Queues {
-    /// Whether a good key came from this address.
+    /// Whether a client at this address has presented a valid key.
     pub(super) fn knows(&self, source: &str) -> bool {
         lock(&self.known).contains(source)
     }
 }
 
-/// The turns of one connection.
+/// The scheduling state of one connection. Connections are served in turns.
 pub(super) struct Turns {
     queues: Arc<Queues>,
     source: String,
@@ -69,10 +69,10 @@ pub(super) struct Turns {
 struct State {
     sender: Sender,
     wants_turn: bool,
-    /// A turn allows one read, and one request of HTTP/1.1.
+    /// Whether the connection may still read in this turn. A turn allows one read and one HTTP/1.1 request.
     may_read: bool,
     may_begin: bool,
-    /// `Some` during a turn.
+    /// The slot that the connection holds during its turn. `None` between turns.
     place: Option<Arc<Share>>,
 }
 
@@ -171,7 +171,7 @@ impl Turns {
     }
 }
 
-/// A socket that is read in turns. It works only within [`Turns::drive`].
+/// A socket that is read only during its connection's turn. It works only within [`Turns::drive`].
 pub(super) struct ReadInTurns(pub(super) OwnedReadHalf, pub(super) Arc<Turns>);
 
 impl AsyncRead for ReadInTurns {

@@ -1,7 +1,7 @@
 //! A worker: a host without Raft and without data. It passes requests on to the members, and runs steps for their leader.
 //!
-//! This file starts and stops it. `routes` has the few routes that it answers itself, `proxy` passes on all others, and `tunnels`
-//! holds its connections to the members' API.
+//! This file starts and stops the worker. `routes` has the few routes that the worker answers itself, `proxy`
+//! passes on all others, and `tunnels` holds its connections to the members' API.
 
 mod proxy;
 mod routes;
@@ -40,18 +40,19 @@ pub struct WorkerParts {
     pub name: MemberName,
     /// The credentials with which the worker authenticates to members.
     pub credentials: Credentials,
-    /// The names of members, and the addresses of their Raft ports. The worker learns the others from them.
+    /// The names of some members, with the addresses of their Raft ports. The worker discovers the other
+    /// members through them.
     pub members: Vec<(MemberName, Address)>,
     /// The sandbox.
     pub runtime: Runtime,
-    /// Settings of the executor. The worker sets its threads and the folder of file sources.
+    /// Settings of the executor. The worker fills in the executor's threads and the folder for file sources.
     pub executor: ExecutorConfig,
     /// Called with the address once the worker listens.
     pub on_listening: Box<dyn FnOnce(SocketAddr) + Send>,
 }
 
-/// Works until `shutdown` is done. Then it finishes its requests and steps within [`ServerConfig::shutdown_timeout`], and hands the
-/// remaining steps back.
+/// Runs a worker until `shutdown` completes. The worker then finishes its requests and steps within
+/// [`ServerConfig::shutdown_timeout`], and hands the remaining steps back.
 ///
 /// # Errors
 /// If the configuration cannot be used, or the address is not free.
@@ -118,7 +119,7 @@ async fn steps(worker: Arc<Worker>, store: Arc<LeaderStore>, stop: CancellationT
     take_steps(&worker.proxy.members, &store, worker.leased.clone(), &stop).await;
 }
 
-/// The work that runs beside requests and steps. Never ends.
+/// Runs the worker's background tasks. Never returns.
 async fn duties(worker: Arc<Worker>, own_names: Vec<String>, tls: Option<Arc<Tls>>) {
     let members = &worker.proxy.members;
     let known = || members.known().iter().map(|(_, address)| address.to_string()).collect();

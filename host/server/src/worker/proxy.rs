@@ -1,7 +1,7 @@
-//! Passes a request on to a member, with the caller's own key. Bodies are streamed in both directions.
+//! Forwards a request to a member, with the caller's own key. Bodies are streamed in both directions.
 //!
-//! The leader is tried first, because only the leader has an inquiry's live events, and it needs no other
-//! member to answer a read.
+//! The leader is tried first, for two reasons. Only the leader has an inquiry's live events, and the leader
+//! can answer a read without asking another member.
 
 use std::sync::Arc;
 
@@ -25,7 +25,8 @@ const HOP_BY_HOP: [&str; 6] =
 pub(super) struct Proxy {
     pub(super) members: Members,
     tunnels: Tunnels,
-    /// Cancelled when the worker stops. It ends the streams of events, which would not end by themselves.
+    /// Cancelled when the worker stops. Cancellation closes the event streams, which would otherwise stay
+    /// open.
     pub(super) stopping: CancellationToken,
 }
 
@@ -83,7 +84,7 @@ impl Proxy {
 fn for_member(request: Request) -> Request {
     let (mut head, body) = request.into_parts();
     remove_hop_by_hop(&mut head.headers);
-    // HTTP/2 has the host in the URI, and HTTP/1.0 may have none.
+    // HTTP/2 carries the host name in the URI, and an HTTP/1.0 request may have no host name.
     let host = head.uri.authority().and_then(|host| HeaderValue::from_str(host.as_str()).ok());
     head.headers.entry(header::HOST).or_insert(host.unwrap_or(HeaderValue::from_static("")));
     if let Ok(id) = HeaderValue::from_str(RequestId::of(&head.extensions)) {

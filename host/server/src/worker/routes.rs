@@ -1,4 +1,5 @@
-//! The routes of a worker. It answers probes and scrapes itself, and passes on everything else.
+//! The routes of a worker. The worker answers health probes and metrics scrapes itself, and forwards all
+//! other requests.
 
 use std::sync::Arc;
 
@@ -27,7 +28,8 @@ pub(super) struct Worker {
 }
 
 impl Worker {
-    /// Why no requests should be sent here; empty if the worker is ready.
+    /// Returns the reasons why this worker is not ready for requests. The list is empty if the worker is
+    /// ready.
     pub(super) fn obstacles(&self) -> Vec<String> {
         if self.proxy.stopping.is_cancelled() {
             return vec!["stopping".to_owned()];

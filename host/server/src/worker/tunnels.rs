@@ -32,7 +32,7 @@ pub(super) struct Tunnels {
 
 /// Why a member gave no answer.
 pub(super) enum SendError {
-    /// The member has not seen the request, which is returned.
+    /// The request never reached the member. The variant returns the request to the caller.
     Unsent(Box<Request>, String),
     /// The member may have acted on the request.
     Unanswered(String),
@@ -73,14 +73,14 @@ impl Tunnels {
         }
     }
 
-    /// A tunnel, and whether it is new.
+    /// Returns an idle or newly opened tunnel to the member, and whether the tunnel is new.
     async fn tunnel(&self, member: &Reached) -> Result<(SendRequest<Body>, bool), String> {
         if let Some(idle) = self.take_idle(&member.address) {
             return Ok((idle, false));
         }
         let open = async {
             let _turn = self.opening.acquire().await;
-            // Another request may have ended during the wait.
+            // Another request may have finished during the wait and left its tunnel idle.
             if let Some(idle) = self.take_idle(&member.address) {
                 return Ok((idle, false));
             }
@@ -104,7 +104,7 @@ impl Tunnels {
         tunnels.pop().map(|(tunnel, _)| tunnel)
     }
 
-    /// Makes the tunnel idle once the response has been read to its end.
+    /// Returns the tunnel to the idle pool once the response has been read completely.
     fn keep_when_done(&self, member: Address, mut tunnel: SendRequest<Body>) {
         let idle = self.idle.clone();
         tokio::spawn(async move {

@@ -62,7 +62,7 @@ async fn without_an_api_key_this_machine_may_and_other_sites_may_not() {
         let answer = TestResponse::of(host.request(Method::GET, "/v1/me").header(name, value)).await;
         assert_eq!(answer.status, 403, "{name}: {answer:?}");
     }
-    // A key that is sent is checked all the same.
+    // If the client sends a key anyway, the host still checks it.
     assert_eq!(TestResponse::of(host.with_key("inq_no", Method::GET, "/v1/me")).await.status, 401);
 }
 
@@ -187,7 +187,7 @@ async fn roles_may_what_the_table_says_and_refusals_are_recorded() {
     assert_eq!(decision["body"]["request"], "try-1");
     assert!(!ledger.iter().any(|entry| entry["kind"] == "tenant-created"));
 
-    // Many more refusals add only a few entries.
+    // Repeated refusals add only a few ledger entries.
     for _ in 0..50 {
         let request = host.with_key(&auditor, Method::POST, "/v1/tenants").json(&json!({"name": "mine"}));
         assert_eq!(TestResponse::of(request).await.status, 403);

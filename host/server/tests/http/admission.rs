@@ -38,7 +38,7 @@ async fn validate(host: &Host, manifest: &str) -> TestResponse {
     TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries/validate"), manifest)).await
 }
 
-/// A host that finds only this plugin in its folder of plugins.
+/// Returns the setup for a host whose plugin folder contains only this plugin.
 fn with_plugin(directory: &Directory, name: &str) -> Setup {
     let folder = directory.path().join("plugins");
     std::fs::create_dir(&folder).unwrap();
@@ -72,7 +72,7 @@ async fn the_script_of_a_declared_manifest_is_checked() {
     };
     tokio::time::timeout(Duration::from_secs(900), loaded).await.expect("the file has its plugin loaded");
 
-    // On a busy machine the check may run out of time, which is a warning.
+    // On a busy machine the script check may time out, which produces a warning.
     let is_of_script =
         |one: &&Value| one["code"] == "invalid-parameter" || one["code"] == "script-not-checked";
     let of_script = |shown: &Value| shown["diagnostics"].as_array()?.iter().find(is_of_script).cloned();

@@ -8,7 +8,7 @@ use super::inquiries::{echoing, endless, submission};
 use super::plugins::component;
 use super::support::{Host, Setup, TestResponse};
 
-/// Part of the name of everything that the other tenant has.
+/// A marker that appears in the name of every resource of the other tenant.
 const MARK: &str = "confidential";
 /// A well-formed id that identifies nothing.
 const NOBODY: &str = "01a20f5b-0818-7263-b10f-6d464597c4a4";
@@ -71,7 +71,7 @@ impl Theirs {
     }
 }
 
-/// The answer without the id of its request, and without the name that was asked for.
+/// Returns the status and body of a response, with the request id and the requested name removed.
 fn plain(answer: &TestResponse, asked: &str) -> (u16, String) {
     let mut body = answer.body.clone();
     if let Some(members) = body.as_object_mut() {
@@ -100,7 +100,8 @@ async fn nothing_of_another_tenant_is_there() {
                     TestResponse::of(host.with_key(key, Method::GET, &format!("/v1/{list}{query}"))).await;
                 let text = answer.body.to_string();
                 let tells = [MARK, "theirs", &theirs.inquiry, &theirs.key, &theirs.plugin];
-                // An error may name the parameter that the list does not know, so only a 200 counts.
+                // An error response may echo an unknown query parameter, so only 200 responses are checked
+                // for leaks.
                 let told = tells.iter().find(|told| answer.status == 200 && text.contains(**told));
                 assert_eq!(told, None, "{role}: {list}{query}: {text}");
             }

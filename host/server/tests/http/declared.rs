@@ -170,7 +170,7 @@ async fn a_continuous_one_is_there_as_long_as_its_file() {
     let shown = until_state(&host, "c.yaml", "running").await;
     assert_eq!(shown["inquiry"], second.as_str());
 
-    // Another text under the same id waits for the end of the first.
+    // A changed manifest with the same id starts only after the previous inquiry has ended.
     directory.write("c.yaml", &continuous("c", "changed"));
     until(&host, "c.yaml", "replaced", |shown| {
         shown["state"] == "running" && shown["inquiry"] != second.as_str()
@@ -254,7 +254,7 @@ async fn tenants_are_looked_up_and_their_policy_applies() {
     directory.write("l.yaml", &of_lab("kind: assay\n"));
     until_state(&host, "l.yaml", "ended").await;
 
-    // A key of the tenant sees its own files and no others.
+    // A tenant's key sees only that tenant's files.
     let key = host.key("operator", Some("lab")).await;
     let list = TestResponse::of(host.with_key(&key, Method::GET, "/v1/manifests")).await;
     let files: Vec<&str> =

@@ -62,7 +62,7 @@ impl Events {
     }
 }
 
-/// `None` for comments and for `retry`.
+/// Parses one server-sent event. Returns `None` for comments and for `retry`.
 fn parse(text: &str) -> Option<Event> {
     let field = |name: &str| text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "));
     let kind = field("event")?.to_owned();
@@ -102,7 +102,7 @@ async fn a_stream_is_the_ledger_of_its_inquiry_and_ends_with_it() {
         (&"s0".into(), &"probe".into()),
         "{recorded:?}"
     );
-    // The same events come again later.
+    // A stream that is opened later delivers the same durable events.
     assert_eq!(durable(&Events::open(&host, &id, None).await.all().await), durable(&live));
     assert_ne!(other, id);
 }
@@ -141,7 +141,7 @@ async fn a_stream_goes_on_where_it_was_cut_off() {
     loop {
         let mut events = Events::open(&host, &id, seen.last().and_then(|event: &Event| event.id)).await;
         let mut has_ended = false;
-        // Three at a time, then the connection is dropped.
+        // Read three events, then drop the connection.
         let mut taken = 0;
         while taken < 3 {
             let Some(event) = events.next().await else { break };
@@ -238,7 +238,8 @@ async fn a_stream_ends_with_the_key_that_opened_it() {
 async fn a_stream_ends_when_its_key_expires() {
     let host = Setup::new().start().await;
     let id = submit(&host, &endless("expiring")).await;
-    // A machine that is too slow to open the stream in time gets a key that lasts longer.
+    // If the key expires before the stream opens, as it may on a slow machine, retry with a key that lasts
+    // longer.
     let mut lifetimes = [1, 8, 64].into_iter().map(Duration::from_secs);
     let mut events = loop {
         let expires = (jiff::Timestamp::now() + lifetimes.next().expect("a stream opens")).to_string();

@@ -7,7 +7,7 @@ use super::declared::{Directory, until};
 use super::inquiries::{ended, submission, submit};
 use super::support::{API_KEY, Host, Setup, TestResponse};
 
-/// A well-formed id of no inquiry.
+/// A well-formed id that belongs to no inquiry.
 const NOBODY: &str = "01a20f5b-0818-7263-b10f-6d464597c4a4";
 
 fn manifest(id: &str) -> String {
@@ -19,7 +19,7 @@ instruments: [{{ type: table, id: gauge, probeInterval: 200ms, parameters: {{ va
     )
 }
 
-/// Every address that takes the rows of an inquiry.
+/// Returns every URL path that accepts rows for an inquiry.
 fn addresses(manifest: &str, inquiry: &str) -> [String; 3] {
     [
         format!("/v1/inquiries/{inquiry}/rows"),
@@ -169,7 +169,8 @@ async fn a_limited_key_can_do_nothing_else() {
     let description = host.get("/openapi.json").await.body;
     let mut asked = 0;
     for (path, operations) in description["paths"].as_object().unwrap() {
-        // Routes that take rows or need no key have a `security` of their own.
+        // Skip the routes that accept rows or need no key. They have their own `security` field in the
+        // OpenAPI description.
         let guarded = operations.as_object().unwrap().iter().filter(|(_, one)| one.get("security").is_none());
         for (method, _) in guarded {
             let method = Method::from_bytes(method.to_uppercase().as_bytes()).unwrap();

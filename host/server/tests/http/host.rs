@@ -1,4 +1,4 @@
-//! The host itself: probes, status, the description, starting and stopping.
+//! Tests of the host itself: probes, status, the OpenAPI description, starting and stopping.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -111,7 +111,7 @@ async fn a_stopping_host_finishes_what_is_under_way_and_takes_nothing_new() {
     let setup = Setup::new()
         .configure(|config| (config.shutdown_timeout, config.body_timeout) = (PATIENCE, PATIENCE));
     let mut host = setup.start().await;
-    // A body that is half sent is a request under way.
+    // Send only half of the body, so that the request stays in progress.
     let (half, rest) = (r#"{"name":"#, r#""late"}"#);
     let mut stream = super::sockets::connect(&host).await;
     let head = format!(
@@ -122,7 +122,7 @@ async fn a_stopping_host_finishes_what_is_under_way_and_takes_nothing_new() {
     stream.send(head.as_bytes()).await;
     host.wait_for_requests(1).await;
     host.begin_to_stop();
-    // Wait until the socket is closed: then nothing new is taken.
+    // Wait until the listening socket is closed. From then on the host accepts no new connections.
     let closed = async {
         while tokio::net::TcpStream::connect(host.address).await.is_ok() {
             tokio::time::sleep(Duration::from_millis(10)).await;

@@ -21,7 +21,8 @@ pub(crate) fn echoing(id: &str, steps: usize, delay_ms: u64) -> String {
     )
 }
 
-/// A manifest whose inquiry outlasts any test. One long step would not do, because a call ends at its time limit.
+/// Returns a manifest whose inquiry outlasts any test. It has many steps, because a single long call would
+/// hit its time limit.
 pub(crate) fn endless(id: &str) -> String {
     echoing(id, 50, 20_000)
 }

@@ -1,4 +1,5 @@
-//! A host over HTTP: started in this process as `inquisitor serve` starts it, on a port of its own and in a folder of its own.
+//! Tests of a host over HTTP. Each host is started in this process in the same way as by `inquisitor serve`,
+//! with its own port and folder.
 
 #![allow(clippy::unwrap_used)]
 

@@ -1,4 +1,4 @@
-//! What Prometheus reads.
+//! Tests of the metrics that Prometheus scrapes.
 
 use std::collections::BTreeSet;
 
@@ -85,7 +85,7 @@ instruments:
     host.stop().await;
 }
 
-/// Three thermometers in a room, the last one far off.
+/// A manifest with three thermometers in a room. The last thermometer disagrees strongly with the others.
 const ROOM: &str = "version: 1.0.0
 id: cold-room
 name: The \"cold\" room
@@ -187,7 +187,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     assert_eq!(foreign.detail().replace("acme", "nobody"), missing.detail());
     assert_eq!(measured(&author, "").await.status, 403);
     assert_eq!(TestResponse::of(host.request(Method::GET, "/v1/metrics")).await.status, 401);
-    // A key above tenants names the tenant.
+    // A key that belongs to no tenant must name the tenant in the query.
     let above = host.get("/v1/metrics").await;
     assert!(above.status == 200 && !above.body.as_str().unwrap().contains("cold-room"));
     assert!(host.get("/v1/metrics?tenant=acme").await.body.as_str().unwrap().contains("cold-room"));
@@ -210,7 +210,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     host.stop().await;
 }
 
-/// Name, type and labels of the families that are served.
+/// Returns the name, type and labels of each metric family in `text`.
 fn served(text: &str) -> BTreeSet<String> {
     let mut families = BTreeSet::new();
     for line in text.lines() {

@@ -47,7 +47,7 @@ async fn upload(host: &Host, bytes: Vec<u8>) -> TestResponse {
     upload_with(host, API_KEY, "", bytes).await
 }
 
-/// Files of uploads that are under way.
+/// Counts the temporary files of uploads in progress.
 fn incoming(host: &Host) -> usize {
     fn count(folder: &Path) -> usize {
         let entries = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap());
@@ -225,7 +225,7 @@ async fn a_plugin_of_a_tenant_is_there_for_it_alone() {
     };
     assert_eq!(remove(&two, &digest).await.status, 404);
     assert_eq!(upload_with(&host, &two, "?tenant=one", bytes.clone()).await.status, 404);
-    // Names and versions are each tenant's own.
+    // Each tenant has its own namespace of plugin names and versions.
     assert_eq!(upload_with(&host, &two, "", with_section(bytes.clone(), b"two")).await.status, 201);
     let submitter = host.key("submitter", Some("one")).await;
     let refused = upload_with(&host, &submitter, "", bytes).await;
@@ -402,7 +402,7 @@ async fn a_plugin_that_is_used_stays_and_a_new_version_is_live_beside_it() {
     assert!(gone.body.to_string().contains("0.2.0"), "{gone:?}");
 }
 
-/// A client that is still sending must see the answer, not a connection that broke.
+/// A client that is still sending its body must receive the response, and not a broken connection.
 #[tokio::test]
 async fn an_upload_that_is_refused_before_it_was_read_is_told_why() {
     let host = Setup::new().shipping(&["echo"]).start().await;

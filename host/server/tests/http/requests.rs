@@ -143,7 +143,7 @@ async fn pages_of_named_origins_may_ask_and_text_is_compressed() {
     let unpacked: serde_json::Value =
         serde_json::from_reader(flate2::read::GzDecoder::new(&packed[..])).unwrap();
     assert_eq!(unpacked, plain.body);
-    // The first is compressed once, the second for each request.
+    // The OpenAPI description is compressed once. The metrics are compressed for each request.
     for path in ["/openapi.json", "/metrics"] {
         for (accepted, is_gzip) in
             [("br, GZIP;q=0.5", true), ("x-gzip", true), ("gzip;q=0.0", false), ("*", false)]

@@ -1,4 +1,4 @@
-//! Rows that are pushed, and what instruments read of them.
+//! Tests of pushing rows, and of the readings that instruments take from those rows.
 
 use std::io::Write as _;
 use std::time::Duration;
@@ -22,7 +22,7 @@ instruments:
   - { type: table, id: gauge, probeInterval: 200ms, parameters: { value: level, where: { site: north } } }
 ";
 
-/// The readings so far, once there are at least `count`.
+/// Waits until the inquiry has at least `count` readings, and returns all of them.
 async fn values(host: &Host, id: &str, count: usize) -> Vec<Value> {
     let read = async {
         loop {
@@ -64,7 +64,7 @@ async fn rows_of_every_form_are_read_once() {
     assert_eq!(TestResponse::of(rows(&host, &id, "text/csv", csv)).await.status, 200);
     values(&host, &id, 2).await;
 
-    // As Telegraf sends it.
+    // Send gzip-compressed line protocol, as Telegraf does.
     let points = "tank,site=north level=3.5,other=1i 1797573602000\ncpu,host=a usage=3 1797573602000\n";
     let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
     packed.write_all(points.as_bytes()).unwrap();
@@ -122,7 +122,7 @@ async fn rows_of_every_form_are_read_once() {
         error(&TestResponse::of(write("none", API_KEY).body("a b=1")).await),
         (404, "not found".to_owned())
     );
-    // A manifest whose inquiry has ended may run again, so clients are told to send later.
+    // The manifest may run again after its inquiry has ended, so the host asks clients to retry later.
     host.post(&format!("/v1/inquiries/{id}/cancel"), &json!({})).await;
     super::inquiries::ended(&host, &id).await;
     let late = TestResponse::of(write("tank", API_KEY).body("a b=1")).await;

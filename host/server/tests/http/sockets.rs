@@ -1,4 +1,4 @@
-//! Clients that are slow, silent, many or gone.
+//! Tests with clients that are slow, send nothing, open many connections, or disconnect.
 
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,8 @@ pub(crate) async fn connect(host: &Host) -> Raw {
     Raw(TcpStream::connect(host.address).await.unwrap())
 }
 
-/// Connects and sends without yielding. The host shares the test's thread, so its header timeout starts only after that.
+/// Connects and sends without yielding to the runtime. The host runs on the test's thread, so its header
+/// timeout starts only after the bytes are sent.
 fn connect_and_send(host: &Host, bytes: &[u8]) -> Raw {
     let mut stream = std::net::TcpStream::connect(host.address).unwrap();
     std::io::Write::write_all(&mut stream, bytes).unwrap();
@@ -31,7 +32,7 @@ impl Raw {
         self.0.write_all(bytes).await.unwrap();
     }
 
-    /// All that is received until the first answer is whole, or until the connection ends.
+    /// Reads until the first response is complete or the connection ends, and returns the text received.
     pub(crate) async fn answer(&mut self) -> String {
         let mut got = Vec::new();
         let read = async {
@@ -96,7 +97,7 @@ async fn a_connection_may_rest_between_two_requests_but_not_within_one() {
     let host = impatient_for_headers().start().await;
     let mut raw = connect_and_send(&host, b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n");
     assert!(raw.answer().await.starts_with("HTTP/1.1 200"));
-    // Three times as long as the headers of a request may take.
+    // Wait three times as long as the header timeout.
     let rest = tokio::time::timeout(Duration::from_millis(900), raw.0.read_u8());
     assert!(rest.await.is_err(), "it was closed");
     raw.send(b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n").await;
@@ -152,7 +153,7 @@ async fn what_is_no_http_is_refused() {
         ["NONSENSE\r\n\r\n", "GET / HTTP/9.9\r\n\r\n", "\0\0\0\0\r\n\r\n", long.as_str(), many.as_str()]
     {
         let mut raw = connect(&host).await;
-        // The host may close before all of it is sent.
+        // The host may close the connection before all bytes are sent.
         let _ = raw.0.write_all(bytes.as_bytes()).await;
         let answer = raw.answer().await;
         assert!(answer.is_empty() || answer.starts_with("HTTP/1.1 4"), "{answer}");

@@ -29,7 +29,7 @@ fn compile_child() {
     compile_child_if_requested();
 }
 
-/// A component that `cargo xtask plugins` built.
+/// Returns the path of a plugin that `cargo xtask plugins` built.
 pub(crate) fn plugin(name: &str) -> PathBuf {
     let target = std::env::var_os("CARGO_TARGET_DIR")
         .map_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target"), PathBuf::from);
@@ -38,12 +38,12 @@ pub(crate) fn plugin(name: &str) -> PathBuf {
     path
 }
 
-/// How to start a host.
+/// The settings for starting a test host.
 pub(crate) struct Setup {
     pub(crate) config: ServerConfig,
     /// Plugins that come with the host.
     pub(crate) shipped: Vec<&'static str>,
-    /// More plugins, by their files.
+    /// The paths of additional plugin files.
     pub(crate) named: Vec<PathBuf>,
     /// Folders of plugins that come with the host.
     pub(crate) folders: Vec<PathBuf>,
@@ -59,7 +59,7 @@ pub(crate) const COMPILE: [&str; 4] =
     ["support::compile_child", "--exact", "--nocapture", "--test-threads=1"];
 
 impl Setup {
-    /// With an API key and the plugins `echo` and `table`.
+    /// Creates a setup with an API key and the plugins `echo` and `table`.
     pub(crate) fn new() -> Self {
         let mut config = ServerConfig::new(SocketAddr::from(([127, 0, 0, 1], 0)));
         config.api_key = Some(API_KEY.to_owned());
@@ -89,14 +89,14 @@ impl Setup {
         self
     }
 
-    /// Start with a compiler that never finishes, and nothing compiled before. Does not wait, because the host never gets
-    /// ready.
+    /// Starts a host with an empty compilation cache and a compiler that never finishes. Does not wait for
+    /// readiness, because this host never becomes ready.
     pub(crate) async fn start_loading(mut self) -> Host {
         self.compiler = Some("exec sleep 600".to_owned());
         self.start_unready(Arc::new(tempfile::tempdir().unwrap())).await
     }
 
-    /// Start in a folder of its own, and wait until it is ready.
+    /// Starts the host in a new temporary folder, and waits until the host is ready.
     pub(crate) async fn start(self) -> Host {
         self.start_in(Arc::new(tempfile::tempdir().unwrap())).await
     }
@@ -108,7 +108,7 @@ impl Setup {
         host
     }
 
-    /// Start a host that is called with this client.
+    /// Starts a host, and uses the given client for all requests to it.
     pub(crate) async fn start_with(self, client: reqwest::Client) -> Host {
         let mut host = self.start_unready(Arc::new(tempfile::tempdir().unwrap())).await;
         // The tests' certificates are for this name.
@@ -118,7 +118,7 @@ impl Setup {
         host
     }
 
-    /// Start a host that cannot start, and return why.
+    /// Tries to start a host that is expected to fail, and returns the error.
     pub(crate) async fn fails_to_start(self) -> ServerError {
         let folder = tempfile::tempdir().unwrap();
         let parts = self.parts(folder.path()).await;

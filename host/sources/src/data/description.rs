@@ -15,7 +15,8 @@ const MAX_COLUMNS: usize = 64;
 /// Builds the record of how a file was read. `unit` is the unit of the readings, if they all have the same
 /// one. `most` limits the number of entries in each list.
 pub fn file_read(path: &str, description: Description, unit: Option<&str>, most: usize) -> FileRead {
-    // With several columns, only the instrument knows which one gave the readings.
+    // If several columns were read, only the instrument knows which column the readings came from, so the
+    // unit is not attributed to a column.
     let unit = unit.filter(|_| description.columns_read.len() == 1);
     let roles = roles(&description).take(most.min(MAX_COLUMNS)).collect();
     let description::Logger { model, serial, calibrated, due } = description.logger;
@@ -61,7 +62,8 @@ pub fn file_read(path: &str, description: Description, unit: Option<&str>, most:
     }
 }
 
-/// The role of each column for the instrument that read the file. Columns that were joined into a time are not listed again.
+/// Returns the role that each column had for the instrument that read the file. A time column that was made
+/// by joining other columns is not listed separately.
 fn roles(description: &Description) -> impl Iterator<Item = ColumnRole> {
     let unit = |name: &str| description.parameters.get("units").and_then(|units| units.get(name)?.as_str());
     let is_read = |name: &str| description.columns_read.iter().any(|read| read.name == name);

@@ -1,4 +1,4 @@
-//! The open data of one attempt, and what a step records about their files.
+//! The data that are opened for one attempt, and the descriptions of their files that a step records.
 
 mod description;
 mod original;
@@ -25,13 +25,14 @@ use crate::context::Host;
 /// needed because each step record is a log entry.
 const MAX_DETAILS: usize = 4096;
 
-/// Open data. Dropping them stops all readers.
+/// The opened data of a source. Dropping this value stops all readers.
 pub struct Data {
     /// The table that the instrument reads.
     pub rows: Arc<dyn Source>,
     /// When the data were written, if they come from files.
     pub written: Option<Timestamp>,
-    /// The size of the files that the rows are read from, or 0 for generated data. The limits of a call grow with it.
+    /// The size of the files that the rows are read from, or 0 for generated data. The resource limits of an
+    /// instrument call grow with this size.
     pub bytes: u64,
     /// The files whose descriptions a step records.
     pub(crate) files: Vec<DataFile>,
@@ -42,12 +43,13 @@ pub struct Data {
 
 /// One file of the data.
 pub(crate) struct DataFile {
-    /// The path as the manifest has it.
+    /// The path as written in the manifest.
     pub(crate) path: String,
     pub(crate) rows: Arc<dyn Source>,
     /// The blob with the file's content, if the file came with the submission.
     pub(crate) blob: Option<Digest>,
-    /// `None` unless it is a file of the host that can be read again.
+    /// A reference for reading the file again. `None` unless the file is on the host's file system and can be
+    /// read again.
     pub(crate) original: Option<Original>,
 }
 
@@ -69,7 +71,7 @@ impl DataFile {
 
 /// A copy of a file of the host, to be stored as a [`KeptFile`](inquisitor_journal::recording::KeptFile).
 pub struct FileCopy {
-    /// The path as the manifest has it.
+    /// The path as written in the manifest.
     pub path: String,
     /// SHA-256 of the content, lower-case hex.
     pub sha256: String,
@@ -77,10 +79,11 @@ pub struct FileCopy {
     pub blob: Vec<u8>,
 }
 
-/// The blob for a file of a tenant.
+/// Builds the blob that stores a tenant's file.
 ///
-/// The blob begins with the tenant's name, so the same file of two tenants is two blobs. A tenant can therefore neither tell from the
-/// duration of an upload that another tenant has the file, nor read that file by the digest of its content.
+/// The blob begins with the tenant's name, so two tenants with the same file get different blobs. A tenant
+/// therefore cannot tell from the duration of an upload that another tenant has the file. It also cannot read
+/// the other tenant's file by the digest of its content.
 pub fn blob_of_tenant(tenant: &str, content: &[u8]) -> Vec<u8> {
     [tenant.as_bytes(), &[0], content].concat()
 }
@@ -128,10 +131,10 @@ impl Data {
         can
     }
 
-    /// Copies the files of the host.
+    /// Copies the data files that are on the host's file system.
     ///
     /// # Errors
-    /// The path of a file that has changed since it was opened.
+    /// Returns the path of a file that has changed since it was opened.
     pub async fn copy_files(&self, host: &Host, inquiry: &Inquiry) -> Result<Vec<FileCopy>, &str> {
         let mut copies = Vec::new();
         for file in &self.files {
@@ -143,7 +146,8 @@ impl Data {
         Ok(copies)
     }
 
-    /// How each file was read. Files that the instrument did not read to their end are left out.
+    /// Returns a description of how each file was read. Files that the instrument did not read to the end are
+    /// omitted.
     pub(crate) async fn files_read(
         &self,
         host: &Host,

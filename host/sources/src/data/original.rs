@@ -19,7 +19,7 @@ use crate::context::Host;
 /// and hashing it would take longer than the step.
 const MAX_BYTES: u64 = 4 << 30;
 
-/// A file of the host, before a step read it.
+/// The path and version of a file on the host, noted before a step reads the file.
 pub(crate) struct Original {
     /// The path, with its secrets resolved.
     path: String,
@@ -75,7 +75,8 @@ impl Original {
             .ok()?
     }
 
-    /// The digest, and the compressed content after `prefix`. `None` if the file has changed since it was opened.
+    /// Returns the file's digest, and `prefix` followed by the file's compressed content. Returns `None` if
+    /// the file has changed since it was opened.
     pub(super) async fn copy(
         &self,
         host: &Host,

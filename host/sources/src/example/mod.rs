@@ -1,6 +1,7 @@
-//! The smallest source, as a pattern for new ones. Only tests build it.
+//! A minimal source that serves as a template for new sources. It is compiled only for tests.
 //!
-//! With `type: database` and `url: lines://host:port`, it reads JSON lines from a TCP server until the server closes the connection.
+//! With `type: database` and `url: lines://host:port`, it reads JSON lines from a TCP server until the server
+//! closes the connection.
 
 mod tests;
 

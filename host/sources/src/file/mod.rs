@@ -1,4 +1,5 @@
-//! Files of the host, and files that came with a submission. Several files are read one after another as one table.
+//! Reads files on the host, and files that came with a submission. Several files are read one after another
+//! as one table.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -33,7 +34,7 @@ impl Connector for Files {
     }
 
     fn check(source: &Substrate) -> Result<(), Vec<ParameterProblem>> {
-        // Only the extension of a path matters here.
+        // The check depends only on a path's extension, so one file for each extension is enough.
         let mut seen = BTreeSet::new();
         let files = source.files();
         let mut kinds = files.iter().filter(|file| seen.insert(Path::new(&file.path).extension()));
@@ -47,7 +48,7 @@ impl Connector for Files {
         let named = source.files();
         let mut shares = Vec::new();
         if let Substrate::Files { .. } = source {
-            // All of them stay open until the step ends.
+            // All files stay open until the step ends, so reserve a descriptor for each.
             let descriptors =
                 context.host.descriptors.take(Some(context.tenant()), named.len(), "open files");
             shares.push(descriptors.map_err(unavailable)?);
@@ -113,7 +114,7 @@ async fn read_one(
     Ok(Data { written, files, ..data })
 }
 
-/// When a file was written.
+/// Returns the time at which a file was last modified.
 fn modified(file: &File) -> Option<Timestamp> {
     let since = file.metadata().ok()?.modified().ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;
     i64::try_from(since.as_nanos()).ok().map(Timestamp::from_nanos)

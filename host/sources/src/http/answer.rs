@@ -13,7 +13,7 @@ use super::raw::{each_member, pointer};
 use super::signs::Signs;
 use super::table::{BYTE_ORDER_MARK, Layout, drop_torn_line, end_line};
 
-/// The pages so far.
+/// The rows of all pages received so far, joined in one file.
 pub(super) struct JoinedPages {
     pub(super) file: File,
     /// `None` until a page has any content.
@@ -24,16 +24,17 @@ pub(super) struct JoinedPages {
 enum Shape {
     /// Each page is one JSON document.
     Document,
-    /// JSON Lines, or JSON that is damaged or too large to look into.
+    /// JSON Lines, or JSON that is damaged or too large to inspect.
     Json,
-    /// The layout of a table without a `format` is detected when its second page arrives.
+    /// A table. If the source has no `format`, the layout is `None` until it is detected when the second page
+    /// arrives.
     Table(Option<Layout>),
 }
 
 /// Information extracted from the body of a page.
 #[derive(Default)]
 pub(super) struct Page {
-    /// The number of its rows, if that is known without the file reader.
+    /// The number of rows in the page, if it is known without running the file reader.
     pub(super) count: Option<u64>,
     pub(super) signs: Signs,
     /// The parser's error, if the page has damage that the file reader cannot see.
@@ -50,7 +51,7 @@ impl JoinedPages {
         !matches!(self.shape, Some(Shape::Table(_)))
     }
 
-    /// Adds the rows of a page. `is_cut` means that the page broke off.
+    /// Adds the rows of a page. `is_cut` means that the page is truncated.
     pub(super) fn add(&mut self, api: &Api, mut body: File, is_cut: bool) -> io::Result<Page> {
         let mut head = Vec::new();
         body.rewind()?;
@@ -127,7 +128,8 @@ impl JoinedPages {
         Ok(Page { signs: Signs::of_body(document, rows, next, is_first), ..Page::default() })
     }
 
-    /// Writes each item of a list on a line of its own, so that the line of a loss is the number of its row. Returns the number of items.
+    /// Writes each item of a list on its own line, so that the line number in a loss equals the row number.
+    /// Returns the number of items.
     fn write(&self, rows: &RawValue) -> io::Result<u64> {
         let mut file = BufWriter::new(&self.file);
         let mut count = 0;

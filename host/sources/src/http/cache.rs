@@ -1,5 +1,5 @@
-//! Keeps the last answer that had an `ETag` (RFC 9110), so that the next round asks only for a newer one. An inquiry that polls every
-//! few seconds then costs the API little.
+//! Caches the last response that had an `ETag` (RFC 9110), so that the next round can send a conditional
+//! request. An inquiry that polls every few seconds then puts little load on the API.
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -15,10 +15,10 @@ use super::pages::Fetched;
 /// The maximum number of cached answers, and the maximum size of each in bytes.
 const MAX_ANSWERS: usize = 64;
 const MAX_BYTES: u64 = 16 << 20;
-/// How long an unused answer is kept.
+/// How long an unused response stays in the cache.
 const KEPT_FOR: Duration = Duration::from_secs(3600);
 
-/// Answers of sources that always have one page.
+/// Cached responses. Only sources whose response is always a single page are cached.
 pub(super) struct Cache {
     answers: Mutex<HashMap<Key, Cached>>,
     slots: Shares,
@@ -55,7 +55,7 @@ impl Cache {
         Some(Fetched { file, is_json: cached.is_json, missing: Vec::new(), total: None, tag })
     }
 
-    /// Keeps an answer if it has a tag and is small, and the tenant has a free slot.
+    /// Caches a response if it has an `ETag`, it is small, and the tenant has a free cache slot.
     pub(super) fn keep(&self, tenant: &str, key: &Key, fetched: &Fetched) {
         let Fetched { file: rows, is_json, tag: Some(tag), .. } = fetched else { return };
         let is_small = rows.metadata().is_ok_and(|metadata| metadata.len() <= MAX_BYTES);

@@ -21,12 +21,13 @@ use crate::shared::spool::{CHUNK, check_room};
 pub(super) const MAX_JSON: usize = 8 << 20;
 /// The maximum size in bytes of all pages together, after gzip is unpacked.
 const MAX_BYTES: u64 = 256 << 20;
-/// The most pages, and the most byte ranges of one page.
+/// The maximum number of pages, and also the maximum number of byte ranges for one page.
 pub(super) const MAX_PAGES: usize = 10_000;
-/// The longest wait to connect, for an answer, and between two parts of it.
+/// The timeout for connecting, for the start of a response, and between two parts of a response.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The bounds of a `Retry-After` that is honoured between two pages. A longer wait is left to the next attempt.
+/// The longest and the shortest wait for a `Retry-After` between two pages. If the server asks for a longer
+/// wait, the waiting is left to the next attempt.
 const MAX_WAIT: Duration = Duration::from_secs(60);
 const LEAST_WAIT: Duration = Duration::from_millis(100);
 /// The maximum number of retries of one page after a 503. Retries after a 429 are limited only by the step's
@@ -48,15 +49,15 @@ pub(super) struct Get<'a> {
     pub(super) shown: &'a str,
     pub(super) is_first: bool,
     pub(super) range: Option<&'a Range>,
-    /// A continuation header that the request repeats.
+    /// A continuation header from the previous response, which this request sends back.
     pub(super) token: Option<&'a (HeaderName, HeaderValue)>,
-    /// The `ETag` of the answer that the host has kept.
+    /// The `ETag` of the cached response.
     pub(super) tag: Option<&'a HeaderValue>,
 }
 
 impl Client<'_, '_> {
-    /// Writes the body of a page into a file, and returns the head. A page that has not changed has no body, and neither has a range
-    /// beyond the end.
+    /// Writes the body of a page into a file, and returns the response's status and headers. Writes nothing
+    /// if the page is unchanged, or if the requested range is beyond the end of the data.
     pub(super) async fn page(
         &self,
         get: Get<'_>,
@@ -165,7 +166,8 @@ impl Client<'_, '_> {
         }
     }
 
-    /// Appends the body of an answer to a file that has `before` bytes, and returns the length of that body.
+    /// Appends the body of a response to a file that already has `before` bytes. Returns the length of the
+    /// body.
     async fn save(
         &self,
         url: &str,
@@ -193,12 +195,12 @@ impl Client<'_, '_> {
     }
 }
 
-/// Whether the answer to a request with `Range` says that the range is empty.
+/// Whether the response to a `Range` request reports that the range is empty.
 fn is_beyond_end(answer: &StreamedResponse) -> bool {
     matches!(answer.head.status(), StatusCode::RANGE_NOT_SATISFIABLE | StatusCode::NO_CONTENT)
 }
 
-/// Refuse more bytes of rows than an answer may have.
+/// Fails if `bytes` exceeds the size limit for the rows of a response.
 pub(super) fn check_size(url: &str, bytes: u64) -> Result<(), Failure> {
     let is_too_large = bytes > MAX_BYTES;
     if is_too_large { Err(failed(format!("{url} answers with more than {MAX_BYTES} bytes"))) } else { Ok(()) }

@@ -1,7 +1,8 @@
-//! Builds the request for the next page from a header that has its address or its token.
+//! Builds the request for the next page from a response header that contains the page's URL or a continuation
+//! token.
 //!
-//! No standard says where a token goes. This module follows the usual convention for each header, and `paging` notices a server that
-//! ignores the token.
+//! No standard defines where a request must put the token. This module follows the usual convention for each
+//! header. The `paging` module detects a server that ignores the token.
 
 use http::{HeaderMap, HeaderName, HeaderValue};
 use url::Url;
@@ -28,13 +29,13 @@ const REPEATED: &[&str] = &["continuation", "continuation-token"];
 
 /// How the headers of a page lead to the next one.
 pub(super) enum Continuation {
-    /// An address, which may be relative.
+    /// The URL of the next page, which may be relative.
     Address(String),
     Token {
         /// The header that has the token.
         name: HeaderName,
         url: Url,
-        /// The value for that header in the request.
+        /// The value to send back in the same header of the next request, if the token is passed that way.
         repeated: Option<HeaderValue>,
     },
 }
@@ -44,7 +45,7 @@ pub(super) fn of(headers: &HeaderMap, url: &Url) -> Option<Continuation> {
     let values = || {
         let texts =
             headers.iter().filter_map(|(name, value)| Some((name, value, value.to_str().ok()?.trim())));
-        // Azure's keys may be any text.
+        // Azure's continuation keys may be any text, so accept every key that is not empty.
         texts.filter(|(name, _, text)| {
             !is_no_token(text) || (!text.is_empty() && name.as_str().ends_with("key"))
         })

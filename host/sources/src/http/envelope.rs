@@ -1,4 +1,5 @@
-//! Finds the rows in the JSON that surrounds them, also if it is damaged. Only the file reader looks into the rows.
+//! Finds the rows inside the surrounding JSON, even if that JSON is damaged. The rows themselves are parsed
+//! only by the file reader.
 
 use std::io::Read as _;
 use std::ops::Range;
@@ -9,12 +10,12 @@ use serde_json::value::RawValue;
 
 use super::raw::{each_member, member, pointer};
 
-/// The most bytes that are parsed in search of the end of a damaged list.
+/// The maximum number of bytes to parse while searching for the end of a damaged list.
 const MAX_SEARCHED: usize = 32 << 20;
 /// The maximum nesting depth at which a list is searched for, to suggest it in a hint.
 const MAX_DEPTH: usize = 4;
 
-/// The rows of a valid page. `path` is the parameter `rows`.
+/// Returns the rows of a page that is valid JSON. `path` is the JSON Pointer from the `rows` parameter.
 pub(super) fn rows<'t>(document: &'t RawValue, path: &[String]) -> Result<&'t RawValue, String> {
     let found = path.iter().try_fold(document, |parent, name| member(parent, name));
     let is_rows = |rows: &&RawValue| path.is_empty() || rows.get().starts_with(['[', '{', 'n']);
@@ -27,7 +28,7 @@ pub(super) fn rows<'t>(document: &'t RawValue, path: &[String]) -> Result<&'t Ra
     })
 }
 
-/// The pointer of the first list of objects.
+/// Returns the JSON Pointer to the first list of objects in `value`.
 fn list_in(value: &RawValue, path: &mut Vec<String>) -> Option<String> {
     if let Some(items) = value.get().strip_prefix('[') {
         return items
@@ -48,9 +49,10 @@ fn list_in(value: &RawValue, path: &mut Vec<String>) -> Option<String> {
 
 /// The parts that can be recovered from a page that is not valid JSON.
 pub(super) struct Salvaged {
-    /// The bytes that have the rows. If their end is unknown, they reach to the end of the page.
+    /// The byte range that contains the rows. If the end of the rows is unknown, the range extends to the end
+    /// of the page.
     pub(super) rows: Range<usize>,
-    /// The page with an empty list in place of the rows, if all damage is among the rows.
+    /// The page with the rows replaced by an empty list. `None` if there is also damage outside the rows.
     pub(super) envelope: Option<Box<RawValue>>,
 }
 
@@ -78,8 +80,8 @@ pub(super) fn salvage(page: &[u8], path: &[String], is_torn: bool) -> Option<Sal
     Some(Salvaged { rows: start..end.unwrap_or(page.len()), envelope: None })
 }
 
-/// The position of the value of the member `name`, in the object or list at `at`. The error is the position of the first member that
-/// cannot be read.
+/// Returns the byte offset of the value of the member `name`, within the object or list that starts at offset
+/// `at`. On failure, returns the offset of the first member that cannot be parsed.
 fn enter(page: &[u8], at: usize, name: &str) -> Result<usize, usize> {
     let past = |at: usize, byte: u8| {
         Some(after_space(page, at)).filter(|at| page.get(*at) == Some(&byte)).map(|at| at + 1)
@@ -135,7 +137,8 @@ fn end_by_envelope(page: &[u8], start: usize) -> Option<usize> {
     None
 }
 
-/// The valid value at a position, and the position after it.
+/// Parses the JSON value at offset `at`. Returns the value and the offset after it, or `None` if the value is
+/// invalid.
 fn value<T: DeserializeOwned>(page: &[u8], at: usize) -> Option<(T, usize)> {
     let mut values = serde_json::Deserializer::from_slice(&page[at..]).into_iter();
     let value = values.next()?.ok()?;

@@ -3,12 +3,12 @@
 use http::HeaderMap;
 use http::header::LINK;
 
-/// The relation `next`, and the address that Atom uses for it (RFC 4287, 4.2.7.2).
+/// The two names of the link relation `next`: the short name, and the URL that Atom uses (RFC 4287, 4.2.7.2).
 const NEXT: [&str; 2] = ["next", "http://www.iana.org/assignments/relation/next"];
 
 /// The address of the next page, which may be relative.
 pub(super) fn next_page(headers: &HeaderMap) -> Option<String> {
-    // A title may have bytes that are not ASCII.
+    // A link's `title` parameter may contain non-ASCII bytes.
     headers.get_all(LINK).iter().find_map(|links| next_in(&String::from_utf8_lossy(links.as_bytes())))
 }
 
@@ -53,7 +53,7 @@ fn until<'t>(text: &'t str, ends: &[char]) -> (&'t str, &'t str) {
     text.split_at(text.find(ends).unwrap_or(text.len()))
 }
 
-/// A token or a quoted string, and the text after it.
+/// Parses a token or a quoted string. Returns its value and the remaining text.
 fn value(text: &str) -> (String, &str) {
     let Some(quoted) = text.trim_start().strip_prefix('"') else {
         let (token, rest) = until(text, &[';', ',']);

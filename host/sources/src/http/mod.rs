@@ -1,7 +1,8 @@
-//! Rows of an HTTP API, or a table in an object store. The host fetches them again for each step.
+//! Reads rows from an HTTP API, or a table from an object store. The host fetches the data again for each
+//! step.
 //!
-//! `pages` downloads each page with `client`, adds its rows to the `answer`, and asks `paging` for the next request. The file reader of
-//! `inquisitor-substrate` decodes the rows.
+//! The `pages` module downloads each page with `client`, collects its rows with `answer`, and gets the next
+//! request from `paging`. The file reader of `inquisitor-substrate` decodes the rows.
 
 mod answer;
 mod cache;

@@ -23,23 +23,23 @@ use crate::shared::spool::check_room;
 /// The last try reserves 1/`TIME_RESERVE` of the step's timeout for keeping the rows that have arrived.
 const TIME_RESERVE: u32 = 20;
 
-/// The rows of an answer.
+/// The rows that were fetched from all pages.
 pub(super) struct Fetched {
     pub(super) file: File,
     pub(super) is_json: bool,
     /// The causes of losses.
     pub(super) missing: Vec<Cause>,
-    /// The number of rows that the file must have, if they are not counted yet.
+    /// The row total that the server announced, if the rows have not been counted against it yet.
     pub(super) total: Option<Total>,
-    /// The `ETag`, if the answer is complete and can have no second page.
+    /// The `ETag`. Set only if the response is complete and cannot have a second page.
     pub(super) tag: Option<HeaderValue>,
 }
 
-/// One try to get all pages.
+/// One attempt to download all pages.
 pub(super) struct Fetch<'a, 'c> {
     pub(super) client: Client<'a, 'c>,
     pub(super) api: &'a Api,
-    /// The `ETag` of the answer that the host has kept.
+    /// The `ETag` of the cached response.
     pub(super) tag: Option<HeaderValue>,
     /// Whether the retries are used up.
     pub(super) is_last_try: bool,

@@ -1,4 +1,4 @@
-//! Decides which request follows a page, and whether the pages together are the whole answer.
+//! Decides which request follows a page, and whether the pages received contain all of the data.
 
 use std::collections::{HashMap, HashSet};
 
@@ -25,9 +25,9 @@ const MAX_EMPTY: u32 = 100;
 /// the total.
 const STARTS: &[&str] = &["offset", "skip", "$skip", "start", "page", "cursor", "after"];
 
-/// What follows a page.
+/// The next action after a page has been received.
 pub(super) enum Step {
-    /// [`Pager::get`] has the next request.
+    /// There is another page. [`Pager::get`] returns the request for it.
     Continue,
     End,
     /// The server ignored a token or a range, so this page repeats an earlier one.
@@ -44,11 +44,11 @@ pub(super) struct Pager {
     asked: HashSet<String>,
     skips_rows: bool,
     pages: u64,
-    /// `None` if only the file reader can count the rows.
+    /// The number of rows received so far. `None` if only the file reader can count them.
     rows: Option<u64>,
     /// The number of consecutive empty pages.
     empty: u32,
-    /// The totals of the first page.
+    /// The totals of rows and pages that the first page announced.
     total_rows: Option<Total>,
     total_pages: Option<Total>,
 }
@@ -80,10 +80,10 @@ impl Pager {
         Get { url, shown, is_first: *pages == 0, range: range.as_ref(), token: token.as_ref(), tag: None }
     }
 
-    /// Takes note of the page that answers [`Self::get`].
+    /// Processes the response to the request from [`Self::get`], and decides what to do next.
     ///
     /// # Errors
-    /// The cause of a loss, if rows may be missing and the host cannot request them.
+    /// Returns the cause of a loss if rows may be missing and the host cannot request them.
     pub(super) fn step(&mut self, head: &Response<()>, page: Page) -> Result<Step, PagingProblem> {
         let Page { count, signs: body, .. } = page;
         let headers = Signs::of_headers(head.headers());
@@ -176,10 +176,11 @@ impl Pager {
         inquisitor_manifest::digest(&[self.url.as_str().as_bytes(), b" ", token].concat())
     }
 
-    /// Compares the pages with the totals of the first one. Returns the total of rows if only the file reader can check it.
+    /// Compares the rows and pages received with the totals that the first page announced. Returns the row
+    /// total if only the file reader can check it.
     ///
     /// # Errors
-    /// The cause of a loss, if a total is not reached.
+    /// Returns the cause of a loss if fewer rows or pages arrived than announced.
     pub(super) fn finish(self) -> Result<Option<Total>, PagingProblem> {
         if self.skips_rows && self.pages > 1 {
             return Ok(None);
@@ -200,12 +201,12 @@ fn missing_rows(get: Get<'_>, head: &Response<()>, count: Option<u64>) -> Result
     }
     let offset = get.url.query_pairs().find(|(name, _)| name == "offset");
     let offset = offset.and_then(|(_, value)| value.parse::<u64>().ok()).unwrap_or(0);
-    // The client has already fetched all bytes.
+    // Ignore a range of bytes, because the client has already fetched all bytes of the page.
     let part = part.filter(|part| !part.is_bytes());
     remainder(part.as_ref(), get.range, get.is_first.then_some(offset), count)
 }
 
-/// The address of the next page, which the page at `url` names.
+/// Resolves `next`, the address of the next page, relative to the current page's `url`.
 fn joined(url: &Url, next: &str) -> Result<Url, PagingProblem> {
     let joined = url.join(next).map_err(|error| PagingProblem::WrongAddress {
         address: next.to_owned(),

@@ -32,7 +32,7 @@ pub(crate) struct Api {
     pub(super) of_file: Parameters,
 }
 
-/// The parameter `next`.
+/// How to find the next page, as set by the `next` parameter.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) enum Paging {
     /// A header leads to the next page.
@@ -45,10 +45,10 @@ pub(super) enum Paging {
 }
 
 impl Api {
-    /// Read the parameters of the source.
+    /// Parses the parameters of the source.
     ///
     /// # Errors
-    /// All that is wrong with them.
+    /// Returns every problem in the parameters.
     pub(crate) fn new(parameters: &Parameters) -> Result<Self, Vec<ParameterProblem>> {
         let own = only(parameters, &OWN);
         let mut reader = Reader::new(&own, "/parameters", &OWN);
@@ -124,7 +124,8 @@ impl Api {
 /// The name of the rows in messages.
 pub(crate) const NAME: &str = "the answer";
 
-/// The parameters for reading these rows from a file. `is_json` applies if they have no `format`.
+/// Returns the parameters for the file reader. If `parameters` has no `format`, `is_json` decides whether the
+/// rows are read as JSON.
 pub(crate) fn file_parameters(parameters: &Parameters, is_json: bool) -> Parameters {
     let mut parameters = parameters.clone();
     parameters.retain(|name, _| name == "format" || !OWN.contains(&name.as_str()));
@@ -134,7 +135,7 @@ pub(crate) fn file_parameters(parameters: &Parameters, is_json: bool) -> Paramet
     parameters
 }
 
-/// The parts of a JSON Pointer (RFC 6901).
+/// Reads the parameter `name` as a JSON Pointer (RFC 6901), and returns its segments.
 fn pointer(reader: &mut Reader<'_>, name: &str) -> Option<Vec<String>> {
     let text = reader.text(name)?;
     if !text.is_empty() && !text.starts_with('/') {

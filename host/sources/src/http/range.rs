@@ -1,14 +1,14 @@
-//! Partial answers: reads `Content-Range` (RFC 9110, 14.4), and decides which `Range` to request next. PostgREST counts rows, and
-//! names no unit.
+//! Handles partial responses: parses `Content-Range` (RFC 9110, 14.4), and decides which `Range` to request
+//! next. PostgREST's ranges count rows and have no unit.
 
 use http::HeaderMap;
 use http::header::CONTENT_RANGE;
 use inquisitor_substrate::parameters::shown;
 
-/// The part of the data that an answer says it has.
+/// The range of the data that a response contains, according to its `Content-Range`.
 #[derive(Debug)]
 pub(super) struct Part {
-    /// In lower case. Empty if the server names none.
+    /// The range unit, in lower case. Empty if the server gives no unit.
     unit: String,
     /// The first and the last position. `None` for `*`.
     span: Option<(u64, u64)>,
@@ -26,7 +26,7 @@ pub(super) struct Range {
 }
 
 impl Part {
-    /// `None` if there is no `Content-Range`.
+    /// Parses the `Content-Range` header. Returns `None` if the header is absent.
     pub(super) fn of(headers: &HeaderMap) -> Result<Option<Self>, String> {
         let Some(header) = headers.get(CONTENT_RANGE) else { return Ok(None) };
         let text = String::from_utf8_lossy(header.as_bytes());
@@ -66,7 +66,8 @@ impl Part {
 }
 
 impl Range {
-    /// Whether an answer has only positions before this range, which the host has read already.
+    /// Whether a response contains only positions before this range. The host has already read those
+    /// positions.
     pub(super) fn follows(&self, headers: &HeaderMap) -> bool {
         let span = Part::of(headers).ok().flatten().and_then(|part| part.span);
         span.is_some_and(|(_, last)| last < self.first)
@@ -79,10 +80,11 @@ impl Range {
     }
 }
 
-/// The range to request after an answer, or `None` if nothing is missing.
+/// Returns the range to request after a response, or `None` if nothing is missing.
 ///
-/// `asked` is the range that the answer was requested with. Without one, the answer must begin at `start`, which is `None` if a link
-/// led to the answer. `count` is the number of rows or bytes in the answer. It may be unknown, unless it is zero.
+/// `asked` is the range of the request. If the request had no range, the response must begin at `start`.
+/// `start` is `None` if the request followed a link. `count` is the number of rows or bytes in the response.
+/// It may be `None` if the number is unknown, but an empty response must have `Some(0)`.
 pub(super) fn remainder(
     part: Option<&Part>,
     asked: Option<&Range>,
@@ -132,7 +134,8 @@ pub(super) fn remainder(
 mod tests {
     use super::*;
 
-    /// The requests that follow these answers, each a `Content-Range` and a count.
+    /// Returns the requests that follow a series of responses. Each response is given as a `Content-Range`
+    /// and a count.
     fn requests(answers: &[(&str, u64)]) -> String {
         let (mut asked, mut all) = (None, Vec::new());
         for (header, count) in answers {

@@ -1,4 +1,4 @@
-//! Looks into valid JSON without building it in memory.
+//! Inspects valid JSON without building a tree of values in memory.
 
 use std::fmt;
 
@@ -10,7 +10,7 @@ pub(super) fn pointer(names: &[String]) -> String {
     names.iter().map(|name| format!("/{}", escaped(name))).collect()
 }
 
-/// A name as a part of a JSON Pointer.
+/// Escapes a name for use as a segment of a JSON Pointer.
 pub(super) fn escaped(name: &str) -> String {
     name.replace('~', "~0").replace('/', "~1")
 }
@@ -29,10 +29,11 @@ pub(super) fn member<'t>(parent: &'t RawValue, wanted: &str) -> Option<&'t RawVa
     found
 }
 
-/// Visits the members of an object or the items of a list, without holding them in memory. Other values have none.
+/// Visits the members of an object or the items of a list, without holding them in memory. Does nothing for
+/// other JSON values.
 pub(super) fn each_member<'t>(parent: &'t RawValue, visit: &mut dyn FnMut(&str, &'t RawValue)) {
     if parent.get().starts_with(['{', '[']) {
-        // A raw value is valid JSON.
+        // The result can be ignored, because a raw value is always valid JSON.
         let _ = serde_json::Deserializer::from_str(parent.get()).deserialize_any(Members(visit));
     }
 }

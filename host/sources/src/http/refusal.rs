@@ -1,4 +1,4 @@
-//! Reads an answer that is an error: what the server says, and when to try again.
+//! Extracts the server's message and the retry delay from an error response.
 
 use std::time::Duration;
 
@@ -12,7 +12,8 @@ use jiff::fmt::rfc2822::DateTimeParser;
 
 use crate::failure::failed;
 
-/// The most bytes of an error answer that are read, and the most characters that a message shows.
+/// The maximum number of bytes to read from an error response, and the maximum number of its characters to
+/// show in a message.
 const MAX_READ: usize = 8 << 10;
 const MAX_SHOWN: usize = 200;
 
@@ -51,7 +52,7 @@ fn summary(body: &str) -> String {
     text.trim().chars().take(MAX_SHOWN).collect()
 }
 
-/// The failure for an answer that has no rows.
+/// Converts an error or redirect response into a failure.
 pub(super) async fn refusal(url: &str, mut answer: StreamedResponse) -> Failure {
     let status = answer.head.status();
     if status.is_redirection()

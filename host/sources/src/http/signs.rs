@@ -1,4 +1,4 @@
-//! Finds the signs of further pages: in the JSON around the rows, and in the headers.
+//! Detects indications that more pages exist, in the JSON around the rows and in the headers.
 
 use http::HeaderMap;
 use inquisitor_findings::loss::{MAX_SIMILAR, PagingProblem};
@@ -45,13 +45,13 @@ const TOKENS: &[&str] = &[
 /// Names that indicate a next page only in a header. In a JSON body, they may describe the current page
 /// instead.
 const HEADER_TOKENS: &[&str] = &["cursor", "pagetoken", "continue", "scrollid", "searchafter"];
-/// Members that are true if there is a next page.
+/// Names of JSON members that are true if there is a next page.
 const FLAGS: &[&str] =
     &["more", "moreresults", "moredata", "truncated", "istruncated", "exceededtransferlimit"];
-/// Members that are false if there is a next page.
+/// Names of JSON members that are false if there is a next page.
 const LAST_FLAGS: &[&str] = &["islast", "islastpage", "lastpage"];
 const PAGE_COUNTS: &[&str] = &["totalpages", "totalpagecount", "pagecount", "lastpage", "pages"];
-/// Members that count the rows of all pages.
+/// Names of JSON members that give the total number of rows across all pages.
 const ROW_COUNTS: &[&str] = &[
     "totalcount",
     "totalelements",
@@ -94,20 +94,20 @@ pub(super) enum Next {
     At(String),
     #[default]
     None,
-    /// There may be a next page. This is the cause of a loss, unless a header leads to that page.
+    /// There may be a next page. The problem is recorded as a loss, unless a header leads to that page.
     Unclear(PagingProblem),
 }
 
 /// The number of rows or pages that the server announces for the whole answer.
 #[derive(Debug)]
 pub(super) struct Total {
-    /// The member or header, for messages.
+    /// The name of the JSON member or header that stated the total. Used in messages.
     sign: String,
     pub(super) number: u64,
 }
 
 impl Total {
-    /// The cause of a loss, if this is a total of rows and the host has read fewer.
+    /// Treats this total as a number of rows, and returns the cause of a loss if the host has read fewer.
     pub(super) fn missing_rows(&self, read: u64) -> Option<PagingProblem> {
         if read >= self.number {
             return None;
@@ -115,7 +115,7 @@ impl Total {
         Some(PagingProblem::TooFewRows { sign: self.sign.clone(), announced: self.number, read })
     }
 
-    /// The cause of a loss, if this is a total of pages and the host has read fewer.
+    /// Treats this total as a number of pages, and returns the cause of a loss if the host has read fewer.
     pub(super) fn missing_pages(&self, read: u64) -> Option<PagingProblem> {
         if read >= self.number {
             return None;
@@ -206,7 +206,8 @@ impl Signs {
     }
 }
 
-/// Reads the member that `next` names: an address, a link with `href`, or a list of links.
+/// Extracts the next page's address from the member that the `next` parameter points to. The member may be an
+/// address, a link object with `href`, or a list of links.
 fn address(value: &RawValue) -> Next {
     if is_unset(value) {
         return Next::None;
@@ -240,7 +241,7 @@ fn relation(link: &RawValue) -> Option<String> {
 /// The paging-related members outside the rows, as JSON Pointers, or the paging-related headers.
 #[derive(Default)]
 struct Found {
-    /// The last name in the parameter `next`.
+    /// The last segment of the JSON Pointer in the `next` parameter.
     wanted: Option<String>,
     addresses: Vec<String>,
     /// The largest value found for each of [`ROW_COUNTS`], [`TOTALS`] and [`PAGE_COUNTS`].
@@ -248,11 +249,11 @@ struct Found {
     total: Option<Total>,
     pages: Option<Total>,
     describes_a_page: bool,
-    /// Flags which say that a page follows.
+    /// The flags found that indicate a next page.
     more: Vec<String>,
     /// Cursors and page numbers. Some APIs also send them on the last page.
     tokens: Vec<String>,
-    /// A flag such as `has_more` is false.
+    /// Whether a flag such as `has_more` marks this page as the last.
     is_last: bool,
     /// Members that the parameter `next` may have been meant to name, whatever their value.
     similar: Vec<String>,
@@ -339,7 +340,8 @@ impl Found {
         self.more.first().or(self.tokens.first().filter(|_| !self.is_last))
     }
 
-    /// The outcome if the parameter `next` is not set, or names nothing in this page.
+    /// Decides whether there may be a next page when the `next` parameter is not set, or points to nothing in
+    /// this page.
     fn unfollowed(&self, pointer: Option<&[String]>, may_be_mistyped: bool) -> Next {
         let next = pointer.map(raw::pointer);
         if let Some(sign) = self.addresses.first().or(self.unreachable()) {
@@ -392,7 +394,7 @@ mod tests {
 
     use super::*;
 
-    /// The outcome for a first page with these members after its rows.
+    /// Returns the paging outcome for a first page whose JSON has `members` after the rows.
     fn outcome(pointer: Option<&str>, members: &str) -> String {
         let text = format!(r#"{{"data": [{{"next": "/a-row"}}]{members}}}"#);
         let document: &RawValue = serde_json::from_str(&text).unwrap();
@@ -401,7 +403,7 @@ mod tests {
         told(Signs::of_body(document, member(document, "data"), pointer.as_deref(), true))
     }
 
-    /// The outcome for a page of one row.
+    /// Describes the paging outcome as text, assuming that one page with one row was read.
     fn told(signs: Signs) -> String {
         let missing_rows = signs.rows.and_then(|total| total.missing_rows(1));
         let missing = missing_rows.or(signs.pages.and_then(|total| total.missing_pages(1)));

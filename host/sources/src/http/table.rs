@@ -1,4 +1,4 @@
-//! Joins the pages of an answer that is a table into one file.
+//! Joins the pages of a tabular response into one file.
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
@@ -12,11 +12,12 @@ use serde_json::Value;
 const MAX_HEAD: u64 = 1 << 20;
 pub(super) const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// The error for a second page of Parquet, SQLite, a workbook or UTF-16.
+/// The error message for a second page in a format that cannot be joined: Parquet, SQLite, a workbook or
+/// UTF-16.
 const CANNOT_JOIN: &str = "there is a next page, but the host can join only pages of text, and none in \
     UTF-16; request JSON or CSV, or write `next: false` to read only the first page";
 
-/// The lines that each page has above its rows.
+/// The number of preamble and header lines above the rows of each page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Layout {
     /// False if pages of this format cannot be joined.
@@ -30,7 +31,7 @@ pub(super) struct Layout {
 /// The beginning of a page.
 struct Head {
     header: Vec<u8>,
-    /// Where the rows begin.
+    /// The byte offset at which the rows begin.
     end: u64,
     has_rows: bool,
 }

@@ -14,12 +14,12 @@ use crate::context::Request;
 /// How long a step's count is kept after its last try.
 const KEPT_FOR: Duration = Duration::from_secs(3600);
 
-/// The tries and the time of the latest one, by inquiry and step.
+/// The number of attempts and the time of the latest attempt, keyed by inquiry and step.
 #[derive(Default)]
 pub(super) struct Tries(Mutex<HashMap<(String, String), (u32, Instant)>>);
 
 impl Tries {
-    /// Counts a try, and returns whether the retries are used up.
+    /// Counts an attempt, and returns whether it is the last one allowed.
     pub(super) fn begin(&self, request: Request<'_>) -> bool {
         let mut all = self.0.lock();
         all.retain(|_, (_, latest)| latest.elapsed() < KEPT_FOR);

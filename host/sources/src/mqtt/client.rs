@@ -1,4 +1,5 @@
-//! A client that only subscribes. It speaks MQTT 5.0, or 3.1.1 if the broker does not.
+//! An MQTT client that only subscribes. It uses MQTT 5.0, and falls back to 3.1.1 if the broker does not
+//! support 5.0.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -33,25 +34,25 @@ pub(super) struct Client {
     keep_alive: u16,
     topics: Vec<String>,
     qos: u8,
-    /// Whether each filter has a subscription identifier, which is its position plus one. A broker may send a message once for each
-    /// filter that matches, and the identifiers tell those copies apart.
+    /// Whether each filter has a subscription identifier, which is the filter's index plus one. A broker may
+    /// send a message once for each matching filter, and the identifiers distinguish those copies.
     is_numbered: bool,
     /// How many SUBSCRIBE packets the broker has not confirmed.
     unconfirmed: usize,
-    /// The messages that came before the last confirmation.
+    /// Messages that arrived before the broker had confirmed all subscriptions.
     early: VecDeque<Message>,
     /// The id of the last message, until it is acknowledged. The next call acknowledges it, because by then
     /// the caller has the message.
     unacknowledged: Option<u16>,
 }
 
-/// How a login ended.
+/// The outcome of a login attempt.
 enum Login {
     /// The broker accepted the login. The flag tells whether it has a session with this id.
     Accepted(Box<Client>, bool),
     /// The broker refused the login with this code.
     Refused(u8),
-    /// The broker closed the connection, or answered in another version.
+    /// The broker closed the connection, or answered in a different protocol version.
     NotUnderstood(Failure),
     Silence,
 }
@@ -90,7 +91,8 @@ impl Protocol for Client {
     }
 
     async fn delete_session(endpoint: &Endpoint, asked: &Topics, session: &str) -> Result<(), Failure> {
-        // A clean session replaces the persistent one, and ends with its connection (3.1.2.4).
+        // Logging in with a clean session replaces the persistent session. The clean session then ends with
+        // its connection (MQTT 5.0, 3.1.2.4).
         Self::log_in(endpoint, asked, session, true).await?.0.send(&endpoint.url, &DISCONNECT).await
     }
 
@@ -114,7 +116,8 @@ impl Protocol for Client {
         self.send(url, &PINGREQ).await
     }
 
-    /// Subscribes. For a subscription that exists, the broker sends the retained messages again, and interrupts nothing (3.8.4).
+    /// Sends the SUBSCRIBE packets. If a subscription already exists, the broker resends its retained
+    /// messages without interrupting the flow of other messages (MQTT 5.0, 3.8.4).
     async fn ask_for_retained(&mut self, url: &str) -> Result<(), Failure> {
         let mut packets = Vec::new();
         for (id, filters) in (1..).zip(self.subscriptions()) {
@@ -136,7 +139,8 @@ impl Protocol for Client {
 }
 
 impl Client {
-    /// Logs in with the newest version that the broker speaks. Also returns whether the broker has a session of this id.
+    /// Logs in with the newest protocol version that the broker supports. Also returns whether the broker has
+    /// an existing session for this client id.
     async fn log_in(
         endpoint: &Endpoint,
         asked: &Topics,
@@ -147,7 +151,8 @@ impl Client {
         let keep_alives = asked.keep_alives();
         let try_with =
             |version, keep_alive| Self::try_login(endpoint, asked, id, is_clean, version, keep_alive);
-        // An older broker should refuse the version. Some misread the packet, close the connection, or wait for more.
+        // A broker without MQTT 5.0 should refuse the version. Some brokers instead misread the packet, close
+        // the connection, or wait for more bytes.
         let was_silent = match try_with(Version::V5, keep_alives[0]).await? {
             Login::Accepted(client, has_session) => return Ok((*client, has_session)),
             Login::Refused(code @ (0x86..=0x8a | 0x97 | 0x9f)) => return Err(refused(url, code)),
@@ -249,7 +254,7 @@ impl Client {
         match self.packet(url).await? {
             Packet::Publish { message, id, subscription } => {
                 self.unacknowledged = id;
-                // Only the copy for the first filter counts.
+                // If several filters match a message, keep only the copy that was sent for the first of them.
                 let mut earlier = self.topics.iter().take(subscription.unwrap_or(0).saturating_sub(1));
                 let is_copy = earlier.any(|filter| matches(filter, &message.topic));
                 return Ok(if is_copy {
@@ -312,7 +317,7 @@ fn refused(url: &str, code: u8) -> Failure {
     if matches!(code, 3 | 0x88 | 0x89 | 0x97 | 0x9f) { unavailable(message) } else { failed(message) }
 }
 
-/// The meaning of a code in CONNACK or DISCONNECT. Those below 0x80 belong to MQTT 3.1.1.
+/// Describes a reason code of a CONNACK or DISCONNECT packet. Codes below 0x80 belong to MQTT 3.1.1.
 fn reason(code: u8) -> String {
     let reason = match code {
         1 | 0x84 => "it speaks neither MQTT 5.0 nor 3.1.1",

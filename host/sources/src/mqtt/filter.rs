@@ -1,6 +1,7 @@
 //! Topic filters (MQTT 5.0, 4.7), and the prefixes of shared subscriptions (4.8.2).
 
-/// The filter without the prefix of a shared subscription. `$queue` is EMQX's. `None` if the prefix is malformed.
+/// Returns the filter without its shared-subscription prefix, or `None` if the prefix is malformed. The
+/// `$queue` prefix is specific to EMQX.
 pub(super) fn unshared(filter: &str) -> Option<&str> {
     let rest = match filter.strip_prefix("$share/") {
         Some(rest) => {
@@ -13,12 +14,14 @@ pub(super) fn unshared(filter: &str) -> Option<&str> {
     Some(rest).filter(|rest| !rest.is_empty())
 }
 
-/// Whether a filter matches the topic of a message. The prefix of a shared subscription counts as a part of the topic.
+/// Whether a filter matches the topic of a message. A shared-subscription prefix is not removed, so it is
+/// matched like ordinary topic levels.
 pub(super) fn matches(filter: &str, topic: &str) -> bool {
     !(topic.starts_with('$') && filter.starts_with(['+', '#'])) && overlap(filter, topic)
 }
 
-/// Whether a subscription delivers messages of this topic. A broker may not know the prefix of a shared subscription.
+/// Whether a subscription delivers messages of this topic. The filter is tried both with and without its
+/// shared-subscription prefix, because a broker may not recognize the prefix.
 pub(super) fn delivers(filter: &str, topic: &str) -> bool {
     matches(filter, topic) || unshared(filter).is_some_and(|filter| matches(filter, topic))
 }

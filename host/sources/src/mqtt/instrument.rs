@@ -132,7 +132,7 @@ fn read(parameters: Parameters) -> Result<(String, Topics), Failure> {
 }
 
 impl Instrument {
-    /// Checks what a schema cannot express, and the limits that protect the host.
+    /// Checks the rules that the schema cannot express, and the limits that protect the host.
     fn check(&self) -> Result<(), Failure> {
         if self.password.is_some() && self.user.is_none() {
             return Err(wrong("/password", "needs a name too: write `user: …`"));

@@ -1,4 +1,4 @@
-//! The messages of an MQTT broker, for a `stream` source and for the `mqtt` instrument.
+//! Receives messages from an MQTT broker, for a `stream` source and for the `mqtt` instrument.
 
 mod client;
 mod filter;
@@ -24,10 +24,11 @@ use crate::shared::broker::{Broker, NAME, Viewer, listen_once, preview};
 
 inventory::submit!(Registration::of::<Broker<Client>>());
 
-/// Listens for one window of an instrument whose parameters name a broker, outside an inquiry. `grants` are the instrument's.
+/// Listens for one window, outside an inquiry, to the broker that an instrument's parameters name. `grants`
+/// are the instrument's grants.
 ///
 /// # Errors
-/// The failure that a step would have.
+/// Returns the same failure that a step would record.
 pub async fn listen_for_instrument(
     url: &str,
     parameters: &Parameters,
@@ -40,8 +41,8 @@ pub async fn listen_for_instrument(
     Ok((rows.map_err(unavailable)?, losses))
 }
 
-/// Subscribes to a source whose secrets are resolved. The inner future gives the topic and the payload of each message to `viewer`,
-/// until the connection breaks.
+/// Subscribes to a source for a preview. The source's secrets must already be resolved. The inner future
+/// sends the topic and the payload of each message to `viewer` until the connection breaks.
 ///
 /// # Errors
 /// If the parameters are wrong, or the broker does not accept the subscription.

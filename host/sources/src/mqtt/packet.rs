@@ -14,10 +14,11 @@ pub(super) const DISCONNECT: [u8; 2] = [0xe0, 0];
 /// The number of unacknowledged messages that a broker may send. This is the protocol's maximum and also its
 /// default. It is sent explicitly, because Mosquitto otherwise uses its own `max_inflight_messages`.
 pub(super) const RECEIVE_MAXIMUM: u16 = u16::MAX;
-/// The seconds for which a broker keeps a session without a connection. The session of an aborted inquiry should not stay for ever.
+/// How long a broker keeps a disconnected session, in seconds. The time is limited so that the session of an
+/// aborted inquiry does not stay forever.
 const SESSION_EXPIRY: u32 = 30 * 24 * 3600;
 
-/// The protocol's level (3.1.2.2).
+/// The protocol version, as sent in CONNECT (3.1.2.2).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Version {
     V3 = 4,
@@ -73,7 +74,7 @@ pub(super) struct Codec {
     skip: usize,
 }
 
-/// CONNECT (3.1). `None` if a text is too long.
+/// Encodes a CONNECT packet (3.1). Returns `None` if one of the strings is too long.
 pub(super) fn connect(
     version: Version,
     id: &str,
@@ -101,7 +102,8 @@ pub(super) fn connect(
     Some([vec![0x10], sized(&body)].concat())
 }
 
-/// SUBSCRIBE (3.8). If `is_numbered`, the packet's id is also the subscription identifier. `None` if a filter is too long.
+/// Encodes a SUBSCRIBE packet (3.8). If `is_numbered`, the packet's id is also the subscription identifier.
+/// Returns `None` if a filter is too long.
 pub(super) fn subscribe(
     version: Version,
     id: u16,
@@ -120,7 +122,7 @@ pub(super) fn subscribe(
     Some([vec![0x82], sized(&body)].concat())
 }
 
-/// PUBACK (3.4).
+/// Encodes a PUBACK packet (3.4).
 pub(super) fn acknowledgement(id: u16) -> [u8; 4] {
     let [high, low] = id.to_be_bytes();
     [0x40, 2, high, low]

@@ -20,9 +20,10 @@ use crate::shared::broker::{Decode, Message, Rows};
 
 /// The maximum size of a message in bytes. Larger messages are pictures or files.
 pub(super) const MAX_MESSAGE: usize = 256 << 10;
-/// The most bytes of the rows of one message. Each item of a list gives a row for each entry.
+/// The maximum total size of the rows from one message, in bytes. If a message is a list, each item gives one
+/// row for each entry of `topics`.
 const MAX_LINES: usize = 8 << 20;
-/// The most pointers that a hint lists.
+/// The maximum number of JSON Pointers that a hint lists.
 const MAX_FIELDS: usize = 20;
 
 /// An entry of the instrument's `topics`.
@@ -117,7 +118,7 @@ impl Entry {
         }
     }
 
-    /// Whether a value counts for `stop_after`.
+    /// Whether a value is a reading that counts towards `stop_after`.
     fn is_reading(&self, value: &Value) -> bool {
         match value {
             Value::String(text) => self.unit == "1" || text.trim().parse().is_ok_and(f64::is_finite),
@@ -126,7 +127,7 @@ impl Entry {
     }
 }
 
-/// A message as JSON, or else as text.
+/// Parses a message as JSON, and falls back to plain text.
 fn document(payload: &[u8]) -> Result<Value, MessageProblem> {
     let error = match serde_json::from_slice(&inquisitor_loose_json::strict(payload)) {
         Ok(document) => return Ok(document),
@@ -143,7 +144,8 @@ fn document(payload: &[u8]) -> Result<Value, MessageProblem> {
     }
 }
 
-/// Adds the JSON Pointers of the first values in a document. The parser has limited its depth.
+/// Adds the JSON Pointers of the document's first scalar values to `found`. The recursion is bounded because
+/// the parser limits the document's depth.
 fn pointers(document: &Value, prefix: &str, found: &mut Vec<String>) {
     let mut visit = |name: &str, value| {
         if found.len() < MAX_FIELDS {

@@ -6,7 +6,8 @@ use serde_json::Value as Json;
 
 use crate::shared::subprocess::number;
 
-/// A cell as PostgreSQL's `row_to_json` would write it. `offset` is the session's offset from UTC, such as `+02:00`.
+/// Converts a cell to JSON in the same form as PostgreSQL's `row_to_json`. `offset` is the session's offset
+/// from UTC, such as `+02:00`.
 pub(super) fn json(column: &Column, cell: Value, offset: &str) -> Result<Json, &'static str> {
     Ok(match cell {
         Value::NULL => Json::Null,
@@ -33,7 +34,7 @@ pub(super) fn json(column: &Column, cell: Value, offset: &str) -> Result<Json, &
             format!("{year:04}-{month:02}-{day:02}").into()
         }
         Value::Date(year, month, day, hour, minute, second, micro) => {
-            // Only a `TIMESTAMP` has a known zone: that of the session.
+            // Only a `TIMESTAMP` has a known time zone, which is the session's zone.
             let offset = if column.column_type() == ColumnType::MYSQL_TYPE_TIMESTAMP { offset } else { "" };
             format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{micro:06}{offset}")
                 .into()
@@ -46,10 +47,11 @@ pub(super) fn json(column: &Column, cell: Value, offset: &str) -> Result<Json, &
     })
 }
 
-/// A `BIT(1)` as a boolean, and a wider one as an integer.
+/// Converts a `BIT(1)` value to a boolean, and a wider `BIT` value to an integer.
 ///
-/// A column is sent as bytes, the highest first. MariaDB sends an expression such as `MAX(flags)` with the same type, either as
-/// bytes or as decimal digits. Only a result with the flag `BINARY` may be digits.
+/// The server sends a `BIT` column as big-endian bytes. MariaDB gives an expression such as `MAX(flags)` the
+/// same type, but sends it either as bytes or as decimal digits. A result can be digits only if it has the
+/// `BINARY` flag.
 fn bits(bytes: &[u8], width: u32, may_be_digits: bool) -> Result<Json, &'static str> {
     let fits = |value: &u64| u64::BITS - value.leading_zeros() <= width;
     let of_bytes = bytes.iter().try_fold(0_u64, |high, low| Some(high.checked_mul(256)? + u64::from(*low)));

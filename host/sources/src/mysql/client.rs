@@ -26,7 +26,7 @@ const MAX_MESSAGE: usize = 2 << 20;
 /// The query job for the child process.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Job {
-    /// The server's address as the manifest has it.
+    /// The server's URL as written in the manifest.
     pub(crate) url: String,
     /// The name of the database, or empty for none.
     pub(crate) database: String,
@@ -36,7 +36,7 @@ pub(crate) struct Job {
     pub(crate) query: Query,
     /// The session's offset in seconds east of UTC. `None` takes the server's current offset.
     pub(crate) offset: Option<i32>,
-    /// How long the answer may take.
+    /// The timeout for the query's result.
     pub(crate) timeout: Duration,
 }
 
@@ -119,7 +119,8 @@ async fn ask(mut client: Conn, job: &Job, rows: &mut Rows<impl Write>) -> Result
         if let Err(message) = rows.write(members) {
             return Ok(Err(Error::Malformed(message)));
         }
-        // The first row in the file tells the parent that the answer has begun, even if this process is killed.
+        // Flush the first row at once. It shows the parent that the server has begun to answer, even if this
+        // process is killed later.
         if rows.count == 1
             && let Err(error) = rows.output.flush()
         {
@@ -129,10 +130,11 @@ async fn ask(mut client: Conn, job: &Job, rows: &mut Rows<impl Write>) -> Result
     Ok(Ok(()))
 }
 
-/// Sets the session's zone to a fixed offset, and returns the suffix for its times.
+/// Sets the session's time zone to a fixed offset, and returns the offset as a suffix for timestamps.
 ///
-/// A named zone would not do. Many servers have no time zone tables. The server also sends a `TIMESTAMP` as the session's local time,
-/// which is ambiguous in the hour that repeats when summer time ends.
+/// A named zone is not used, for two reasons. Many servers have no time zone tables. Also, the server sends a
+/// `TIMESTAMP` as the session's local time, which is ambiguous in the hour that repeats when summer time
+/// ends.
 async fn set_offset(client: &mut Conn, wanted: Option<i32>) -> Result<String, Refusal> {
     let seconds = match wanted {
         Some(seconds) => seconds,
@@ -150,7 +152,7 @@ async fn set_offset(client: &mut Conn, wanted: Option<i32>) -> Result<String, Re
     Ok(if seconds == 0 { "Z".to_owned() } else { offset })
 }
 
-/// A value of the manifest, for a `?` of the query.
+/// Converts a value from the manifest into a parameter for a `?` placeholder in the query.
 fn value(value: &Json) -> Value {
     match value {
         Json::Null => Value::NULL,
@@ -170,7 +172,8 @@ const CERTIFICATE: &str = "the server's certificate must name its host, which My
 /// Converts an error, using the server's own message if there is one.
 fn error_of(url: &str, refusal: &Refusal) -> Error {
     match refusal {
-        // Too many connections, a lock that others hold, a deadlock; a shutdown, a killed query, a killed connection.
+        // These errors are transient: too many connections, a lock wait timeout, a deadlock, a server
+        // shutdown, a killed query, and a killed connection.
         Refusal::Server(answer) if matches!(answer.code, 1040 | 1205 | 1213 | 1053 | 1317 | 1927) => {
             Error::Unavailable(format!("{url}: {}", answer.message))
         }

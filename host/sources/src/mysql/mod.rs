@@ -1,7 +1,8 @@
-//! The rows of a query to a MySQL or MariaDB server.
+//! Reads the rows of a query from a MySQL or MariaDB server.
 //!
-//! The client library opens its connections itself, and runs in a child process. So it connects to this process, which relays the
-//! bytes over a connection that has passed the host's checks. TLS is between the client and the server.
+//! The client library runs in a child process and opens its own connections. It is therefore pointed at a
+//! relay in this process. The relay forwards the bytes over a connection that has passed the host's checks.
+//! TLS runs end to end between the client and the server.
 
 mod cell;
 pub(crate) mod client;
@@ -26,9 +27,9 @@ use crate::failure::{ReadError, failed, problems, unavailable};
 use crate::shared::database::{self, Query};
 use crate::shared::subprocess;
 
-/// Every server waits at least this long for the answer to its greeting.
+/// Every server waits at least this long for the client to reply to the server's greeting.
 const GREETING_LASTS: Duration = Duration::from_secs(5);
-/// The memory of the client, which holds one row at a time.
+/// The memory limit of the client process, in MiB. The client holds one row at a time.
 const CLIENT_MIB: u64 = 64;
 
 #[derive(Default)]
@@ -49,7 +50,8 @@ impl Connector for MySql {
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, ReadError> {
         let query = Query::new(&context.parameters()?).map_err(problems)?;
         let database = database::name_in(context.url())?;
-        // The server speaks first. Wait for that before taking memory, or a silent server would keep the memory from others.
+        // The server sends a greeting first. Wait for the greeting before reserving memory, or a silent
+        // server would tie up memory that other steps need.
         let mut greeted = greeting(context).await?;
         let began = Instant::now();
         let _memory = context.reserve_memory(CLIENT_MIB as usize).await;
@@ -59,7 +61,7 @@ impl Connector for MySql {
         let (mut server, first) = greeted;
         let relay = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(unavailable)?;
         let port = relay.local_addr().map_err(unavailable)?.port();
-        // This relays one connection only. The client reports its errors.
+        // The relay serves only one connection. If it fails, the client reports the error.
         let _relay = AbortOnDropHandle::new(tokio::spawn(async move {
             let (mut client, _) = relay.accept().await?;
             drop(relay);

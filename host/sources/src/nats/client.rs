@@ -23,7 +23,7 @@ const MAX_LINE: usize = 64 << 10;
 /// A connection on which a NATS server delivers messages.
 pub(super) struct Client {
     server: Framed<Box<dyn Stream>, Codec>,
-    /// The position of a subject is the id of its subscription.
+    /// The subscribed subjects. The index of a subject is the id of its subscription.
     subjects: Vec<String>,
     keep_alive: Duration,
 }
@@ -68,7 +68,8 @@ impl Protocol for Client {
 
     async fn next(&mut self, url: &str) -> Result<Incoming, Failure> {
         match self.frame(url).await? {
-            // The server sends a message once for each subscription that matches. Only the copy for the first one counts.
+            // The server sends a message once for each matching subscription. Keep only the copy for the
+            // first of those subscriptions.
             Frame::Message(topic, id, payload)
                 if !self.subjects.iter().take(id).any(|own| matches(own, &topic)) =>
             {
@@ -146,7 +147,8 @@ impl Client {
     }
 }
 
-/// Whether a text is one word of the protocol, with no empty part.
+/// Whether `topic` is a valid subject: it has no whitespace or control characters, and no empty part between
+/// dots.
 fn is_subject(topic: &str) -> bool {
     let is_plain = |character: char| !character.is_whitespace() && !character.is_control();
     topic.chars().all(is_plain) && topic.split('.').all(|part| !part.is_empty())

@@ -1,4 +1,4 @@
-//! The messages of a NATS server.
+//! Receives messages from a NATS server.
 
 mod client;
 

@@ -1,4 +1,5 @@
-//! Bounds what a server can make the client hold in memory. The client library trusts the lengths that a server announces.
+//! Limits how much memory a server can make the client use. The limit is needed because the client library
+//! trusts the message lengths that a server announces.
 
 use std::io;
 use std::pin::Pin;
@@ -9,7 +10,7 @@ use std::task::{Context, Poll, ready};
 use inquisitor_net::Stream;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// Largest message of the server, in bytes. A message has one row at most.
+/// The maximum size of a message from the server, in bytes. A message contains at most one row.
 const MAX_MESSAGE: u32 = 2 << 20;
 /// The maximum total size in bytes of all messages other than the query's rows. The client may keep each such
 /// message in memory, with an extra [`OVERHEAD`] bytes.
@@ -24,7 +25,8 @@ const ROW: u8 = b'D';
 /// The type of the message that ends an answer.
 const READY: u8 = b'Z';
 
-/// Ends the connection when a message is announced as too long: the client would hold all of it in memory.
+/// A stream wrapper that ends the connection if the server announces a message that is too long. The client
+/// would otherwise hold the whole message in memory.
 pub(super) struct Bounded {
     server: Box<dyn Stream>,
     /// Type and length of the current message.
@@ -33,11 +35,11 @@ pub(super) struct Bounded {
     known: usize,
     /// Bytes of the current message that are still to come.
     rest: usize,
-    /// Whether the query was sent, so that rows belong to its answer.
+    /// Whether the query has been sent. From then on, rows belong to the query's result.
     reads_rows: Arc<AtomicBool>,
     /// The total size in bytes of all messages other than the query's rows.
     others: u32,
-    /// Requests that were answered.
+    /// The number of requests that the server has answered.
     answers: u32,
 }
 
@@ -131,7 +133,7 @@ mod tests {
         let answer = b"Z\0\0\0\x05I".as_slice();
         (0..MAX_ANSWERS).for_each(|_| bounded.look(answer).unwrap());
         assert!(bounded.look(answer).is_err());
-        // Nor can the server answer with more than the client can hold.
+        // The server also cannot send more data than the client can hold.
         let mut bounded = Bounded::new(Box::new(tokio::io::empty()), Arc::default());
         let row = [b"D\0\x10\0\0".as_slice(), &[0; (1 << 20) - 4]].concat();
         assert!((0..5).any(|_| bounded.look(&row).is_err()));

@@ -1,4 +1,5 @@
-//! Runs one read-only query. The server writes each row as JSON, so the client need not know its types.
+//! Runs one read-only query. The server converts each row to JSON, so the client does not need to know the
+//! column types.
 
 use std::error::Error;
 use std::fs::File;
@@ -103,14 +104,15 @@ async fn ask(
     rows.finish().await
 }
 
-/// Applies the settings to this transaction only, because a pooler gives the session to other clients afterwards.
+/// Applies the settings to this transaction only, because a connection pooler may give the session to other
+/// clients afterwards.
 async fn configure(
     transaction: &Transaction<'_>,
     query: &Query,
     timeout: Duration,
 ) -> Result<(), tokio_postgres::Error> {
     match transaction.batch_execute(STOP_WHEN_CLIENT_LEAVES).await {
-        // The setting is optional, but the refusal has aborted the transaction.
+        // The server rejected this optional setting. The error aborted the transaction, so start a new one.
         Err(error) if error.as_db_error().is_some() => {
             transaction.batch_execute("ROLLBACK; START TRANSACTION READ ONLY").await?;
         }
@@ -156,7 +158,7 @@ fn failure_of(url: &str, error: &tokio_postgres::Error) -> Failure {
     if is_transient { unavailable(message) } else { failed(message) }
 }
 
-/// A value, sent as text. The server turns it into the type that the query needs.
+/// A query parameter that is sent as text. The server converts it to the type that the query needs.
 #[derive(Debug)]
 struct Bound<'a>(&'a Value);
 

@@ -1,4 +1,4 @@
-//! The rows of a query to a PostgreSQL server, or to a server that speaks its protocol.
+//! Reads the rows of a query from a PostgreSQL server, or from a server that uses the same protocol.
 
 mod bounded;
 mod client;
@@ -15,7 +15,8 @@ use crate::context::Context;
 use crate::failure::{ReadError, problems, unavailable};
 use crate::shared::database::{self, Query};
 
-/// How a client of PostgreSQL asks for TLS, and how a server agrees (`SSLRequest` of its protocol, version 3).
+/// The `SSLRequest` message of PostgreSQL's protocol version 3, with which a client asks for TLS, and the
+/// byte with which a server agrees.
 const SSL_REQUEST: TlsRequest = TlsRequest {
     request: &[0, 0, 0, 8, 4, 210, 22, 47],
     agreed: b'S',

@@ -1,11 +1,12 @@
-//! Addresses of buckets at Amazon.
+//! URLs of Amazon S3 buckets.
 
 /// Returns the path-style address for a `url` whose host name contains a bucket name with a dot. TLS fails
 /// for such a host name, because the wildcard in Amazon's certificate covers only one label.
 pub(crate) fn path_style(url: &str) -> Option<String> {
     let (host, key) = url.strip_prefix("https://")?.split_once('/')?;
     let (bucket, region) = host.strip_suffix("amazonaws.com")?.rsplit_once(".s3.")?;
-    // Private endpoints have more labels, and certificates of their own.
+    // The host names of private endpoints have more DNS labels, and those endpoints have their own
+    // certificates.
     let is_public = region.trim_start_matches("dualstack.").matches('.').count() <= 1;
     (bucket.contains('.') && is_public).then(|| format!("https://s3.{region}amazonaws.com/{bucket}/{key}"))
 }

@@ -9,7 +9,7 @@ use inquisitor_substrate::parameters::Reader;
 pub struct Keys {
     /// Region of the store.
     pub region: String,
-    /// Name and secret of the key; `None` for data that everybody may read or write.
+    /// The access key and the secret key. `None` for a bucket that allows anonymous access.
     pub key: Option<(String, String)>,
     /// The token that comes with a temporary key.
     pub session_token: Option<String>,
@@ -36,7 +36,8 @@ impl Keys {
                 None
             }
         };
-        // An environment with a permanent key often sets the token to an empty text.
+        // An environment that has a permanent key often sets the token to an empty string. Treat that as no
+        // token.
         let session_token = reader.text("session_token").filter(|token| !token.is_empty()).map(str::to_owned);
         if session_token.is_some() && reader.value("access_key").is_none() {
             reader.problem("session_token", "goes with `access_key` and `secret_key`");

@@ -47,7 +47,8 @@ fn signed(method: Method, mut url: Url, keys: &Keys, headers: &[(&str, &str)]) -
     )
 }
 
-/// The path as the store writes it to check the signature: all but unreserved characters (RFC 3986, 2.3) are encoded.
+/// Returns the canonical path that the store uses to check the signature. All characters except `/` and the
+/// unreserved ones (RFC 3986, 2.3) are percent-encoded.
 fn canonical(path: &str) -> String {
     const ENCODED: &AsciiSet =
         &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'~');

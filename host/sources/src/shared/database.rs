@@ -25,7 +25,7 @@ use crate::failure::invalid_at;
 const MAX_NAME: usize = 4 << 10;
 const MAX_NON_ASCII_BYTES: usize = 256;
 const OWN: [&str; 7] = ["query", "values", "user", "password", "certificates", "identity", "tls"];
-/// The parameter that applies both to the session and to the rows.
+/// The name of the time zone parameter. It applies both to the database session and to parsing the rows.
 const TIME_ZONE: &str = "time_zone";
 
 /// A query, with the settings for logging in to the database.
@@ -39,7 +39,7 @@ pub(crate) struct Query {
     pub(crate) user: Option<String>,
     /// The user's password.
     pub(crate) password: Option<String>,
-    /// Certificates to trust as the server's, in PEM.
+    /// Trusted certificates for verifying the server, in PEM format.
     pub(crate) certificates: Option<String>,
     /// The host's own certificate and private key, in PEM, if the server asks for them.
     pub(crate) identity: Option<String>,
@@ -109,12 +109,13 @@ pub(crate) fn offset_text(seconds: i32) -> String {
     format!("{sign}{:02}:{:02}", minutes / 60, minutes % 60)
 }
 
-/// The name of the database in an address, with percent-encoding removed. It is empty if the address has no path.
+/// Returns the percent-decoded database name from a URL. The name is empty if the URL has no path.
 pub(crate) fn name_in(url: &str) -> Result<String, Failure> {
     let parsed =
         Url::parse(url).map_err(|error| invalid_at("url", format!("`{url}` is no address: {error}")))?;
     match percent_decode_str(parsed.path().trim_start_matches('/')).decode_utf8() {
-        // Both protocols end the name with a zero byte.
+        // The PostgreSQL and MySQL protocols both terminate the name with a zero byte, so the name must not
+        // contain one.
         Ok(name) if !name.contains('\0') => Ok(name.into_owned()),
         _ => {
             Err(invalid_at("url", "the name of the database must be UTF-8 without `%00`; write `%` as `%25`"))
@@ -125,7 +126,7 @@ pub(crate) fn name_in(url: &str) -> Result<String, Failure> {
 /// The name of the rows in messages.
 const NAME: &str = "the database's answer";
 
-/// The output for a file with the rows of a query, as JSON lines.
+/// Builds the connector's output from a file that holds the rows of a query as JSON lines.
 pub(crate) fn output(file: File, context: &Context<'_>) -> Output {
     Output::Spooled {
         file,
@@ -135,7 +136,7 @@ pub(crate) fn output(file: File, context: &Context<'_>) -> Output {
     }
 }
 
-/// The parameters for reading these rows from a file.
+/// Returns the parameters with which the file reader reads the query's rows.
 fn file_parameters(parameters: &Parameters) -> Parameters {
     let mut parameters = of_rows(parameters);
     for name in OWN {

@@ -58,7 +58,7 @@ pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Dat
     Ok(Data { bytes, stops: vec![stop], ..Data::new(rows) })
 }
 
-/// The rows of several files, each with its path, as one table.
+/// Concatenates the rows of several files into one table. Each part is a file's path and its rows.
 pub(crate) fn one_table(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn Source>, OpenError> {
     match parts.as_slice() {
         [(_, only)] => Ok(only.clone()),
@@ -66,7 +66,8 @@ pub(crate) fn one_table(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn
     }
 }
 
-/// The failure for wrong parameters of a table, in the same form as for those of a text file.
+/// Returns the failure for invalid parameters of a non-text table. It has the same form as the failure for a
+/// text file.
 pub(crate) fn table_problems(problems: Vec<ExplainedProblem>) -> Failure {
     unavailable(OpenError::Parameters(problems))
 }
@@ -74,7 +75,8 @@ pub(crate) fn table_problems(problems: Vec<ExplainedProblem>) -> Failure {
 /// Returns the size of a file in bytes. For a compressed file, returns a generous estimate of its unpacked
 /// size.
 fn unpacked_size(file: &File) -> u64 {
-    /// gzip shrinks a table of readings to between a third and a twentieth.
+    /// A generous estimate of the compression ratio. gzip shrinks a table of readings to between a third and
+    /// a twentieth of its size.
     const GZIP_RATIO: u64 = 32;
     let mut magic = [0; 2];
     let is_gzip = file.read_exact_at(&mut magic, 0).is_ok() && magic == [0x1f, 0x8b];

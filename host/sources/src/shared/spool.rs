@@ -12,10 +12,10 @@ use crate::failure::{failed, unavailable};
 
 /// The maximum total size of the rows, in bytes.
 const MAX_BYTES: usize = 1 << 30;
-/// Bytes that are written to the disk at once.
+/// The number of bytes that are buffered before each write to the disk.
 pub(crate) const CHUNK: usize = 256 << 10;
 
-/// A file of JSON lines that grows.
+/// A temporary file to which JSON lines are appended.
 pub(crate) struct Spool {
     file: tokio::fs::File,
     chunk: Vec<u8>,
@@ -28,7 +28,7 @@ impl Spool {
         Ok(Self { file: file.into(), chunk: Vec::with_capacity(CHUNK), written: 0 })
     }
 
-    /// Append rows. Each ends with a line break.
+    /// Appends one or more rows. Each row must end with a line break.
     pub(crate) async fn push(&mut self, row: &[u8]) -> Result<(), Failure> {
         self.chunk.extend_from_slice(row);
         if self.chunk.len() < CHUNK {
@@ -44,7 +44,7 @@ impl Spool {
         Ok(())
     }
 
-    /// The whole file, from its beginning.
+    /// Writes the buffered rows, and returns the file rewound to its start.
     pub(crate) async fn finish(mut self) -> Result<File, Failure> {
         self.file.write_all(&self.chunk).await.map_err(unavailable)?;
         self.file.flush().await.map_err(unavailable)?;
@@ -54,7 +54,7 @@ impl Spool {
     }
 }
 
-/// A temporary file with these parts, each from byte `start` on.
+/// Writes `parts` into a temporary file, skipping the first `start` bytes of each part.
 pub(crate) async fn spool_parts(
     threads: &Threads,
     parts: Vec<Vec<u8>>,
@@ -70,7 +70,7 @@ pub(crate) async fn spool_parts(
     written.await.map_err(unavailable)?.map_err(unavailable)
 }
 
-/// Refuse to write more to a file while its disk is almost full.
+/// Fails if the disk that holds `file` is almost full.
 pub(crate) fn check_room(file: impl AsFd) -> Result<(), Failure> {
     match inquisitor_folder::has_room_for_large_data(file) {
         Ok(false) => Err(unavailable("the disk of this host is almost full")),

@@ -54,7 +54,7 @@ impl Records for EchoRecords {
     fn cell(&self, column: usize) -> Result<Cell<'_>, SourceError> {
         let index = self.next - 1;
         Ok(match column {
-            // At most `MAX_ROWS`.
+            // The cast cannot wrap, because `index` is at most `MAX_ROWS`.
             #[allow(clippy::cast_possible_wrap)]
             0 => Cell::Integer(index as i64),
             _ => Cell::Text(Cow::Owned(format!("{}{index}", self.prefix))),

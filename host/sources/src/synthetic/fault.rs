@@ -1,8 +1,9 @@
 //! Faults of simulated sensors, which falsification and arbitration have to cope with.
 //!
-//! `faults` is a list. Each has a `kind`, a `sensor` (its name; without it, every sensor), and `from` and `until`: an
-//! RFC 3339 time or a length of time after the start. Without them a fault holds from the first moment and to the last.
-//! It holds at `from`, and no longer at `until`. Faults of a sensor apply one after another in the order of the list.
+//! `faults` is a list. Each fault has a `kind`, a `sensor` (a sensor's name; by default every sensor), and
+//! `from` and `until`: an RFC 3339 time or a length of time after the start. By default, a fault is active
+//! from the first moment to the last. `from` is inclusive and `until` is exclusive. Faults of a sensor apply
+//! one after another in the order of the list.
 //!
 //! | kind | parameters (default) | effect |
 //! |---|---|---|
@@ -12,8 +13,8 @@
 //! | `spike` | `magnitude`, `probability` (0.01) | adds `magnitude` |
 //! | `noise` | `stddev` | adds `stddev · n` |
 //!
-//! A fault with a `probability` occurs if a uniform draw lies below it. Fault `f` of sensor `s` (both from 0) draws
-//! from stream `(f + 1) · 2^32 + s`, once for each moment of the sensor at which the fault holds.
+//! A fault with a `probability` occurs if a uniform draw lies below it. Fault `f` of sensor `s` (both from 0)
+//! draws from stream `(f + 1) · 2^32 + s`, once for each moment of the sensor at which the fault is active.
 
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::parameters::{Reader, nearest, one_of, shown};
@@ -26,10 +27,10 @@ use super::timeline::Timeline;
 /// The maximum number of faults of a generator. Each fault is checked for every row.
 const MAX_FAULTS: usize = 100;
 
-/// A fault as declared.
+/// A simulated sensor fault, as declared in the manifest.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Fault {
-    /// Position of the sensor; `None` means every sensor.
+    /// The index of the affected sensor. `None` means every sensor.
     sensor: Option<usize>,
     from: i64,
     until: i64,
@@ -38,7 +39,7 @@ pub(super) struct Fault {
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Effect {
-    /// `per` in nanoseconds.
+    /// The value drifts by `rate` in every `per` nanoseconds.
     Drift {
         rate: f64,
         per: i64,
@@ -82,7 +83,7 @@ pub(super) fn read(reader: &mut Reader<'_>, timeline: &Timeline, sensors: &[Stri
 
 const KINDS: &[&str] = &["drift", "stuck", "dropout", "spike", "noise"];
 
-/// Reads one fault; `None` after a problem.
+/// Parses one fault. If the fault is invalid, records the problem and returns `None`.
 fn read_one(
     parent: &mut Reader<'_>,
     object: &Parameters,
@@ -143,7 +144,7 @@ fn read_one(
     is_sound.then_some(Fault { sensor, from, until, effect })
 }
 
-/// A number that has no default.
+/// Reads a required number. If it is missing, records a problem and returns 0.
 fn required(reader: &mut Reader<'_>, name: &str) -> f64 {
     if reader.value(name).is_none() {
         reader.problem(name, "is required");
@@ -160,7 +161,7 @@ pub(super) struct Faults {
 struct Active {
     fault: Fault,
     draws: Draws,
-    /// What the sensor is stuck at.
+    /// The value at which the sensor is stuck.
     held: Option<f64>,
 }
 

@@ -1,12 +1,13 @@
 //! Seeded generators of rows. The same parameters and the same seed give the same bytes on every machine and in every
 //! version: the algorithms on this page are part of the format, and tests pin their output.
 //!
-//! **Randomness.** Draws come from ChaCha with 12 rounds, keyed with the 32 bytes of the seed. A `seed` parameter (an
-//! integer) is the first 8 bytes of the key in little-endian order and the rest are zero; without it the key is the
-//! seed that the inquiry gives. Each purpose has a stream of its own, so that one more sensor or fault changes no
-//! other's values. A *uniform* draw is the top 53 bits of the next 64, times 2^-53. A *normal* draw takes two uniform
-//! ones, `u` and `v`: `sqrt(-2 ln(1 - u)) · cos(2π v)` (Box and Muller 1958), with the functions of the `libm` crate,
-//! which give the same bits everywhere.
+//! **Randomness.** Draws come from ChaCha with 12 rounds, keyed with the 32 bytes of the seed. A `seed`
+//! parameter (an integer) is the first 8 bytes of the key in little-endian order and the rest are zero;
+//! without it the key is the seed that the inquiry gives. Each purpose has its own random stream, so adding a
+//! sensor or a fault does not change any other sensor's or fault's values. A *uniform* draw is the top 53
+//! bits of the next 64, times 2^-53. A *normal* draw takes two uniform ones, `u` and `v`:
+//! `sqrt(-2 ln(1 - u)) · cos(2π v)` (Box and Muller 1958), with the functions of the `libm` crate, which give
+//! the same bits everywhere.
 //!
 //! **Time.** Moment `i` of `samples` is `start + i · interval`; `start` is 2026-01-01T00:00:00Z unless given.
 //! **Sensors.** `sensors` is a number (`sensor-1` …) or a list of names; every moment has a row for each, in order.
@@ -18,7 +19,7 @@
 //! | `temperature_simulator` | `baseline` or `mean` (20), `amplitude` (0), `period` (24 h), `noise` or `stddev` (0.1), `humidity` (50), `humidity_noise` (0.5), `samples` (100), `interval` (1 min), `start`, `sensors` (1), `faults` | `time`, `sensor`, `temperature` in Cel, `humidity` in % |
 //! | `random_walk` | `initial` (0), `step` (1), `drift` (0), `min`, `max`, `noise` (0), `shared` (true), `unit`, `samples` (100), `interval` (1 s), `start`, `sensors` (1), `faults` | `time`, `sensor`, `value` |
 //!
-//! All take `seed`. What each computes is in the header of its module; `faults` are in the header of `fault`.
+//! All take `seed`. Each generator's module documents its formula, and the `fault` module documents `faults`.
 
 mod echo;
 mod fault;

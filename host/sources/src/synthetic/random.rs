@@ -6,7 +6,7 @@ use inquisitor_substrate::parameters::Reader;
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha12Rng;
 
-/// The key of all draws of a source.
+/// The ChaCha key from which all random numbers of a source are generated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Seed([u8; 32]);
 

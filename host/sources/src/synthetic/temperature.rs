@@ -20,14 +20,14 @@ use super::gaussian::MAX_MAGNITUDE;
 use super::random::{Draws, Seed};
 use super::timeline::{Position, Timeline, sensors};
 
-/// Percent of relative humidity lost per kelvin of swing.
+/// The drop in relative humidity, in percentage points, for each kelvin of temperature swing.
 const HUMIDITY_PER_KELVIN: f64 = 2.0;
 
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Temperature {
     baseline: f64,
     amplitude: f64,
-    /// Nanoseconds.
+    /// The period of the temperature swing, in nanoseconds.
     period: i64,
     noise: f64,
     humidity: f64,

@@ -1,4 +1,4 @@
-//! Moments and sensors: the parameters that generators over time share.
+//! The parameters for sample times and sensors, which all time-based generators share.
 
 use inquisitor_substrate::parameters::Reader;
 use serde_json::Value;
@@ -12,7 +12,7 @@ pub(crate) const MAX_SENSORS: usize = 1000;
 /// 2026-01-01T00:00:00Z in nanoseconds since the Unix epoch.
 const DEFAULT_START: i64 = 1_767_225_600_000_000_000;
 
-/// Moments at equal intervals.
+/// A sequence of equally spaced sample times, called moments.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Timeline {
     pub(super) start: i64,
@@ -21,7 +21,7 @@ pub(super) struct Timeline {
 }
 
 impl Timeline {
-    /// Reads `start`, `interval` and `samples`; `rows_per_moment` bounds the samples.
+    /// Reads `start`, `interval` and `samples`. `samples` times `rows_per_moment` must not exceed `MAX_ROWS`.
     pub(super) fn read(reader: &mut Reader<'_>, default_interval: i64, rows_per_moment: usize) -> Self {
         let start = reader.moment("start").unwrap_or(DEFAULT_START);
         let interval = reader.duration("interval").unwrap_or(default_interval);
@@ -43,13 +43,14 @@ impl Timeline {
 
     /// The time of a moment, in nanoseconds since the Unix epoch.
     pub(super) fn at(&self, moment: u64) -> i64 {
-        // Within range: checked for the last moment when the parameters were read.
+        // This cannot overflow, because the time of the last moment was checked when the parameters were
+        // read.
         #[allow(clippy::cast_possible_wrap)]
         self.start.wrapping_add(self.interval.wrapping_mul(moment as i64))
     }
 }
 
-/// Reads `sensors`: a number, or names.
+/// Reads the `sensors` parameter, which is a count or a list of names. Returns the sensor names.
 pub(super) fn sensors(reader: &mut Reader<'_>) -> Vec<String> {
     match reader.value("sensors") {
         Some(Value::Array(_)) => reader.names("sensors", MAX_SENSORS).unwrap_or_default(),
@@ -69,7 +70,7 @@ pub(super) struct Position {
 }
 
 impl Position {
-    /// Before the first row.
+    /// The position before the first row.
     pub(super) const BEFORE: Self = Self { moment: 0, sensor: 0, is_started: false };
 
     /// Goes to the next row; false at the end.

@@ -2,8 +2,8 @@
 //!
 //! The walk starts at `initial`; each later moment adds `drift + step · n` and is reflected at `min` and
 //! `max`. A sensor sees the walk plus `noise · n`, to which its faults are then applied. With `shared` all
-//! sensors see the walk of stream 0; without it, each walks by itself on stream `2^20 + s`. Sensor `s`
-//! (from 0) draws its noise from stream `1 + s`, and none where `noise` is zero.
+//! sensors see the walk of stream 0. Otherwise, each sensor has its own walk from stream `2^20 + s`. Sensor
+//! `s` (from 0) draws its noise from stream `1 + s`. It draws nothing if `noise` is zero.
 
 use std::borrow::Cow;
 
@@ -93,21 +93,21 @@ impl Walk {
     }
 }
 
-/// Folds a value back between bounds, of which either may be infinite.
+/// Reflects a value back into the range from `min` to `max`. Either bound may be infinite.
 fn reflect(value: f64, min: f64, max: f64) -> f64 {
     if (min..=max).contains(&value) {
         return value;
     }
     let width = max - min;
     if width.is_infinite() {
-        // Only one bound is there, and the value is beyond it.
+        // Only one bound is finite, and the value is beyond that bound.
         return if value < min { min + (min - value) } else { max - (value - max) };
     }
     if width == 0.0 {
         return min;
     }
     let folded = (value - min).rem_euclid(2.0 * width);
-    // Clamped, since rounding may put the sum a hair outside.
+    // Clamp, because rounding may put the sum slightly outside the bounds.
     (min + if folded > width { 2.0 * width - folded } else { folded }).clamp(min, max)
 }
 

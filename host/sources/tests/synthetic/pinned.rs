@@ -1,4 +1,4 @@
-//! Generated rows never change: what these tests pin is part of the format.
+//! Snapshot tests of generated rows. The rows must never change, because they are part of the format.
 
 use std::fmt::Write as _;
 
@@ -61,7 +61,7 @@ fn faults_are_pinned() {
     insta::assert_snapshot!(table_of("random_walk", &parameters));
 }
 
-/// Digest of every value, bit by bit.
+/// Returns a digest of the exact bits of every value.
 fn digest(batches: &[Batch]) -> String {
     let mut hash = Sha256::new();
     for column in batches.iter().flat_map(|batch| &batch.columns) {

@@ -1,4 +1,4 @@
-//! The fields of a row as typed values, in their column's unit.
+//! Converts the fields of a row into typed values in their column's unit.
 
 use std::borrow::Cow;
 
@@ -20,15 +20,16 @@ pub(super) struct ColumnState {
     /// The row number and the value of the last time that was read. A row may be read twice, but must count
     /// only once in the history.
     last_time: Option<(u64, i64)>,
-    /// The unit of the last value that had one of its own, and its conversion to the column's unit.
+    /// The unit of the most recent value that carried its own unit, with the conversion from that unit to the
+    /// column's unit.
     conversion: Option<(Vec<u8>, Conversion)>,
     /// Whether the reader handles each row's unit itself, and therefore gets the values unconverted.
     pub(super) ignores_unit_column: bool,
-    /// The unit of the first value, in a column that has none of its own.
+    /// The unit of the first value. Used if the column has no unit of its own.
     pub(super) first_unit: Option<String>,
 }
 
-/// Why a cell has no value. The fault is boxed, because the result of reading every cell has room for it.
+/// The reason that a cell has no value. The fault is boxed to keep the `Result` of every cell read small.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Unreadable {
     /// Only this cell is lost.
@@ -45,10 +46,10 @@ impl Unreadable {
     }
 }
 
-/// The value of a column in a row. Space around a value that is not text does not count.
+/// Parses the value of one column in a row. Surrounding whitespace is ignored unless the value is text.
 ///
 /// # Errors
-/// What is wrong with it, with the column's name and the cell's text.
+/// Returns the problem with the cell, including the column's name and the cell's text.
 pub(super) fn read<'a>(
     dialect: &Dialect,
     column: usize,

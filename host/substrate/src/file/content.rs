@@ -1,4 +1,5 @@
-//! The bytes of an open file or of a message as UTF-8: decompressed, decoded, and with a position for each reader.
+//! Reads an open file or a message as UTF-8, decompressing and decoding it as needed. Each reader has its own
+//! position.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -13,13 +14,13 @@ use flate2::read::MultiGzDecoder;
 
 use super::limits::MAX_LINE_BYTES;
 
-/// How a file of gzip begins (RFC 1952).
+/// The magic bytes at the start of a gzip file (RFC 1952).
 pub(super) const GZIP: [u8; 2] = [0x1f, 0x8b];
 
-/// What a file is read through.
+/// A reader for the content of a file.
 pub(super) type Input = Box<dyn Read + Send>;
 
-/// Where the bytes are.
+/// The storage that holds the bytes: a file or memory.
 #[derive(Clone)]
 pub(super) enum Store {
     /// An open file. It is opened only once, because reopening it by name might give a different file.
@@ -47,7 +48,7 @@ pub(super) struct Content {
     pub(super) store: Store,
     /// The bytes that are read.
     pub(super) range: Range<u64>,
-    /// `None` leaves the bytes as they are.
+    /// The encoding to decode from. `None` leaves the bytes unchanged.
     pub(super) encoding: Option<&'static Encoding>,
     /// Set to cancel reading when the rows are no longer needed.
     pub(super) stop: Arc<AtomicBool>,
@@ -58,7 +59,7 @@ impl Content {
         Self { store: Store::Memory(bytes.into()), range: 0..u64::MAX, encoding: None, stop: Arc::default() }
     }
 
-    /// All of the text from its beginning.
+    /// Opens a reader at the start of the text.
     pub(super) fn open(&self) -> Input {
         self.watched(Arc::default())
     }
@@ -68,7 +69,7 @@ impl Content {
         position.store(self.range.start, Ordering::Relaxed);
         let file = FromStart { store: self.store.clone(), position, end: self.range.end };
         let mut magic = [0; 2];
-        // If the file cannot be read, the error comes when its content is read.
+        // A read error is ignored here, because it is reported when the content is read.
         let is_packed = self.store.read_at(&mut magic, self.range.start).is_ok() && magic == GZIP;
         let stop = self.stop.clone();
         let bytes: Input = match is_packed {

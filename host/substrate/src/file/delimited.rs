@@ -18,12 +18,13 @@ use crate::description::Skipped;
 /// proves that no reading follows.
 const MAX_TRAILER_BYTES: usize = 4 << 20;
 
-/// Where the table lies in a text, and what its rows look like.
+/// The position of the table within a text, and the shape of its rows.
 #[derive(Debug, Clone)]
 pub(super) struct Layout {
     pub(super) delimiter: Delimiter,
     pub(super) comment: Option<u8>,
-    /// Whether a comma is the delimiter and also, without quotes, the decimal mark.
+    /// Whether the comma is both the delimiter and an unquoted decimal mark, so that one number spans two
+    /// fields.
     pub(super) splits_numbers: bool,
     /// Lines before the header, or before the first row if there is no header.
     pub(super) skip_rows: u64,
@@ -97,7 +98,7 @@ pub(super) fn mend_numbers(record: &mut Record) -> bool {
     true
 }
 
-/// Reads rows of exactly as many fields as there are columns.
+/// A reader for delimited text. Each row that it returns has exactly one field for each column.
 pub(super) struct Delimited {
     lines: Lines,
     layout: Arc<Layout>,
@@ -105,7 +106,7 @@ pub(super) struct Delimited {
     ahead: VecDeque<Record>,
     /// Whether a blank line precedes the last record.
     is_apart: bool,
-    /// The line at which another table begins, unless it is a part of the trailer.
+    /// The line at which another table begins, unless that line turns out to belong to the trailer.
     next_table: u64,
     pub(super) skipped: Skipped,
     /// The first record of the trailer.
@@ -113,7 +114,7 @@ pub(super) struct Delimited {
 }
 
 impl Delimited {
-    /// A reader before the first row.
+    /// Creates a reader that is positioned before the first row.
     pub(super) fn new(input: Input, layout: &Arc<Layout>) -> Result<Self, SourceError> {
         let lines = Lines::after(input, layout.skip_rows)?;
         let skipped =
@@ -170,7 +171,8 @@ impl Delimited {
         Ok(true)
     }
 
-    /// Joins the halves of numbers. Returns the reason if the record's fields do not fit the columns.
+    /// Rejoins numbers that were split at a decimal comma. Returns a fault if the record's fields do not fit
+    /// the columns.
     fn fit(&self, record: &mut Record) -> Option<RowFault> {
         let Layout { width, splits_numbers, delimiter, .. } = *self.layout;
         if !splits_numbers && record.filled() <= width {
@@ -217,7 +219,8 @@ impl Delimited {
         Ok(true)
     }
 
-    /// Reads the next record that is neither blank nor repeated, and says whether it is a remark. `None` at the end.
+    /// Reads the next record that is neither blank nor a repeated header. Returns whether the record is a
+    /// remark, or `None` at the end.
     #[inline(always)]
     fn next(&mut self, record: &mut Record, follows_remark: bool) -> Result<Option<bool>, SourceError> {
         self.is_apart = follows_remark;

@@ -36,11 +36,11 @@ pub(super) struct Column {
     pub(super) ignores_case: bool,
     /// Whether the column was found inside of a JSON object or list.
     pub(super) is_nested: bool,
-    /// The values that its quantity can have.
+    /// The range of values that the column's quantity can have.
     pub(super) possible: RangeInclusive<f64>,
 }
 
-/// How numbers and their absence are written.
+/// The notation for numbers and for absent values.
 #[derive(Debug, Clone)]
 pub(super) struct Numbers {
     /// The decimal mark.
@@ -83,7 +83,7 @@ impl Numbers {
 #[derive(Clone)]
 pub(super) enum Syntax {
     Delimited(Arc<Layout>),
-    /// Each row names its values.
+    /// A format in which each row names its own values, such as JSON or line protocol.
     Named {
         notation: Notation,
         skip_rows: u64,
@@ -123,12 +123,13 @@ impl Syntax {
     }
 }
 
-/// A reader of rows as fields of text.
+/// A reader that returns each row as untyped text fields.
 pub(super) struct RawRows {
     parser: Parser,
-    /// The lines that were skipped above rows that name their values.
+    /// The number of lines skipped before the first row. Used only for formats in which rows name their own
+    /// values.
     preamble: u64,
-    /// The rows that were read.
+    /// The number of rows read so far.
     pub(super) count: u64,
 }
 
@@ -139,7 +140,8 @@ enum Parser {
 }
 
 impl RawRows {
-    /// Reads the next row, and adds a field made of those in `join`; false at the end.
+    /// Reads the next row, and appends a field that joins the fields listed in `join`. Returns `false` at the
+    /// end.
     #[inline]
     pub(super) fn read(&mut self, record: &mut Record, join: &[usize]) -> Result<bool, SourceError> {
         let is_there = match &mut self.parser {
@@ -155,7 +157,7 @@ impl RawRows {
         Ok(is_there)
     }
 
-    /// The columns so far, if the rows name their values.
+    /// Returns the columns found so far, or `None` for delimited text.
     pub(super) fn members(&mut self) -> Option<&mut Arc<Members>> {
         match &mut self.parser {
             Parser::Delimited(_) => None,

@@ -1,4 +1,5 @@
-//! Input in lines of bounded length, so that memory does not grow with the file. A line ends with LF, CRLF or CR.
+//! Splits input into lines of bounded length, so that memory use does not grow with the file. A line ends
+//! with LF, CRLF or CR.
 
 use std::io::{self, BufRead, BufReader, ErrorKind};
 
@@ -27,7 +28,7 @@ impl Lines {
         Ok(all)
     }
 
-    /// The input after the first `lines`, and the number of lines that were skipped.
+    /// Skips the first `lines` lines. Returns the remaining input and the number of lines that were skipped.
     pub(super) fn skip(input: Input, lines: u64) -> Result<(Input, u64), SourceError> {
         if lines == 0 {
             return Ok((input, 0));
@@ -123,7 +124,7 @@ mod tests {
 
     #[test]
     fn every_kind_of_line_end_counts_once() {
-        // The first CRLF lies across two reads.
+        // The first CRLF is split across two reads.
         let text = format!("{}\r\nb\rc\n\r\nd", "a".repeat(BUFFER_BYTES - 1));
         let mut lines = Lines::after(Box::new(io::Cursor::new(text)), 1).unwrap();
         let mut all = Vec::new();

@@ -19,7 +19,8 @@ pub(super) struct Members {
     positions: HashMap<String, usize>,
     /// The paths of the objects and lists that may hold a column.
     parents: HashSet<String>,
-    /// Whether each new name becomes a column, as it does in the first rows of a file without `columns`.
+    /// Whether each new name becomes a column. This is true for the first rows of a file that has no
+    /// `columns` parameter.
     pub(super) is_open: bool,
     /// The columns that were found inside of an object or a list.
     pub(super) nested: HashSet<usize>,
@@ -48,7 +49,7 @@ impl Members {
         self.positions.get(name).copied()
     }
 
-    /// Like [`Self::position`], but may add a column to the members and to `record`.
+    /// Like [`Self::position`], but may add an unknown name as a new column, both to `self` and to `record`.
     pub(super) fn find(
         self: &mut Arc<Self>,
         name: &str,

@@ -67,7 +67,7 @@ pub struct Opened<'a> {
     pub(crate) origin: Origin,
     /// Whether the text was converted from a spreadsheet.
     pub(crate) is_sheet: bool,
-    /// Set when nobody waits for the rows any more.
+    /// Set to stop reading when the rows are not needed any more.
     pub(crate) stop: Arc<AtomicBool>,
 }
 
@@ -93,7 +93,7 @@ pub fn check(path: &str, parameters: &Parameters, origin: Origin) -> Result<(), 
     check_explained(path, parameters, origin).map_err(|problems| for_manifest(&problems))
 }
 
-/// Like [`check`], with the advice as types.
+/// Like [`check`], but keeps the advice in each problem as structured data.
 pub(crate) fn check_explained(
     path: &str,
     parameters: &Parameters,
@@ -152,11 +152,12 @@ pub(crate) fn read(
 struct FileSource {
     content: Content,
     dialect: Arc<Dialect>,
-    /// Each reader adds its counts when it reaches the end.
+    /// The shared description. Each reader adds its counts when it reaches the end of the file.
     description: Arc<Mutex<Description>>,
-    /// How many of the description's assumptions detection made. The others are those of the last reader that reached the end.
+    /// The number of assumptions in the description that came from detection. The remaining assumptions come
+    /// from the last reader that reached the end.
     detected_assumptions: usize,
-    /// What the readers could not read.
+    /// The losses: data that the readers could not read.
     lost: Arc<Mutex<Lost>>,
     /// The position of the latest reader in the file.
     position: Mutex<Arc<AtomicU64>>,

@@ -31,12 +31,13 @@ pub enum TextFormat {
     LineProtocol,
 }
 
-/// What the parameters say about a file.
+/// The options for reading a file, as given in the parameters.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Options {
-    /// What the parameters or the extension say about the syntax.
+    /// The format, if the parameters or the file extension determine it.
     pub(super) format: Option<TextFormat>,
-    /// Whether the text is one message of many, which need not have all columns that the parameters name.
+    /// Whether the text is a single message. A message need not have all the columns that the parameters
+    /// name.
     pub(super) is_message: bool,
     /// Whether the text was converted from a spreadsheet. If so, each cell stays in its column, however short
     /// its row is.
@@ -55,14 +56,14 @@ pub(super) struct Options {
     pub(super) types: Vec<(String, ColumnType)>,
     /// UCUM codes by column.
     pub(super) units: Vec<(String, String)>,
-    /// Texts that stand for an absent value, beside the empty one and the usual placeholders.
+    /// Texts that mean an absent value, in addition to the empty text and the usual placeholders.
     pub(super) null_values: Vec<String>,
     /// Columns that are joined to form an additional column.
     pub(super) join: Option<Vec<String>>,
     pub(super) times: TimeOptions,
 }
 
-/// What the parameters say about times.
+/// The options for parsing times, as given in the parameters.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct TimeOptions {
     pub(super) format: Option<Format>,
@@ -96,7 +97,7 @@ const COMMON: &[&str] = &[
     "skip_rows",
     "decimal",
 ];
-/// Further parameters, for delimited text only.
+/// Additional parameters that apply only to delimited text.
 const OF_TEXT: &[&str] = &["delimiter", "comment", "has_header", "headers", "unit_rows"];
 
 /// The maximum length of a time pattern in bytes. The pattern is applied to each row.
@@ -118,7 +119,8 @@ pub(super) fn read(
         parameters.get("format").and_then(Value::as_str).map(str::to_owned).or_else(|| extension(path));
     let named = match format.as_deref() {
         Some("jsonl" | "json-lines" | "ndjson") => Some(TextFormat::Json),
-        // Some programs write CSV into a file of any name.
+        // The extension `.json` alone is not trusted, because some programs write CSV into a file of any
+        // name.
         Some("json") if parameters.contains_key("format") => Some(TextFormat::Json),
         Some("line-protocol" | "lp") => Some(TextFormat::LineProtocol),
         _ => None,
@@ -270,7 +272,7 @@ fn start(text: &str) -> Option<Start> {
     rfc3339(text).map(Start::Moment).or_else(|| local()?.shown(None).map(Start::Shown))
 }
 
-/// `None` if the pattern cannot be used to read times.
+/// Builds a time format from a pattern. Returns `None` if the pattern cannot be used to parse times.
 fn of_pattern(pattern: &str) -> Option<Format> {
     // Formatting a time with the pattern and parsing it again must preserve the hour. A 12-hour clock without
     // AM and PM fails this check in the afternoon.

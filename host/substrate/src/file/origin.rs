@@ -4,9 +4,9 @@
 /// are compared with the clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Origin {
-    /// A file that nobody writes to any more.
+    /// A file that is complete.
     Finished,
-    /// A file to which somebody still appends.
+    /// A file that is still being appended to.
     Growing,
     /// Pushed rows, an API, a database or a broker.
     Live,

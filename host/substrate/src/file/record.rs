@@ -1,4 +1,4 @@
-//! One record as fields of text, and how a line is split into them.
+//! A record that holds its fields as text, and the code that splits a line into fields.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -8,7 +8,7 @@ use inquisitor_findings::loss::{Cause, Excerpt, Place, RowFault};
 /// What separates the fields of a line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Delimiter {
-    /// One character, with quotes after RFC 4180.
+    /// A single character. Fields may be quoted as in RFC 4180.
     Byte(u8),
     /// Any run of spaces and tabs, without quotes.
     Whitespace,
@@ -40,7 +40,7 @@ impl Delimiter {
     }
 }
 
-/// Why a field of a row that names its values has none.
+/// The reason that a field has no usable value, in a format whose rows name their values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FieldFault {
     Repeated,
@@ -49,7 +49,8 @@ pub(super) enum FieldFault {
 }
 
 impl FieldFault {
-    /// How a field begins that holds a fault, whose number follows. No text is like it, because it is not UTF-8.
+    /// The prefix of a field that holds a fault. The fault's number follows. The prefix is not valid UTF-8,
+    /// so no text can begin with it.
     const MARK: [u8; 2] = [0xff, 0];
     const ALL: [Self; 3] = [Self::Repeated, Self::Nested, Self::WrongEscape];
 
@@ -81,7 +82,8 @@ pub(super) fn decoded(text: &[u8]) -> Cow<'_, str> {
     Cow::Owned(decoded)
 }
 
-/// Why a record has no values. Its fields hold only the time and the labels that are known.
+/// The reason that a record has no values. The fields of such a record hold only its time and its labels, as
+/// far as they are known.
 #[derive(Debug, Clone)]
 pub(super) struct Fault {
     pub(super) why: RowFault,
@@ -89,7 +91,8 @@ pub(super) struct Fault {
     pub(super) columns: Option<BTreeSet<String>>,
     /// Whether all labels are known, so that an empty text column was also empty in the original row.
     pub(super) has_all_labels: bool,
-    /// The cause with its original place, and the span of time, if the record is a stored marker.
+    /// Set if the record is a stored loss marker. Holds the marker's cause, with the original location, and
+    /// the marker's time span.
     pub(super) stored: Option<(Cause, (i64, i64))>,
 }
 
@@ -111,7 +114,7 @@ pub(super) struct Record {
     pub(super) item: Option<u64>,
     /// The position among all rows, from 1.
     pub(super) number: u64,
-    /// The fields to which the row gave a value, in a format whose rows name their values.
+    /// For each field, whether the row gave it a value. Used only in formats whose rows name their values.
     named: Option<Vec<bool>>,
     pub(super) fault: Option<Box<Fault>>,
 }
@@ -124,7 +127,7 @@ impl Record {
         self.fault = None;
     }
 
-    /// Begins a row that names its values.
+    /// Starts a new, empty row in a format whose rows name their values.
     pub(super) fn reset(&mut self, fields: usize, line: u64) {
         (self.line, self.item) = (line, None);
         self.named.get_or_insert_default();
@@ -132,7 +135,7 @@ impl Record {
         self.empty();
     }
 
-    /// Takes the values out of all fields.
+    /// Clears the value of every field, and keeps the number of fields.
     pub(super) fn empty(&mut self) {
         let fields = self.len();
         self.clear();
@@ -166,21 +169,21 @@ impl Record {
         }
     }
 
-    /// Gives a field a fault in place of a value.
+    /// Stores a fault in a field instead of a value.
     pub(super) fn put_unreadable(&mut self, field: usize, fault: FieldFault) {
         self.put(field, &fault.to_bytes());
     }
 
-    /// The fault that [`Self::put_unreadable`] gave a field.
+    /// Returns the fault that [`Self::put_unreadable`] stored in a field, if any.
     #[inline]
     pub(super) fn why_unreadable(&self, field: usize) -> Option<FieldFault> {
         let rest = self.get(field).strip_prefix(&FieldFault::MARK)?;
         let known = rest.first().and_then(|number| FieldFault::ALL.get(usize::from(*number)));
-        // A damaged file may have the mark by chance.
+        // A damaged file may contain the `MARK` prefix by chance, so the number may be unknown.
         Some(known.copied().unwrap_or(FieldFault::WrongEscape))
     }
 
-    /// The fields as they might have been written, for a message.
+    /// Joins the fields with the delimiter, to show the approximate original line in an error message.
     pub(super) fn written(&self, delimiter: Delimiter) -> Excerpt {
         let between = match delimiter {
             Delimiter::Byte(byte) => byte,
@@ -194,7 +197,7 @@ impl Record {
         self.fields.len()
     }
 
-    /// The number of fields up to the last one that holds something.
+    /// Returns the number of fields, not counting empty fields at the end.
     pub(super) fn filled(&self) -> usize {
         (0..self.len()).rfind(|field| !self.trimmed(*field).is_empty()).map_or(0, |last| last + 1)
     }
@@ -222,7 +225,7 @@ impl Record {
         String::from_utf8_lossy(self.trimmed(field))
     }
 
-    /// Whether two records have the same fields, apart from space and from empty fields at the end.
+    /// Whether two records have the same fields, ignoring surrounding whitespace and empty fields at the end.
     pub(super) fn is_like(&self, other: &Self) -> bool {
         (0..self.len().max(other.len())).all(|field| self.trimmed(field) == other.trimmed(field))
     }
@@ -239,7 +242,8 @@ impl Record {
         self.bytes.extend_from_slice(text);
     }
 
-    /// Adds a field made of others, with spaces between them. It is empty if one of them is.
+    /// Appends a field that joins the fields in `parts` with spaces. The new field is empty if any of those
+    /// fields is empty.
     pub(super) fn push_joined(&mut self, parts: &[usize]) {
         let start = self.bytes.len();
         if parts.iter().all(|part| !self.trimmed(*part).is_empty()) {
@@ -253,7 +257,7 @@ impl Record {
         self.fields.push((start, self.bytes.len()));
     }
 
-    /// Makes one field of this one and the next, with a comma between them.
+    /// Merges `field` and the next field into one, with a comma between them.
     pub(super) fn merge_with_next(&mut self, field: usize) {
         let merged = [self.get(field), b",", self.get(field + 1)].concat();
         self.set(field, &merged);
@@ -283,7 +287,8 @@ impl Record {
     #[inline]
     pub(super) fn split_first_line(&mut self, text: &[u8], delimiter: u8) -> Option<usize> {
         const ONES: u64 = u64::MAX / 0xff;
-        // Sets the top bit of each byte that is below `bound`, and of a few bytes after those.
+        // Sets the top bit of each byte that is less than `bound`. A few bytes after such a byte may be
+        // marked too, as false positives.
         let below = |word: u64, bound: u8| word.wrapping_sub(ONES * u64::from(bound)) & !word & (ONES << 7);
         let mut start = 0;
         'words: for (index, bytes) in text.as_chunks::<8>().0.iter().enumerate() {
@@ -331,7 +336,8 @@ impl Record {
         self.fields.push((start, line.len()));
     }
 
-    /// `open` is the start of a field whose quote an earlier line opened.
+    /// Splits a line that may have quoted fields. If an earlier line left a quoted field open, `open` is the
+    /// start of that field.
     fn split_quoted(&mut self, mut rest: &[u8], delimiter: u8, mut open: Option<usize>) -> bool {
         loop {
             let start = open.unwrap_or(self.bytes.len());

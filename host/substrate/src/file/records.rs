@@ -25,10 +25,10 @@ use crate::reader::Records;
 /// The maximum length in bytes of a label that is counted. Longer texts are remarks, not labels.
 const MAX_LABEL_BYTES: usize = 256;
 
-/// The labels of a column, each with its rows and whether it matches a filter.
+/// Maps each label of a column to its number of rows, and to whether the label matches a filter.
 type Labels = HashMap<Vec<u8>, (u64, bool)>;
 
-/// What a numeric cell held.
+/// The kind of content that a numeric cell had.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Held {
     Value,
@@ -45,12 +45,12 @@ struct Losses {
     count: u64,
     /// The row number of the last row that got a marker.
     last: u64,
-    /// Why the first one could not be read.
+    /// The reason that the first of these rows could not be read.
     first: Option<Cause>,
 }
 
 impl Losses {
-    /// Marks a row once, however many of its cells are lost.
+    /// Records a loss for a row. Each row is counted only once, even if several of its cells are lost.
     fn add(&mut self, row: u64, cause: Cause, span: Option<(i64, i64)>) {
         if std::mem::replace(&mut self.last, row) != row {
             self.count += 1;
@@ -100,7 +100,8 @@ pub(super) struct FileRecords {
     labels: Vec<(usize, Labels)>,
     /// The description that receives the counts at the end of the pass.
     description: Arc<Mutex<Description>>,
-    /// How many of its assumptions stay when this reader adds its own.
+    /// The number of assumptions in `description` that came from detection. They are kept when this reader
+    /// adds its own assumptions.
     detected_assumptions: usize,
 }
 
@@ -281,7 +282,7 @@ impl Records for FileRecords {
             Some(_) if info.kind != ColumnType::Text => return Ok(true),
             Some(_) if has_label => return Ok(self.is_match(column, wanted).unwrap_or(true)),
             Some(fault) => return Ok(!fault.has_all_labels || fault.loses(&info.name)),
-            // The row may have been cut off before its label.
+            // The row has no label and no readable time, so it may have been truncated. Treat it as a match.
             None if !has_label && self.clock.is_some_and(|clock| self.read(clock).is_err()) => {
                 return Ok(true);
             }
@@ -357,7 +358,7 @@ impl Records for FileRecords {
             }
             return Ok(target.push(Cell::Absent));
         }
-        // Times and plain numbers, which most fields are, go straight into their column.
+        // Fast path: most fields are times or plain numbers, which are appended directly to their column.
         if let Some(time) = self.time.filter(|_| self.clock == Some(column)) {
             return Ok(target.push_time(time));
         }

@@ -4,7 +4,7 @@ use super::record::Record;
 use super::time::written::Written;
 use super::value::{Value, number};
 
-/// What a field looks like, whatever the options of the file turn out to be.
+/// The apparent type of a field, judged without knowing the file's options.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Look {
     Empty,
@@ -31,7 +31,7 @@ impl Look {
     }
 }
 
-/// The usual look of each column.
+/// The most common [`Look`] of each column.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Shape {
     pub(super) looks: Vec<Look>,
@@ -41,7 +41,7 @@ pub(super) struct Shape {
     number: Option<usize>,
 }
 
-/// The first words of rows that sum up a table.
+/// Words that begin a summary row, such as a row of totals.
 #[rustfmt::skip]
 const SUMMARIES: &[&str] = &[
     "total", "totals", "sum", "summe", "gesamt", "min", "minimum", "max", "maximum", "mean", "average", "avg", "mittelwert",
@@ -59,7 +59,7 @@ impl Shape {
         (0..self.looks.len()).filter(|column| self.looks[*column] == Look::Number)
     }
 
-    /// A quick test that nearly every row passes, and that no header or trailer passes.
+    /// A fast check for an ordinary data row. Nearly every data row passes it, and no header or trailer does.
     #[inline(always)]
     pub(super) fn is_plain_row(&self, record: &Record) -> bool {
         let begins_with_letter = record.get(0).first().is_some_and(u8::is_ascii_alphabetic);

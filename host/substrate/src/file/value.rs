@@ -1,4 +1,4 @@
-//! The text of one field as a value: a number with or without a unit, a placeholder or an overload.
+//! Parses the text of one field as a number with an optional unit, a placeholder or an overload.
 
 use inquisitor_units::{OVERLOAD, Word};
 
@@ -18,9 +18,9 @@ pub(super) enum Value {
 }
 
 impl Value {
-    /// Reads a field without surrounding space. `mark` is the decimal mark.
+    /// Parses a field that has already been trimmed. `mark` is the decimal mark.
     pub(super) fn of(text: &[u8], mark: u8) -> Self {
-        // No number or placeholder is longer.
+        // No valid number or placeholder is longer than this many bytes.
         const LONGEST: usize = 400;
         if text.is_empty() {
             return Self::Empty;
@@ -62,7 +62,7 @@ fn measured(text: &str, mark: u8) -> Option<(f64, Option<&'static str>)> {
         |letter: char| letter.is_ascii_digit() || letter == char::from(mark) || "+-eE".contains(letter);
     let (digits, rest) = text.split_at(text.find(|letter| !is_of_number(letter)).unwrap_or(text.len()));
     let number = digits.replace(',', ".").parse().ok()?;
-    // `12A` and `3C` are labels.
+    // A single letter after an integer is not a unit: `12A` and `3C` are labels.
     let is_label = rest.len() == 1 && rest != "%" && !digits.contains(char::from(mark));
     match rest {
         "" => Some((number, None)),
@@ -90,7 +90,7 @@ pub(super) fn short_decimal(text: &[u8], mark: u8) -> Option<f64> {
         [b'-', rest @ ..] => (true, rest),
         _ => (false, text),
     };
-    // Fifteen digits are below 2^53; one byte more for the point.
+    // Any number of 15 digits is below 2^53. The 16th byte is for the decimal mark.
     if digits.len() > 16 {
         return None;
     }
@@ -116,14 +116,15 @@ pub(super) fn short_decimal(text: &[u8], mark: u8) -> Option<f64> {
     Some(if is_negative { -magnitude } else { magnitude })
 }
 
-/// The quick way for integers of few digits. `None` if the text is anything else, even if it only has space around it.
+/// A fast path for short integers. Returns `None` for any other text, including an integer with surrounding
+/// whitespace.
 #[inline]
 pub(super) fn short_integer(text: &[u8]) -> Option<i64> {
     let (is_negative, digits) = match text {
         [b'-', rest @ ..] => (true, rest),
         _ => (false, text),
     };
-    // Eighteen digits fit.
+    // Any number of 18 digits fits in an `i64`.
     if digits.is_empty() || digits.len() > 18 {
         return None;
     }

@@ -1,4 +1,4 @@
-//! A bounded view of the input, for formats whose rows do not end with their lines.
+//! A bounded view of the input, for formats in which a line break does not necessarily end a row.
 
 use std::io::Read as _;
 
@@ -15,18 +15,19 @@ pub(super) struct Window {
     has_more: bool,
     /// The line at which the view begins, from 1.
     pub(super) line: u64,
-    /// The bytes of that line before the view.
+    /// The number of bytes on that line that come before the view.
     pub(super) column: usize,
 }
 
 impl Window {
-    /// A view that begins after the first `lines`.
+    /// Creates a view that begins after the first `lines` lines of the input.
     pub(super) fn after(input: Input, lines: u64) -> Result<Self, SourceError> {
         let (input, skipped) = Lines::skip(input, lines)?;
         Ok(Self { input, bytes: Vec::new(), start: 0, has_more: true, line: skipped + 1, column: 0 })
     }
 
-    /// Consumes the bytes for which `is_skipped` holds and byte order marks, and reads ahead. Returns false at the end of the input.
+    /// Skips byte order marks and the bytes for which `is_skipped` is true, refilling the buffer as needed.
+    /// Returns `false` at the end of the input.
     pub(super) fn skip(&mut self, is_skipped: impl Fn(u8) -> bool) -> Result<bool, SourceError> {
         loop {
             self.fill()?;
@@ -48,7 +49,7 @@ impl Window {
         Ok(())
     }
 
-    /// The next bytes: as many as a row may have, or all that are left.
+    /// Returns the unconsumed bytes, up to the maximum length of a row.
     pub(super) fn rest(&self) -> &[u8] {
         let rest = &self.bytes[self.start..];
         &rest[..rest.len().min(MAX_LINE_BYTES)]

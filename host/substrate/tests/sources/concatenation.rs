@@ -1,4 +1,4 @@
-//! Several files as one record.
+//! Tests of reading several files as one table.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! One record, written in random dialects, always reads the same.
+//! Tests that the same readings parse identically in every randomly generated dialect.
 
 use crate::common::export;
 use jiff::tz::{Offset, TimeZone};
@@ -8,7 +8,7 @@ use proptest::sample::select;
 use proptest::test_runner::RngSeed;
 use serde_json::json;
 
-/// The columns of a time, each with its pattern. `%s` is epoch seconds.
+/// The ways to write a time. Each is a list of column names with their patterns. `%s` is epoch seconds.
 const TIMES: &[&[(&str, &str)]] = &[
     &[("time", "%Y-%m-%dT%H:%M:%S%:z")],
     &[("Date/Time", "%Y-%m-%d %H:%M:%S")],
@@ -147,7 +147,7 @@ proptest! {
         start in 29_000_000_i64..30_000_000,
         tenths in prop::collection::vec(prop::option::weighted(0.9, -400_i32..1200), 14..30),
     ) {
-        // The record spans a midnight, which settles the order of its dates.
+        // The rows span midnight, so the order of day, month and year can be detected.
         let time = |row: usize| Timestamp::from_second(start * 60).unwrap() + SignedDuration::from_hours(2 * row as i64);
         let mut record: Vec<_> = tenths.iter().enumerate().map(|(row, tenths)| (time(row), tenths.map(|tenths| f64::from(tenths) / 10.0))).collect();
         if dialect.extras[4] {

@@ -1,4 +1,5 @@
-//! Exports in the shapes that loggers and programs write, read without any parameter. The data are made up.
+//! Tests that exports in the layouts of common loggers and programs can be read without parameters. The data
+//! are made up.
 
 use std::fmt::Write as _;
 
@@ -13,8 +14,9 @@ const RECORD: [&str; 3] =
 const CELSIUS: Option<&str> = Some("Cel");
 const FAHRENHEIT: Option<&str> = Some("[degF]");
 
-/// `row` is written for each of the three readings. `#` becomes its number, `MM` its minute, and `V` or `W` its value with a
-/// decimal point or comma.
+/// Builds a file in which the template `row` is repeated for each of the three readings. In the template, `#`
+/// is replaced by the reading's number and `MM` by its minute. `V` is replaced by its value with a decimal
+/// point, and `W` by its value with a decimal comma.
 fn text(above: &str, row: &str, below: &str) -> String {
     let mut text = above.to_owned();
     for (number, value) in ["4.6", "-0.5", "12"].into_iter().enumerate() {
@@ -131,7 +133,7 @@ fn a_comma_may_be_delimiter_and_decimal_mark() {
     assert_eq!(export(split, "Temp", &json!({})).unwrap().0.rows, RECORD[..2]);
     let unclear = format!("{split}2026-03-22 08:20,12,41,5\n");
     assert!(refusal(&unclear, "Temp").contains("has 4 fields for 3 columns; the comma is both"));
-    // These may also be two whole numbers and a delimiter at the end of the line.
+    // `4,6,` is ambiguous: it may also be two whole numbers followed by a trailing delimiter.
     let either = "time,Temp,Remark\n2026-03-22 08:00,4,6,\n2026-03-22 08:10,-0,5,\n";
     assert!(refusal(either, "Temp").contains("`decimal: comma` if it is"));
     assert_eq!(export(either, "Temp", &json!({ "decimal": "comma" })).unwrap().0.rows, RECORD[..2]);
@@ -217,7 +219,7 @@ fn nothing_that_looks_like_a_reading_is_skipped() {
 #[test]
 fn a_file_without_a_header_keeps_its_first_row() {
     assert_eq!(export("250.1\n249.8\n", "column 1", &json!({})).unwrap().0.rows, ["250.1", "249.8"]);
-    // Small whole numbers may name channels.
+    // Small whole numbers in the first line may be the names of channels.
     let (log, description) = export("place,1,2\nnorth,4.5,5.5\n", "2", &json!({})).unwrap();
     assert_eq!(log.rows, ["5.5"]);
     assert!(description.assumptions[0].to_string().starts_with("Line 1 is taken as the header"));

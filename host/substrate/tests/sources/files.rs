@@ -15,7 +15,7 @@ fn text_of(name: &str, text: &str, parameters: &Value) -> String {
     source.map_or_else(|error| error_text(&error), |source| table(&*source))
 }
 
-/// The message without the temporary folder.
+/// Returns an error's message without the path of the temporary folder.
 fn error_text(error: &OpenError) -> String {
     match error {
         OpenError::Malformed { message, .. } => message.to_string(),
@@ -23,7 +23,7 @@ fn error_text(error: &OpenError) -> String {
     }
 }
 
-/// Why the file is refused, or why its first unreadable row is lost.
+/// Returns the reason that the file is rejected, or the reason that its first unreadable row is lost.
 fn read_error(name: &str, text: impl AsRef<[u8]>, parameters: &Value) -> String {
     let (_folder, source) = open_text(name, text, parameters);
     match source {
@@ -108,13 +108,14 @@ fn a_loggers_export_as_it_comes() {
     let marked: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let (_folder, source) = open_text("logger.csv", &marked, &parameters);
     assert_eq!(table(&*source.unwrap()), as_utf8);
-    // With a delimiter at the end of each line, and a pattern that does not fit.
+    // Read the same file with a delimiter at the end of each line, and then with a time pattern that does not
+    // match.
     let ended = text.replace('\n', ";\n").replace("Logger 7;", "Logger 7");
     assert_eq!(text_of("logger.csv", &ended, &parameters), as_utf8);
     let mut wrong = parameters.clone();
     wrong["timestamp_format"] = json!("%d.%m.%Y %H:%M:%S");
     assert!(read_error("logger.csv", text, &wrong).contains("no column has times in this format"));
-    // A logger that has no rows yet.
+    // The file of a logger that has not written any rows yet.
     let started = text.lines().take(2).collect::<Vec<_>>().join("\n");
     assert!(text_of("logger.csv", &started, &wrong).starts_with("Datum:Text"));
     let wrong = json!({ "join": ["Datum", "Zeit"], "delimiter": "semicolon", "skip_rows": 1 });
@@ -207,7 +208,7 @@ fn good_rows_come_before_the_error_and_the_error_stays() {
 #[test]
 fn endless_records_end() {
     let long = "x".repeat(2 << 20);
-    // An open quote swallows the rest of the file.
+    // An unclosed quote makes the rest of the file one field.
     let quoted = format!("a\n1\n\"{long}\n");
     let error = read_error("a.csv", &quoted, &json!({"types": {"a": "text"}}));
     assert!(error.contains("line 3: longer than"), "{error}");
@@ -301,7 +302,7 @@ fn a_batch_is_bounded_in_bytes() {
         .iter()
         .map(|batch| batch.rows)
         .collect();
-    // Nine of them are 7.9 MiB, ten are more than 8 MiB.
+    // Nine rows take 7.9 MiB, and ten would exceed the batch limit of 8 MiB.
     assert_eq!(sizes, [9, 9, 2]);
 }
 
@@ -328,7 +329,7 @@ fn rows_that_nobody_wants_are_passed_over_a_part_at_a_time() {
 fn a_line_that_is_skipped_is_no_longer_than_others() {
     let folder = tempfile::tempdir().unwrap();
     let endless = std::fs::File::create(folder.path().join("endless.csv")).unwrap();
-    // Too large to be read to its end, but sparse: it takes no room on the disk.
+    // The file is too large to read to its end. It is sparse, so it takes no disk space.
     endless.set_len(1 << 40).unwrap();
     for parameters in [json!({ "skip_rows": 1 }), json!({ "skip_rows": 1, "format": "jsonl" })] {
         let error = open(&file(Path::new("endless.csv"), &parameters), Some(folder.path())).err().unwrap();

@@ -1,4 +1,5 @@
-//! Pushed requests and messages of brokers, from their bytes to what an instrument reads in the next round.
+//! Tests of pushed requests and broker messages, from their raw bytes to the rows that an instrument reads in
+//! the next round.
 
 use std::io::Write as _;
 
@@ -29,7 +30,7 @@ fn push(decoder: &Decoder, body: impl AsRef<[u8]>) -> Decoded {
     decoder.decode(&Message::new(body.as_ref(), NOW)).unwrap()
 }
 
-/// The rows of one column as `time value`, and the markers.
+/// Returns the rows of one column, each formatted as `time value`, and the loss markers.
 fn round(
     decoder: &Decoder,
     lines: &str,
@@ -218,7 +219,8 @@ fn write(body: &[u8]) -> Decoded {
     decoder(&json!({ "types": types })).decode(&message).unwrap()
 }
 
-/// The number of rows with a `level`, and the markers, if the text is sent between two good points.
+/// Sends `odd` between two valid points. Returns the number of rows that have a `level`, and the loss
+/// markers.
 fn between(odd: &[u8]) -> (usize, Vec<Value>) {
     let lines = write(&[GOOD, odd, b"\n".as_slice(), GOOD].concat()).lines;
     let rows: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();

@@ -1,4 +1,4 @@
-//! What holds for every source and every selection.
+//! Properties that must hold for every source and every selection.
 
 use std::fmt::Write as _;
 
@@ -13,7 +13,7 @@ fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('"', "\"\""))
 }
 
-/// Rows before the end or the first error, and the error.
+/// Reads until the end or the first error. Returns the rows that were read, and the error if there was one.
 fn drain(
     source: &dyn Source,
     selection: &Selection,

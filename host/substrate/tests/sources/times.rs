@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::common::{export, open_text, rows};
 
-/// A file with a column of this name and these cells, and a column `v`.
+/// Builds a file with two columns: a column `name` that holds `times`, and a value column `v`.
 fn text(name: &str, times: &[&str]) -> String {
     times.iter().fold(format!("{name};v\n"), |text, time| text + time + ";1.5\n")
 }

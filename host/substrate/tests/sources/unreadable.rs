@@ -10,7 +10,7 @@ use crate::common::{log_of, open_text};
 /// When the test files were written.
 const WRITTEN: i64 = 0;
 
-/// Each marker as `from-until why`, with times of day.
+/// Formats each loss marker as `from-until why`, where `from` and `until` are times of day.
 pub(crate) fn markers(source: &dyn Source) -> Vec<String> {
     let clock =
         |time: i64| jiff::Timestamp::from_nanosecond(time.into()).unwrap().to_string()[11..16].to_owned();

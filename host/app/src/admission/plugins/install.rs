@@ -23,24 +23,24 @@ use crate::obstacle::Obstacles;
 use crate::queries::plugins::scope;
 use crate::state::App;
 
-/// A component that has arrived completely. Dropping this deletes its file.
+/// A component that has been received completely. Dropping this value deletes the component's file.
 pub struct Received {
-    /// Its bytes.
+    /// The temporary file that holds the component.
     pub file: NamedTempFile,
     /// SHA-256 of its bytes, lower-case hex.
     pub digest: Digest,
-    /// The number of its bytes.
+    /// Size of the component in bytes.
     pub size: u64,
-    /// Where in a registry it came from; `None` for an upload.
+    /// The component's origin in a registry; `None` for an upload.
     pub pulled: Option<Pulled>,
 }
 
-/// A component that may be installed, and has arrived.
+/// A component that has been received and authorized, and is ready to be installed.
 pub struct Installation {
     app: Arc<App>,
     /// The component.
     pub received: Received,
-    /// The tenant that it is for; `None`: all tenants.
+    /// The tenant that gets the plugin, or `None` for all tenants.
     pub tenant: Option<String>,
     by: String,
     permit: Permit,
@@ -52,7 +52,7 @@ pub struct Installation {
 
 /// The result of an [`Installation`].
 pub struct InstalledPlugin {
-    /// The plugin as the catalogue has it.
+    /// The plugin's entry in the catalogue.
     pub plugin: Installed,
     /// `false` if the same bytes were installed before.
     pub is_new: bool,
@@ -105,7 +105,8 @@ impl Installation {
         Ok(Self { app: app.clone(), received, tenant, by: principal.key.clone(), permit, replace, slot })
     }
 
-    /// Install it in a task of its own, so that a client that disconnects leaves nothing half done.
+    /// Installs the component in a separate task, so that the installation finishes even if the client
+    /// disconnects.
     pub fn run(self) -> BoxFuture<'static, Result<InstalledPlugin>> {
         Box::pin(async move {
             match tokio::spawn(self.install()).await {
@@ -159,7 +160,7 @@ impl Installation {
         if !report.is_ok() {
             return Err(refused(&report));
         }
-        // The check has compiled it, so this load comes from memory.
+        // The check above has already compiled the component, so this call loads it from memory.
         let plugin = app.plugins.runtime.load(&bytes).await.map_err(|error| AppError::internal(&error))?;
         let description = plugin.description();
         let taken = app.plugins.loaded()?.installed().into_iter().find(|one| {
@@ -205,7 +206,7 @@ impl Installation {
         app.plugins.catalogue.add_uploaded(plugin, &record);
         drop(slot);
         let plugin = there(&app, digest, tenant.as_deref()).ok_or_else(|| {
-            // Another request removed it at this moment.
+            // A concurrent request has just removed the plugin.
             AppError::conflict(format!(
                 "{} {} was removed while it was installed",
                 record.name, record.version
@@ -237,10 +238,10 @@ fn joined(mut new: Pulled, before: Option<Pulled>) -> Pulled {
     new
 }
 
-/// Remove the uploaded plugin with the same owner, name and version as `new`, and return its record.
+/// Removes the uploaded plugin with the same owner, name and version as `new`, and returns its record.
 ///
 /// # Errors
-/// If an unfinished inquiry uses it.
+/// Fails if an unfinished inquiry uses that plugin.
 async fn remove_namesake(app: &App, permit: Permit, new: &PluginRecord) -> Result<Option<PluginRecord>> {
     match namesake(app, new.tenant.as_deref(), (&new.name, &new.version)) {
         Some(old) => uninstall(app, permit, &old).await.map(|()| Some(old)),

@@ -32,7 +32,7 @@ pub struct Pull<'a> {
     pub login: Option<Login>,
     /// The tenant that the request names.
     pub tenant: Option<&'a str>,
-    /// Whether the tag may have moved since it was last pulled.
+    /// Whether to accept a tag that points to different content than when it was last pulled.
     pub replace: bool,
 }
 

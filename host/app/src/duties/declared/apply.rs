@@ -20,7 +20,8 @@ use crate::state::App;
 pub(super) enum SubmitResult {
     /// The file has this inquiry. `earlier` is true if an earlier submission had already created the inquiry.
     Submitted { inquiry: InquiryId, earlier: bool },
-    /// The file's text has changed since the plan was made, or its plugins are gone.
+    /// The file's text has changed since the plan was made, or the plugins that the file uses have been
+    /// removed.
     Changed,
     /// The submission is not allowed. A retry is useless until the text, the tenants or the plugins change.
     Refused(String),
@@ -66,17 +67,18 @@ pub(super) async fn submit(
     }
 }
 
-/// Whether the same submission may succeed later, although text, tenants and plugins stay the same.
+/// Returns whether the error is temporary: the same submission may succeed later without any change to the
+/// text, tenants or plugins.
 fn may_pass(error: &AppError) -> bool {
     match error {
-        // A conflict is another running inquiry with the same manifest id.
+        // A conflict means that another inquiry with the same manifest id is running.
         AppError::Conflict(_)
         | AppError::UpgradeIncomplete(_)
         | AppError::LimitReached { .. }
         | AppError::Loading { .. }
         | AppError::Unavailable { .. }
         | AppError::Internal => true,
-        // Removing inquiries makes room.
+        // A full quota is temporary, because removing inquiries frees space.
         AppError::Forbidden { obstacles, .. } => quota::is_only_obstacle(obstacles),
         AppError::Invalid { .. }
         | AppError::Unauthenticated(_)

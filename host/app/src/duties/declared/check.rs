@@ -1,4 +1,4 @@
-//! Validates a declared file, and keeps what the reconciler needs of the result.
+//! Validates a declared file, and keeps the parts of the result that the reconciler needs.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ const MAX_RENDERED: usize = 16 << 10;
 /// The name that the ledger records instead of a key's id for actions on declared manifests.
 pub(super) const DECLARED: &str = "declared";
 
-/// The principal that acts for the directory, with a new request id.
+/// Returns the principal that acts on behalf of the directory of declared manifests, with a new request id.
 pub(super) fn principal() -> Principal {
     let request = format!("{DECLARED}-{}", uuid::Uuid::now_v7());
     Principal { key: DECLARED.to_owned(), role: Role::Operator, tenant: None, push_to: None, request }
@@ -124,7 +124,7 @@ fn summarize(
         }
         Err(error) => {
             let (message, progress) = match error {
-                // The tenant is all that validating looks up.
+                // Validation looks up only the tenant, so `NotFound` means that the tenant does not exist.
                 AppError::NotFound(detail) => {
                     (format!("{detail}; create it, or name another one"), Progress::Stopped)
                 }
@@ -151,7 +151,7 @@ fn summarize(
     }
 }
 
-/// The message about a missing plugin, if installing plugins would remove all errors.
+/// If all errors are about plugins that are not installed, returns the message of the first error.
 fn missing_plugin(diagnostics: &Diagnostics) -> Option<String> {
     let errors = || diagnostics.iter().filter(|one| one.severity == Severity::Error);
     let is_missing =

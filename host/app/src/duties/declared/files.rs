@@ -25,7 +25,7 @@ pub(super) type Identity = (u64, u64);
 pub(super) struct Names {
     pub(super) identity: Identity,
     pub(super) files: BTreeSet<String>,
-    /// How many more files there are than [`MAX_FILES`].
+    /// The number of files in excess of [`MAX_FILES`].
     pub(super) beyond: usize,
 }
 
@@ -84,7 +84,8 @@ pub(super) fn is_manifest(name: &str) -> bool {
             .is_some_and(|extension| extension == "yaml" || extension == "yml" || extension == "json")
 }
 
-/// Read a file of the directory, up to one byte more than a manifest may have, so that a larger one is noticed.
+/// Reads a file of the directory. Reads at most one byte more than the size limit of a manifest, so that an
+/// oversized file can be detected.
 pub(super) fn read(directory: &Path, name: &str) -> Content {
     let file = match Folder::open(directory).and_then(|folder| folder.file(Path::new(name))) {
         Ok(file) => file,

@@ -93,7 +93,8 @@ impl History {
         Ok(ended)
     }
 
-    /// Find the last inquiry of each text, and remove the texts that were found from `sought`.
+    /// Searches for the last inquiry of each file in `sought`, which maps file names to digests of their
+    /// text. Removes the files that were found from `sought`.
     async fn search(
         &mut self,
         conductor: &Conductor,
@@ -121,10 +122,11 @@ impl History {
         Ok(())
     }
 
-    /// Remember the inquiry of a text that was submitted, whether it is new or an earlier one.
+    /// Records the inquiry that a submission of this file returned, whether that inquiry is new or already
+    /// existed.
     ///
     /// # Errors
-    /// When the state cannot be read.
+    /// Fails if the state cannot be read.
     pub(super) async fn submitted(
         &mut self,
         conductor: &Conductor,

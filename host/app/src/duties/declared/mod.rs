@@ -1,4 +1,5 @@
-//! The directory of declared manifests: the inquiry of each file runs, and ends when the file is removed.
+//! Runs an inquiry for each file in the directory of declared manifests, and ends the inquiry when the file
+//! is removed.
 //!
 //! Every member reads its own directory and shows it under `/v1/manifests`. Only the leader submits and ends inquiries.
 //!

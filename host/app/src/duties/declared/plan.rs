@@ -1,13 +1,19 @@
-//! Decides what is to be done so that the declared inquiries run. Pure: no files, no clock, no journal.
+//! Decides which inquiries to submit and cancel so that they match the declared files. This module is pure:
+//! it uses no files, clock or journal.
 //!
 //! # Rules
-//! - An inquiry that runs once is submitted once for each text, even if it was cancelled.
-//! - A continuous inquiry that was cancelled or failed is submitted again. If it concluded by itself, it is not.
-//! - If the text changes, the inquiry of the old text is ended. The new text is submitted after that end.
-//! - If the new text has alarms or periods, it takes over from a continuous inquiry of the old text instead.
+//! - An inquiry that is not continuous is submitted once for each version of the file's text, even if it was
+//!   cancelled.
+//! - A continuous inquiry is submitted again if it was cancelled or failed, but not if it concluded by
+//!   itself.
+//! - If the text changes, the inquiry of the old text is ended. The new text is submitted after that inquiry
+//!   has ended.
+//! - If the new text has alarms or periods, its inquiry instead takes over from a continuous inquiry of the
+//!   old text.
 //! - If the file is removed, its inquiry is ended.
 //! - If the file cannot be used, its inquiry continues.
-//! - A tenant's manifest id belongs to one file: the one whose inquiry runs, or else the first by name.
+//! - Within a tenant, a manifest id belongs to one file. That is the file whose inquiry is running, or else
+//!   the first file by name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,7 +31,7 @@ pub(super) struct Wanted {
     pub(super) takes_over: bool,
 }
 
-/// An inquiry of a declared file that has not ended.
+/// An unfinished inquiry that was submitted for a declared file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Live {
     pub(super) inquiry: InquiryId,
@@ -59,18 +65,18 @@ pub(super) enum End {
 /// The state of a file in the plan.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum FileState {
-    /// Its inquiry runs.
+    /// The file's inquiry is running.
     Running(InquiryId),
-    /// Its inquiry has ended and is not to run again.
+    /// The file's inquiry has ended and will not run again.
     Ended(InquiryId),
     /// The file should be submitted now. `after` is an earlier inquiry of the same text that ended although
     /// it should still be running.
     Due { after: Option<InquiryId> },
-    /// To be submitted now, as the successor of this inquiry.
+    /// The file must be submitted now, as the successor of this inquiry.
     Replacing(InquiryId),
     /// The file should be submitted later, because the last attempt was too recent.
     Held,
-    /// To be submitted once this inquiry has ended.
+    /// The file will be submitted once this inquiry has ended.
     Waiting(InquiryId),
     /// Another file already uses the same manifest id.
     Duplicate { of: String },
@@ -89,8 +95,8 @@ pub(super) struct Plan {
     pub(super) drift: usize,
 }
 
-/// Make the plan. `files` has `None` for a file that cannot be used. `live` is in the order of submission. `held` are the
-/// files that must not be submitted yet.
+/// Computes the plan. In `files`, `None` marks a file that cannot be used. `live` is sorted by submission
+/// time. `held` lists the files that must not be submitted yet.
 pub(super) fn plan(
     files: &BTreeMap<String, Option<Wanted>>,
     live: &[Live],

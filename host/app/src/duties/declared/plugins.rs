@@ -1,4 +1,5 @@
-//! Installs the plugins that the host's options name by reference. An installed one is not pulled again, so its tag stays pinned.
+//! Installs the plugins whose registry references are listed in the host's options. A plugin that is already
+//! installed is not pulled again, so its tag stays pinned.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use crate::state::App;
 
 const LONGEST_PAUSE: Duration = Duration::from_secs(300);
 
-/// Runs until this future is dropped.
+/// Installs the configured plugins, and retries after failures. This future never completes.
 pub(in crate::duties) async fn follow(app: &Arc<App>) {
     join_all(app.config.pulled_plugins.iter().map(|reference| keep_trying(app, reference))).await;
     std::future::pending::<()>().await;

@@ -30,15 +30,16 @@ use crate::state::{App, off_thread};
 const SOON: Duration = Duration::from_secs(5);
 /// The directory is read at least this often.
 const EVERY: Duration = Duration::from_secs(30);
-/// How often to check whether something is to be done.
+/// How often the reconciler checks for work.
 const TICK: Duration = Duration::from_secs(2);
 /// After a change, wait until nothing has changed for this long: a file may still be being written.
 const QUIET: Duration = Duration::from_millis(300);
-/// If the changes never stop, the directory is read after this time.
+/// The longest wait for changes to stop. After this time, the directory is read even if it is still changing.
 const MAX_UNREST: Duration = Duration::from_secs(3);
 /// The maximum number of consecutive rounds of planning and applying. Remaining work waits for the next tick.
 const MAX_ROUNDS: usize = 4;
-/// Pause before an inquiry that failed, or could not be submitted, is submitted again. Doubles up to [`MAX_HOLD`].
+/// The initial delay before resubmitting an inquiry that failed or could not be submitted. The delay doubles
+/// up to [`MAX_HOLD`].
 const HOLD: Duration = Duration::from_secs(10);
 const MAX_HOLD: Duration = Duration::from_secs(300);
 
@@ -53,7 +54,7 @@ struct Reconciler {
     app: Arc<App>,
     directory: PathBuf,
     wake: Arc<Notify>,
-    /// `None` before the directory was read, and while it is being read.
+    /// The directory watcher. `None` before the first read of the directory, and during each read.
     watch: Option<Watch>,
     /// Identity of the directory that was last read.
     identity: Option<Identity>,
@@ -76,7 +77,7 @@ struct Refused {
     message: String,
 }
 
-/// A text that is not submitted for a while.
+/// A delay before one version of a file may be submitted again.
 struct Hold {
     digest: String,
     times: u32,
@@ -154,7 +155,7 @@ impl Reconciler {
 
     fn take_in(&mut self, found: Result<Scan, String>) {
         match found {
-            // If the directory cannot be read, the files that are known stay declared.
+            // If the directory cannot be read, keep the files from the last successful read.
             Err(message) => self.complain(message),
             Ok(found) if self.replaced_by_an_empty_one(&found.names) => {
                 self.identity = Some(found.names.identity);
@@ -333,7 +334,8 @@ impl Reconciler {
                 }
                 self.history.submitted(&self.app.conductor, file, &wanted.digest, inquiry).await?;
             }
-            // Read the directory again, and check this file even if its text is known.
+            // Read the directory again, and validate this file again even if its text has been validated
+            // before.
             SubmitResult::Changed => {
                 if let Some(checked) = self.checks.get_mut(file) {
                     checked.registry = None;
@@ -435,7 +437,7 @@ impl Reconciler {
     }
 }
 
-/// Log what is wrong with a file, once for each text and message.
+/// Logs the problem with a file, once for each combination of file content and message.
 fn log_broken(logged: &mut BTreeMap<String, String>, file: &str, checked: &Checked, message: &str) {
     let key = format!("{message}\0{}", checked.digest.as_deref().unwrap_or_default());
     if logged.get(file) == Some(&key) {

@@ -1,4 +1,4 @@
-//! Reads every file of the directory, and validates those that need it.
+//! Reads every file of the directory, and validates the files that need validation.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -63,7 +63,7 @@ async fn refresh(app: &Arc<App>, name: &str, text: Vec<u8>, before: Option<&Chec
     }
     let checked =
         check(app, name, text.into()).await.unwrap_or_else(|error| Checked::unreadable(error.to_string()));
-    // The metrics count a text once, however often it is checked again.
+    // The metrics count each version of a file once, however often it is validated again.
     let is_validated = |checked: &Checked| checked.progress == Progress::Validated;
     if is_validated(&checked) && !before.is_some_and(is_validated) {
         app.metrics.validation(checked.wanted.is_ok());

@@ -235,7 +235,7 @@ fn a_folder_stands_for_all_in_it_and_writing_is_more_than_reading() {
 }
 
 proptest! {
-    /// Taking something out of a policy never allows more.
+    /// Removing a permission from a policy never makes the policy allow more.
     #[test]
     fn less_policy_is_never_more_allowed(
         http in any::<bool>(), tcp in any::<bool>(), files in any::<bool>(), secrets in any::<bool>(), steps in any::<bool>(),

@@ -1,4 +1,4 @@
-//! The present values in the finding of a running inquiry.
+//! Extracts the current values from the finding of a running inquiry.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use super::STUCK_AFTER;
 /// The number of readings in a gauge's `course`.
 pub(super) const POINTS: usize = 60;
 
-/// One quantity at one instrument, or the combined value of several.
+/// The current value of one quantity, from one instrument or combined from several instruments.
 #[derive(Debug, Clone)]
 pub struct Gauge {
     /// The inquiry that measures it.
@@ -31,17 +31,17 @@ pub struct Gauge {
     pub goes_by_subject: bool,
     /// Whether its alarms are paused.
     pub is_paused: bool,
-    /// `None` for a value that has no limits and is not missing.
+    /// The current state. `None` if the value has no limits and is not missing.
     pub state: Option<State>,
     /// Whether the finding is too old to say anything about the present.
     pub(super) is_outdated: bool,
     /// Remarks that a reader needs in order to understand the state.
     pub notes: Vec<String>,
-    /// The last value and its unit, as people write them.
+    /// The last value and its unit, formatted for display.
     pub value: Option<(String, String)>,
     /// The time of the last value.
     pub read: Option<Timestamp>,
-    /// Such as `2 to 8 °C`.
+    /// The limits as text, such as `2 to 8 °C`.
     pub limits: Option<String>,
     /// The UCUM code of `min`, `max` and `course`.
     unit: String,

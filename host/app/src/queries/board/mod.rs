@@ -42,11 +42,12 @@ pub struct Board {
     pub silent: Vec<(Arc<Summary>, Silence)>,
     /// The inquiries that make no progress.
     pub waiting: Vec<Waiting>,
-    /// The inquiries that have begun and have no gauge, because they run once or have measured no number yet.
+    /// The inquiries that have started but have no gauge, because they are not continuous or have not
+    /// measured a number yet.
     pub others: Vec<Arc<Summary>>,
-    /// The number of running inquiries that were looked at.
+    /// The number of running inquiries that were examined for this board.
     pub running: usize,
-    /// Whether more inquiries run than were looked at.
+    /// Whether there are more running inquiries than were examined.
     pub is_cut: bool,
 }
 
@@ -115,7 +116,7 @@ pub fn overdue(finding: &Finding, submitted: Timestamp, now: Timestamp) -> Vec<S
     finding.silent.iter().filter(is_overdue).cloned().collect()
 }
 
-/// A key that sorts `fridge 2` before `Fridge 10`.
+/// Returns a sort key for natural, case-insensitive order, in which `fridge 2` comes before `Fridge 10`.
 pub fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
     let parts = name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
     parts

@@ -1,4 +1,4 @@
-//! The running inquiries that wait, and why.
+//! Finds the running inquiries that make no progress, and the reason for each.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ pub struct Waiting {
     pub inquiry: Arc<Summary>,
     /// When the waiting began.
     pub since: Timestamp,
-    /// What it waits for, in a sentence.
+    /// A sentence that explains why the inquiry is waiting.
     pub why: String,
 }
 
@@ -25,7 +25,7 @@ impl Waiting {
         Self { inquiry, since, why: "its finding is no longer updated".to_owned() }
     }
 
-    /// What holds up the steps of an inquiry that has begun, if anything does.
+    /// Returns the reason why the steps of a started inquiry are held up, or `None` if nothing holds them up.
     pub(super) async fn of_steps(app: &App, inquiry: &Arc<Summary>) -> Result<Option<Self>> {
         let why = |details: &InquiryDetails| {
             let unfinished = details

@@ -29,17 +29,17 @@ pub use named::resolve;
 pub use view::summary;
 pub(crate) use view::{new_inquiry, outcome, plan_summary};
 
-/// Longest id that is looked up. Ids are UUIDs, which are shorter.
+/// The maximum length of an id that is looked up. Real ids are UUIDs, which are shorter.
 const MAX_ID: usize = 64;
 /// The number of steps that may need one MiB while their details are rendered. Failure messages can be long.
 const STEPS_IN_A_MIB: usize = 32;
 /// The number of ledger entries that [`last_entry`] reads in one batch.
 const LOOK_BACK: usize = 32;
-/// Members' clocks differ by less than this.
+/// The assumed upper bound on the difference between the clocks of two members.
 const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;
-/// The most running inquiries that a page looks at.
+/// The number of running inquiries after which `running_of` stops reading.
 const MAX_RUNNING: usize = 5000;
-/// An answer has the logs of at most this many attempts.
+/// The maximum number of attempts whose logs a response contains.
 const MAX_LOGGED_ATTEMPTS: usize = 20;
 
 /// The error for an inquiry that is missing, or that the principal does not see.
@@ -64,7 +64,8 @@ pub(super) async fn check_has_readings(app: &App, principal: &Principal, id: &In
     }
 }
 
-/// Find an inquiry that the principal sees, and check that it may do `action` to it.
+/// Finds an inquiry that the principal can see, and checks that the principal may perform `action` on the
+/// inquiry.
 pub async fn look_up(
     app: &App,
     principal: &Principal,
@@ -77,7 +78,8 @@ pub async fn look_up(
     let summary = app.conductor.summary(id).await?;
     let Some(summary) = summary.filter(|found| principal.sees_manifest(&found.tenant, &found.manifest_id))
     else {
-        // The manifest of a removed inquiry is not known, so a key that is limited to a manifest does not see it.
+        // The manifest of a removed inquiry is unknown, so a key that is limited to one manifest cannot see
+        // removed inquiries.
         if principal.push_to.is_some() {
             return Err(missing(id));
         }
@@ -105,7 +107,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         .transpose()?;
     let tenant = match (principal.sees(), query.tenant) {
         (None, asked) => asked,
-        // Another tenant looks like one that does not exist: the list is empty.
+        // Treat another tenant like a tenant that does not exist, and return an empty list.
         (Some(own), Some(asked)) if own != asked => return Ok(Page { items: Vec::new(), next: None }),
         (Some(own), _) => Some(own.to_owned()),
     };
@@ -129,7 +131,8 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     Ok(Page { items, next: page.next.map(|sequence| sequence.to_string()) })
 }
 
-/// The running inquiries of one tenant or of all, newest first, and whether there are more than these.
+/// Returns the running inquiries of one tenant or of all tenants, newest first. The flag is true if the list
+/// is incomplete.
 pub(crate) async fn running_of(app: &App, tenant: Option<&str>) -> Result<(Vec<Summary>, bool)> {
     let filter = InquiryFilter {
         tenant: tenant.map(str::to_owned),
@@ -191,7 +194,7 @@ pub async fn details<T: Send + 'static>(
     app.conductor.inquiry_into(&id, show).await?.ok_or_else(|| missing(&id))
 }
 
-/// The final finding of an inquiry, or the present one while it runs.
+/// Returns the final finding of an inquiry, or its current interim finding while the inquiry is running.
 pub(crate) async fn latest_finding(app: &App, id: &InquiryId) -> Result<Option<StoredFinding>> {
     let stored = app.conductor.finding(id).await?;
     let Some(StoredFinding { interim: true, at, .. }) = stored else { return Ok(stored) };
@@ -210,7 +213,7 @@ pub async fn finding(app: &App, principal: &Principal, id: InquiryId) -> Result<
     };
     let kind = if stored.interim { UPDATED } else { CONCLUDED };
     let finding_digest = Hash::digest(&stored.json).to_string();
-    // An interim finding that equals the one before has no entry of its own.
+    // An interim finding that equals the previous finding has no ledger entry of its own.
     let entry = last_entry(app, &id, kind, stored.at).await?;
     let entry = entry.filter(|entry| entry.body.finding.as_ref() == Some(&finding_digest));
     let checkpoint = app.conductor.ledger_checkpoint()?;
@@ -264,7 +267,7 @@ pub async fn manifest(app: &App, principal: &Principal, id: &InquiryId) -> Resul
     Ok(app.conductor.blob(&summary.manifest).await?)
 }
 
-/// The log lines of the last attempts at a step, of one round or of all.
+/// Returns the log lines of the latest attempts at a step, for one round or for all rounds.
 pub async fn logs(
     app: &App,
     principal: &Principal,
@@ -279,7 +282,7 @@ pub async fn logs(
     let rounds = round.map_or(0..=u32::MAX, |round| round..=round);
     let last = app.conductor.attempts(id, position, rounds, MAX_LOGGED_ATTEMPTS, true).await?;
     let large = last.iter().filter(|one| matches!(one.record.logs, Some(Attached::Blob(_)))).count();
-    // A log takes several times its size while it is parsed and written.
+    // Parsing and serializing a log takes several times the log's size in memory.
     let _memory = match large {
         0 => None,
         large => Some(app.budgets.reading.wait(principal.sees(), 2 * large).await),

@@ -11,7 +11,8 @@ use crate::state::App;
 /// The maximum number of inquiries that are listed in the error for an ambiguous id.
 const MAX_LISTED: usize = 10;
 
-/// The inquiry that runs under this manifest id, or else the latest one. Any other name is returned as it is.
+/// Resolves a manifest id to the running inquiry of that manifest, or to its latest inquiry if none is
+/// running. A name that is not a manifest id is returned unchanged.
 pub async fn resolve(app: &App, principal: &Principal, name: String) -> Result<InquiryId> {
     if name.contains(char::is_control) || (name.contains('-') && uuid::Uuid::try_parse(&name).is_ok()) {
         return Ok(InquiryId::new(name));

@@ -7,7 +7,8 @@ use serde::Deserialize;
 use crate::error::{AppError, Result};
 use crate::state::{App, off_thread};
 
-/// The part of a finding that has the states. The rest may be large, and is skipped.
+/// The part of a finding that holds the states. The rest of the finding may be large, so deserialization
+/// skips it.
 #[derive(Deserialize)]
 struct Finding {
     #[serde(default)]

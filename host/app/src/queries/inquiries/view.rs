@@ -18,7 +18,7 @@ use semver::Version;
 
 use crate::state::NO_SLOTS;
 
-/// An inquiry as a list shows it, without its present state.
+/// Converts a stored summary to the form that lists show. The inquiry's current state is not filled in.
 pub fn summary(summary: Summary) -> InquirySummary {
     let (status, verdict, reason, ended) = match summary.stage {
         SummaryStage::Running => (InquiryStatus::Running, None, None, None),
@@ -223,7 +223,8 @@ fn plan_step(plan: &Plan, position: usize) -> Option<PlanStep> {
     })
 }
 
-/// Why no step can run now. Only the leader knows the slots of other hosts.
+/// Returns the reason why no step can run now, if there is one. A lack of slots is reported only by the
+/// leader, because only the leader knows the slots of other hosts.
 fn obstacle(engine: &Engine, leads: bool) -> Option<&'static str> {
     if engine.executor().disk().is_full() {
         return Some("instruments wait, because the disk of this host is almost full");
@@ -276,7 +277,7 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: Timesta
     steps.collect()
 }
 
-/// Why an attempt has no readings.
+/// Returns the reason why an attempt failed or was skipped.
 pub(super) fn failure(record: &StepRecord) -> Option<String> {
     match &record.result {
         StepResult::Failed(failure) => Some(failure.to_string()),
@@ -301,7 +302,7 @@ fn usage(record: &StepRecord) -> StepUsage {
     }
 }
 
-/// How an attempt ended, in a word.
+/// Returns the name of an attempt's outcome.
 pub(crate) fn outcome(record: &StepRecord) -> &'static str {
     match &record.result {
         StepResult::Inline(_) | StepResult::Blob { .. } => "completed",

@@ -1,8 +1,8 @@
-//! What a tenant's inquiries measure, for Prometheus.
+//! Exports the measurements of a tenant's inquiries to Prometheus.
 //!
-//! Series have stable labels: the manifest's id, instruments, quantities. The id of the inquiry changes with each
-//! submission, so only `inquisitor_inquiry_info` has it. [`series`] defines the series. This module chooses the inquiries and
-//! reuses answers, so that scrapes cost little.
+//! The series have stable labels, such as the manifest's id, the instrument and the quantity. The id of the
+//! inquiry changes with each submission, so only `inquisitor_inquiry_info` has it as a label. [`series`]
+//! defines the series. This module chooses the inquiries, and caches responses so that scrapes are cheap.
 
 mod series;
 
@@ -26,7 +26,8 @@ const LOOKED_AT: usize = 1000;
 /// twentieth of a processor.
 const FRESH_SHARE: u32 = 20;
 
-/// The measurements of a tenant, by default the principal's own, in the text format of Prometheus.
+/// Returns a tenant's measurements in the text format of Prometheus. The default tenant is the principal's
+/// own.
 pub async fn text(app: &App, principal: &Principal, tenant: Option<&str>) -> Result<Bytes> {
     let tenant = app.gate.tenant_of(principal, tenant)?;
     app.gate.permit(principal, Action::InquiryRead, "", Some(&tenant)).await.map(drop)?;
@@ -59,7 +60,7 @@ async fn write(app: &App, tenant: &str) -> Result<Bytes> {
                 .add_alarms(&shown.inquiry.manifest_id, &alarms)
                 .map_err(|error| AppError::internal(&error))?;
         }
-        // Findings may be large.
+        // Findings may be large, so process them off the async threads.
         exposition =
             off_thread(move || exposition.add(&shown, finding.as_ref(), &intervals).map(|()| exposition))
                 .await?

@@ -76,7 +76,7 @@ families! {
 pub(super) struct Shown {
     /// The inquiry whose results are shown.
     pub(super) inquiry: Summary,
-    /// Whether this inquiry or a newer one of the manifest still runs.
+    /// Whether this inquiry, or a newer inquiry of the same manifest, is still running.
     pub(super) is_running: bool,
 }
 
@@ -87,7 +87,7 @@ impl Shown {
     }
 }
 
-/// One answer for Prometheus.
+/// The response to one Prometheus scrape.
 pub(super) struct Exposition {
     tenant: String,
     registry: Registry,
@@ -95,7 +95,7 @@ pub(super) struct Exposition {
     series: usize,
 }
 
-/// Why the series cannot be written: a finding that cannot be read, or a defect here.
+/// Why the series cannot be written. Either a finding cannot be read, or this module has a bug.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ExpositionError {
     #[error("a finding cannot be read")]
@@ -212,7 +212,8 @@ impl ManifestSeries<'_> {
         Ok(())
     }
 
-    /// A series for each state: 1 for the current one, 0 for the others.
+    /// Sets one series for each state. The value is 1 for the current state `now`, and 0 for the other
+    /// states.
     fn states(
         &mut self,
         family: &Family,
@@ -333,7 +334,7 @@ fn agrees(finding: &Finding, instrument: &str, latest: &LatestReading) -> Option
     own.difference_uncertainty.map(|_| own.agrees)
 }
 
-/// How far the last value of a subject is from the nearest limit, less the guard band.
+/// Returns the distance from a subject's last value to the nearest limit, minus the guard band.
 fn margin(requirement: &RequirementFinding, subject: &SubjectFinding) -> Option<f64> {
     let value = subject.latest?;
     let above = requirement.min.map(|min| value - min);

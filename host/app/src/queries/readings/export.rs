@@ -1,4 +1,4 @@
-//! The readings of an inquiry, of a period or of a range as CSV.
+//! Exports the readings of an inquiry, a period or a range as CSV.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -92,7 +92,8 @@ impl Stored {
     }
 }
 
-/// The readings of an inquiry. Each step begins with the archived readings that are older than its history.
+/// A CSV export of an inquiry's readings. For each step, the export starts with the archived readings that
+/// are older than the step's history.
 pub(super) struct Export {
     /// The response slot, which is held until everything is sent.
     pub(super) _turn: Share,
@@ -121,7 +122,8 @@ impl Export {
                 let kept = (inquiry.submitted, parts.first().map_or(u32::MAX, |first| first.round));
                 let chunks =
                     sheet.app.conductor.chunks(&inquiry.id, Chunks::Touching(times.clone())).await?.chunks;
-                // Chunks from before data format 9 lack the rounds of their readings.
+                // Skip chunks that were written before data format 9, because they do not record the rounds
+                // of their readings.
                 let chunks = chunks.into_iter().filter(|chunk| chunk.span().is_some()).collect();
                 let reader = SeriesReader::of_chunks(chunks, step.action.instrument());
                 let line = |from: Provenance, item: &ReadingItem| {

@@ -60,7 +60,7 @@ pub async fn list(
     Ok(Page { items, next: None })
 }
 
-/// All readings of an inquiry as CSV, some lines at a time.
+/// Streams all readings of an inquiry as CSV, in batches of lines.
 pub async fn csv(app: Arc<App>, principal: Principal, id: &InquiryId, query: ReadingsQuery) -> Result<Lines> {
     let (_, from) = paging(&query)?;
     if query.limit.is_some() || from.is_some() {
@@ -79,7 +79,7 @@ fn paging(query: &ReadingsQuery) -> Result<(usize, Option<Cursor>)> {
     Ok((page::limit(query.limit)?, query.cursor.as_deref().map(Cursor::parse).transpose()?))
 }
 
-/// The readings that the query asks for, if the principal may read them.
+/// Checks that the principal may read the readings, and returns the filter that the query describes.
 async fn select(app: &App, principal: &Principal, id: &InquiryId, query: ReadingsQuery) -> Result<Selection> {
     let since = query.since.as_deref().map(since).transpose()?;
     inquiries::check_has_readings(app, principal, id).await?;

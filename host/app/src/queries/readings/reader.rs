@@ -21,7 +21,7 @@ use crate::state::{App, off_thread};
 /// round, or [`Parts::next`] would never get past such a round.
 const SLICE: usize = 50;
 
-/// Which readings are wanted.
+/// A filter that selects readings.
 pub(super) struct Selection {
     pub(super) step: Option<String>,
     pub(super) instrument: Option<String>,
@@ -30,7 +30,8 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    /// Whether a reading has the wanted quantity and time. [`Parts`] has already chosen steps and instruments.
+    /// Returns whether a reading passes the filters on quantity and time. [`Parts`] has already filtered by
+    /// step and instrument.
     pub(super) fn takes(&self, item: &ReadingItem) -> bool {
         self.quantity.as_ref().is_none_or(|asked| *asked == item.quantity)
             && self.since.is_none_or(|since| since <= item.time.0)
@@ -55,7 +56,7 @@ pub(super) enum Content {
     Blob(Digest, usize),
 }
 
-/// A step that may have wanted readings.
+/// A step whose readings may match the selection.
 struct Observed {
     position: usize,
     step: Arc<str>,
@@ -63,7 +64,7 @@ struct Observed {
     counts: bool,
 }
 
-/// The parts that may have wanted readings, in order. Each is read when it is needed.
+/// The parts whose readings may match the selection, in order. Each part is read on demand.
 pub(super) struct Parts {
     inquiry: InquiryId,
     steps: VecDeque<Observed>,
@@ -191,7 +192,8 @@ impl Reader {
             .chain(series.iter().map(|one| &one.quantity))
     }
 
-    /// The next reading. Every [`AT_ONCE`] readings, other tasks of the thread get a turn first.
+    /// Returns the next reading. After every [`AT_ONCE`] readings, this first yields to the other tasks on
+    /// the thread.
     pub(super) async fn next_in_turn(&mut self, exclusions: &Exclusions) -> Option<ReadingItem> {
         if self.index.is_multiple_of(AT_ONCE) {
             tokio::task::yield_now().await;
@@ -269,9 +271,9 @@ pub fn json(value: &Value) -> (serde_json::Value, ValueType) {
 pub(super) struct Exclusions {
     /// The finding includes only steps that had ended by this time. `None` if there is no finding.
     until: Option<Timestamp>,
-    /// Step, position and time of a reading → why it was excluded.
+    /// The reason for each exclusion, keyed by the reading's step, position and time.
     exclusions: HashMap<(String, usize, Timestamp), ReadingExclusion>,
-    /// Instruments whose exclusions are not all listed.
+    /// The instruments for which the finding lists only some of the exclusions.
     cut: Vec<String>,
 }
 

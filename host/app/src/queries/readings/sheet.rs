@@ -1,4 +1,5 @@
-//! Sends readings as CSV (RFC 4180), some lines at a time. Each line ends with the corrected value and the local time.
+//! Streams readings as CSV (RFC 4180), in batches of lines. Each line ends with the corrected value and the
+//! local time.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -20,7 +21,8 @@ use crate::state::App;
 /// Bytes that are sent at once.
 const PART: usize = 64 << 10;
 
-/// The body of an answer. Its headers are already sent, so an error can only cut it off.
+/// A streamed response body. The response's headers have already been sent, so an error can only truncate the
+/// body.
 pub type Lines = BoxStream<'static, Result<Bytes>>;
 
 pub(super) struct Sheet {
@@ -79,7 +81,7 @@ impl Sheet {
         if self.out.get_ref().len() >= PART { self.send().await } else { Ok(()) }
     }
 
-    /// Sends the lines so far.
+    /// Sends the buffered lines.
     pub(super) async fn send(&mut self) -> Result<()> {
         self.app.gate.check_holds(&self.principal)?;
         let part = std::mem::replace(&mut self.out, csv_writer())

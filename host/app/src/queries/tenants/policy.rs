@@ -20,7 +20,7 @@ use crate::error::{Mistake, Result};
 /// invalid text.
 type Quantity = (&'static str, fn(&str) -> Option<u64>, fn(u64) -> String, &'static str);
 
-/// The fields that are text with a unit here, and numbers in the stored policy.
+/// The policy fields that are text with a unit in the API, and numbers in the stored policy.
 const QUANTITIES: [Quantity; 5] = [
     ("/quota/bytes", inquisitor_manifest::size, size, "it is no size; write it as `5GiB`"),
     (
@@ -57,10 +57,10 @@ fn show_nanoseconds(nanoseconds: u64) -> String {
     duration(TimeSpan::from_nanos(nanoseconds))
 }
 
-/// The policy as it is stored.
+/// Converts a policy to its stored form.
 ///
 /// # Errors
-/// All mistakes in it.
+/// Returns all mistakes in the policy.
 pub fn to_stored(written: &Policy) -> Result<stored::Policy, Vec<Mistake>> {
     let mut mistakes = Vec::new();
     find_mistakes(written, &mut mistakes);

@@ -21,7 +21,8 @@ use crate::client::Client;
 use crate::print;
 use crate::settings::Settings;
 
-/// How long the first byte may take: the host first copies its state and fetches missing blobs.
+/// The timeout for the first byte of the backup. It is long because the host first copies its state and
+/// fetches missing blobs.
 const PATIENCE: Duration = Duration::from_secs(600);
 
 pub(super) async fn run(
@@ -52,7 +53,8 @@ pub(super) async fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Writes to a temporary file, which gets its final name once it is complete and on the disk.
+/// Writes the backup to a temporary file. The file gets its final name once it is complete and flushed to
+/// disk.
 async fn write(from: &mut Origin, args: &Create) -> anyhow::Result<Verified> {
     let file = &args.file;
     let cannot = || format!("cannot write {}", file.display());

@@ -17,7 +17,7 @@ pub(super) fn shown(manifest: &BackupManifest, bytes: u64) -> String {
     format!("{}, {}", of(manifest), print::bytes(bytes))
 }
 
-/// What a backup contains, in a line.
+/// Returns a one-line summary of a backup's contents.
 pub(super) fn of(manifest: &BackupManifest) -> String {
     let count =
         |count: u64, one: &str, many: &str| format!("{count} {}", if count == 1 { one } else { many });

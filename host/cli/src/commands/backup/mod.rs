@@ -77,14 +77,14 @@ fn restore(global: &Global, args: &Restore) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The checkpoint that the user noted earlier, if one is named.
+/// Reads the checkpoint that the user saved earlier, if the options name a checkpoint file.
 fn noted(source: &Source) -> anyhow::Result<Option<Checkpoint>> {
     let Some(path) = &source.checkpoint else { return Ok(None) };
     let text = input::text(path)?.text;
     Ok(Some(text.parse().with_context(|| format!("{} is not a checkpoint", path.display()))?))
 }
 
-/// The file, or standard input for `-`, with a bar on a terminal.
+/// Opens the file, or standard input if the path is `-`. Reading a file shows a progress bar on a terminal.
 fn open(file: &Path, quiet: bool) -> anyhow::Result<Box<dyn Read>> {
     if file == Path::new("-") {
         return Ok(Box::new(io::stdin().lock()));

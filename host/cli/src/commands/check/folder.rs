@@ -1,4 +1,4 @@
-//! The files in the folders that a check names.
+//! Expands the folders among the arguments of a check into lists of files.
 
 use std::path::{Path, PathBuf};
 

@@ -1,6 +1,7 @@
-//! `inquisitor check`: from logger exports and limits to a finding.
+//! `inquisitor check`: checks logger exports against limits, and produces a finding.
 //!
-//! [`inquisitor_check`] writes a manifest. Everything after that is the code of `run` or `submit`.
+//! [`inquisitor_check`] writes a manifest. The manifest then goes through the same code as with `run` or
+//! `submit`.
 
 mod folder;
 mod outputs;
@@ -88,10 +89,11 @@ pub(crate) async fn run(
     Ok(ended.code)
 }
 
-/// Read the files, write the manifest, and print what was assumed.
+/// Reads the files, writes the manifest, and prints the assumptions that were made.
 ///
 /// # Errors
-/// Every mistake in the options, or every question about a file, so that the user can answer all of them at once.
+/// Returns all mistakes in the options, or all questions about the files, so that the user can answer them at
+/// once.
 async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<Input>, input::Text)> {
     if remote.is_named() && args.data_dir.is_some() && std::env::var_os("DATA_DIR").is_none() {
         bail!("--data-dir is for a check on this machine; leave it out, or leave out --server and --context");

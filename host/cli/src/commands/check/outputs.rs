@@ -1,4 +1,4 @@
-//! The files that `check` writes, and the paths by which its manifest names the exports.
+//! The output files of `check`, and the paths that its manifest uses for the logger exports.
 
 use std::path::{Path, PathBuf};
 
@@ -12,7 +12,7 @@ use crate::args::check::Check;
 pub(super) struct Outputs {
     /// The report's file, and its `format` in the manifest.
     pub(super) report: Option<(PathBuf, &'static str)>,
-    /// The folder where the manifest's relative paths start.
+    /// The folder against which the manifest's relative paths are resolved.
     pub(super) folder: PathBuf,
 }
 

@@ -1,4 +1,4 @@
-//! The ledger of a host, over HTTP.
+//! Reads the ledger of a host over HTTP.
 
 use std::process::ExitCode;
 
@@ -75,7 +75,7 @@ pub(super) async fn consistency(
     prove(global, client, "consistency", &query).await
 }
 
-/// Prints a proof. It is a document in every output format.
+/// Prints a proof. The proof is printed as a structured document even if the output format is text.
 async fn prove(
     global: &Global,
     client: &Client,

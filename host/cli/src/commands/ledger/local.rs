@@ -1,4 +1,4 @@
-//! The ledger of a data directory, and checking an export offline.
+//! Reads the ledger of a data directory, and verifies exports offline.
 
 use std::io::{BufRead, Read as _};
 use std::path::Path;

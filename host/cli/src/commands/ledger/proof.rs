@@ -1,4 +1,5 @@
-//! Checks a host's proofs. Needs only the proof, and optionally a checkpoint that was noted earlier. Pure.
+//! Verifies a host's proofs. Verification does no I/O. It needs only the proof, and optionally a checkpoint
+//! that the user saved earlier.
 
 use inquisitor_api_types::ledger::{ConsistencyProof, InclusionProof};
 use inquisitor_ledger::{
@@ -105,7 +106,8 @@ pub(super) fn signed(
     })
 }
 
-/// Check that a ledger was only appended to. The noted checkpoint may be the earlier or the later one.
+/// Verifies that a ledger was only appended to. The saved checkpoint `noted` may match either the earlier or
+/// the later end of the proof.
 pub(super) fn consistency(text: &str, noted: Option<&Checkpoint>) -> Result<Verified, ProofError> {
     let proof: ConsistencyProof = serde_json::from_str(text).map_err(ProofError::Document)?;
     let older = Checkpoint { size: proof.from, root: hash(&proof.from_root)? };

@@ -30,14 +30,14 @@ impl<'a> Source<'a> {
     }
 }
 
-/// A data directory on which no host runs.
+/// A data directory that no running host is using.
 pub(crate) struct Folder<'a> {
     path: &'a Path,
     settings: &'a Settings,
 }
 
 impl Folder<'_> {
-    /// Opens the directory for some work, and closes it again.
+    /// Opens the directory, runs `work` on its conductor, and closes the directory again.
     pub(crate) async fn read<T>(
         &self,
         work: impl AsyncFnOnce(&Conductor) -> anyhow::Result<T>,

@@ -13,7 +13,7 @@ use crate::args::Global;
 use crate::args::plugin::{Language, PluginBuild};
 use crate::print;
 
-/// Cargo profile of components, which the template sets up for size.
+/// The Cargo profile for building components. The project template optimizes this profile for size.
 const PROFILE: &str = "release";
 
 pub(crate) fn run(global: &Global, args: &PluginBuild) -> anyhow::Result<ExitCode> {
@@ -35,7 +35,7 @@ pub(super) fn if_project(path: &Path) -> anyhow::Result<PathBuf> {
 
 #[derive(Deserialize)]
 struct ProjectFile {
-    /// `package` of Cargo.toml, or `project` of pyproject.toml.
+    /// The `package` table of Cargo.toml, or the `project` table of pyproject.toml.
     #[serde(alias = "project")]
     package: Option<Package>,
 }
@@ -115,7 +115,7 @@ impl Project {
     }
 }
 
-/// The path without a leading `./`, which comes from the default folder.
+/// Returns the path for display, without the leading `./` that the default folder adds.
 fn shown(path: &Path) -> PathBuf {
     path.strip_prefix(".").unwrap_or(path).to_owned()
 }

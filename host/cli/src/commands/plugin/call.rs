@@ -1,4 +1,5 @@
-//! `inquisitor plugin call`: one observation in the real sandbox, and the resources that it used.
+//! `inquisitor plugin call`: runs one observation in the real sandbox, and reports the resources that it
+//! used.
 
 use std::process::ExitCode;
 use std::sync::Arc;

@@ -40,7 +40,8 @@ pub(super) struct Callable {
     /// The file of its component; `None` for a staged project.
     pub(super) file: Option<PathBuf>,
     script: Option<String>,
-    /// The folder of a project in Python. The plugin also keeps compiled modules there.
+    /// The staged folder, if the plugin is a Python project. The `python` plugin also stores compiled modules
+    /// in that folder.
     staged: Option<FileGrant>,
 }
 

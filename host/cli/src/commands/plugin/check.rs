@@ -1,4 +1,5 @@
-//! `inquisitor plugin check`: whether a file is a component that this host runs, and if not, what is missing.
+//! `inquisitor plugin check`: checks whether this host can run a component, and lists the problems if it
+//! cannot.
 
 use std::fmt::Write as _;
 use std::process::ExitCode;

@@ -1,4 +1,5 @@
-//! `inquisitor plugin compile`: compiles a component in advance, to ship the code with the binary.
+//! `inquisitor plugin compile`: compiles a component ahead of time, so that the compiled code can ship with
+//! the binary.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `inquisitor plugin dev`: calls a project on each save.
+//! `inquisitor plugin dev`: calls a project's plugin each time one of its files is saved.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

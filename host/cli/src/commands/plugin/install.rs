@@ -1,4 +1,5 @@
-//! `inquisitor plugin install`: builds a plugin from the sources in this binary, and puts it where the binary finds it.
+//! `inquisitor plugin install`: builds a plugin from sources that are embedded in this binary, and installs
+//! the plugin in a folder that the binary searches.
 
 use std::process::ExitCode;
 use std::time::Instant;
@@ -24,7 +25,7 @@ pub(crate) async fn run(
     let folder = args.dir.clone().or_else(shipped::folder_to_install_in);
     let folder = folder.context("cannot find the folder of this binary; name a folder with --dir")?;
     let file = folder.join(name).with_extension("wasm");
-    // Fail before the build, which takes minutes.
+    // Check that the folder is writable before the build, because the build takes minutes.
     std::fs::create_dir_all(&folder).and_then(|()| tempfile::tempfile_in(&folder)).with_context(|| {
         format!(
             "cannot write to {}; run this command as the owner of that folder, or install with `--dir DIR` and run with \
@@ -50,7 +51,8 @@ pub(crate) async fn run(
     python.build(&project, &built)?;
     step(3, "compiling it for this machine, for about a minute");
     let bytes = read_component(&built).map_err(anyhow::Error::msg)?;
-    // Loading checks the component before it replaces an installed one, and fills the cache for the first run.
+    // Load the component to validate it before it replaces an installed component. Loading also fills the
+    // cache for the first run.
     let plugin = runtime.load(&bytes).await?;
     write_if_changed(&file, &bytes)?;
 

@@ -1,4 +1,4 @@
-//! `inquisitor plugin`: for authors of instruments, and for those who install them on a host.
+//! `inquisitor plugin`: commands for writing plugins and for installing them on a host.
 
 mod build;
 mod call;

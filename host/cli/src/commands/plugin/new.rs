@@ -33,7 +33,7 @@ pub(crate) fn run(global: &Global, args: &PluginNew) -> anyhow::Result<ExitCode>
         }
         Template::Table => ("table", "inquisitor plugin build".to_owned()),
     };
-    // Each project has a copy of its SDK, because editors and tests cannot get it anywhere else.
+    // Each project gets its own copy of the SDK, because editors and tests have no other source for the SDK.
     let manifest = sdk_manifest()?;
     let mut sdk_path = "sdk/rust".to_owned();
     let owned = |files: &[(&str, &'static str)]| {

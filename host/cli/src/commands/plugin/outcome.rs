@@ -13,7 +13,7 @@ use crate::args::Global;
 use crate::print;
 use crate::progress::log_line;
 
-/// Readings shown in text; `--output json` has all of them.
+/// The maximum number of readings in text output. `--output json` prints all readings.
 const MAX_SHOWN: usize = 20;
 
 #[derive(Serialize)]

@@ -54,7 +54,8 @@ impl Recording {
         Ok(())
     }
 
-    /// Writes the file without secrets. The schemas are those of `parameters` and `step`.
+    /// Writes the recording to `file`, with its secrets hidden. `schemas` holds the JSON Schemas of
+    /// `parameters` and `step`.
     pub(super) fn write(mut self, file: &Path, schemas: &[Value; 2]) -> anyhow::Result<()> {
         let mut secrets = Secrets::default();
         [&self.parameters, &self.step]

@@ -119,7 +119,7 @@ fn next<'a>(raft: &'a Raft, names: &'a [String]) -> Next<'a> {
         }
     }
     match names.first().filter(|_| !names.contains(&raft.name)) {
-        // A worker passes the next request on to the new leader.
+        // If the client talks to a worker, the worker forwards the next request to the new leader.
         Some(successor) => Next::Transfer(successor),
         None => Next::Remove(&first.name),
     }

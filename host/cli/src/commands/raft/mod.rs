@@ -28,12 +28,12 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let mut remote = remote.clone();
     if let RaftCommand::TransferLeader { wait, .. } = &args.command {
-        // The host may be about to stop, so wait only as long as the user said.
+        // The host may be about to stop, so limit timeouts and retries to the wait that the user specified.
         remote.timeout = *wait;
         remote.retry_for = *wait;
     }
     if let RaftCommand::Keep { wait, .. } = &args.command {
-        // Before a removal, the members that stay fetch the blobs that they lack.
+        // A removal can be slow, because the remaining members first fetch the blobs that they lack.
         remote.timeout = *wait;
     }
     let client = Client::new(&remote, settings)?;
@@ -73,9 +73,9 @@ pub(crate) async fn run(
 enum JoinState {
     /// The member is a voter, at the expected address.
     In,
-    /// Still joining; the text says how far it is.
+    /// The member is still joining. The text describes its progress.
     Joining(String),
-    /// It can never join; the text says why.
+    /// The member can never join. The text gives the reason.
     Never(String),
 }
 
@@ -87,7 +87,7 @@ fn join_state(raft: &Raft, wanted: &Address) -> JoinState {
             raft.name
         ));
     }
-    // After the loss of a disk, an old member of the same name may still be listed.
+    // Several members can have this name, because a member that lost its disk may still be listed.
     let mut named = raft.members.iter().filter(|member| member.name == wanted.name).peekable();
     if named.peek().is_none() {
         return JoinState::Joining("it has not asked to be taken in yet".to_owned());

@@ -13,7 +13,8 @@ use crate::quantity::Period;
 use crate::secret::Secret;
 use crate::settings::Settings;
 
-/// With a shorter timeout, a short load peak on one machine could cost the cluster its leader.
+/// The shortest allowed election timeout. With a shorter timeout, a brief load spike on one machine could
+/// make the cluster lose its leader.
 const MIN_ELECTION_TIMEOUT: Duration = Duration::from_millis(100);
 const MAX_ELECTION_TIMEOUT: Duration = Duration::from_secs(60);
 

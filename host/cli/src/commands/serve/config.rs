@@ -16,7 +16,7 @@ use crate::settings::{self, Settings, web_address};
 
 /// Default port of the HTTP API.
 const PORT: u16 = 8000;
-/// Default port for other members.
+/// Default port for Raft connections from other members.
 pub(super) const RAFT_PORT: u16 = 4321;
 
 /// Defaults that come from the machine.
@@ -33,11 +33,11 @@ impl Surroundings {
     }
 }
 
-/// The host's configuration: options win over the environment, then come the configuration file and the defaults.
-/// Every field that has a default is set.
+/// Returns the host's effective configuration. The order of precedence is options, environment, configuration
+/// file, defaults. Every field that has a default is set.
 ///
 /// # Errors
-/// When options contradict each other.
+/// Fails if options contradict each other.
 pub(super) fn effective(
     global: &Global,
     args: &Serve,
@@ -246,8 +246,8 @@ pub(super) fn server(effective: &Settings) -> anyhow::Result<ServerConfig> {
     })
 }
 
-/// The key without surrounding spaces and newlines, which files and deployments often add. Fails if it cannot be sent
-/// in a header.
+/// Returns the key without surrounding whitespace, which files and deployments often add. Fails if the key
+/// cannot be sent in an HTTP header.
 fn checked_key(key: &Secret) -> anyhow::Result<String> {
     let text = key.expose().trim();
     if text.is_empty() || !text.bytes().all(|byte| byte.is_ascii_graphic()) {

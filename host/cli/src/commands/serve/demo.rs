@@ -19,9 +19,11 @@ const FILES: [(&str, &str); 6] = examples![
     "shipment.csv": "cold-chain/shipment.csv",
 ];
 
-/// Writes the examples, and points the settings to their folder. The folder is removed when it is dropped.
+/// Writes the examples to a temporary folder, and points the settings to that folder. The folder is removed
+/// when the returned value is dropped.
 ///
-/// A demo never uses the folders or the cluster of the configuration, because its inquiries would stay in the ledger for ever.
+/// A demo never uses the configured folders or cluster, because the demo's inquiries would stay in that
+/// ledger forever.
 pub(super) fn prepare(effective: &mut Settings) -> anyhow::Result<TempDir> {
     let folder = tempfile::Builder::new()
         .prefix("inquisitor-demo-")

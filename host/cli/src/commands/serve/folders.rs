@@ -7,13 +7,15 @@ use inquisitor_manifest::spec::FileGrant;
 
 use crate::settings::Settings;
 
-/// Folders where the system shows devices and processes, including this process's memory.
+/// The folders through which the operating system exposes devices and processes, including this process's
+/// memory.
 const OF_THE_SYSTEM: [&str; 3] = ["/proc", "/sys", "/dev"];
 
-/// The folders of `--allow-read` and `--allow-write`.
+/// Returns the folders that `--allow-read` and `--allow-write` name.
 ///
 /// # Errors
-/// If a folder is missing, or if it contains, or lies in, something that would give plugins control of the host.
+/// Fails if a folder is missing, or if it contains or lies inside a path that would give plugins control of
+/// the host.
 pub(super) fn grantable(settings: &Settings) -> anyhow::Result<Vec<FileGrant>> {
     let own = own(settings);
     let read = settings.allow_read.iter().map(|path| ("--allow-read", path, true));

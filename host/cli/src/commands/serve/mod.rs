@@ -36,7 +36,7 @@ use crate::role::HostRole;
 use crate::settings::Settings;
 use crate::{exit, host, print};
 
-/// Pause before a host starts again after its consensus has failed.
+/// The delay before a host restarts after Raft has failed.
 const RESTART_AFTER: Duration = Duration::from_secs(2);
 /// A key with fewer characters than this is easy to guess, and causes a warning.
 const SHORT_KEY: usize = 16;
@@ -78,7 +78,8 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
         std::process::exit(i32::from(exit::INTERRUPTED));
     });
 
-    // After a restart the host keeps its address, even if it was given any free port, because clients know it.
+    // Reuse the same address after a restart, because clients already know it. This also applies if the
+    // operating system chose the port.
     let listening = Arc::new(OnceLock::new());
     let mut has_served = false;
     let served = loop {
@@ -253,7 +254,8 @@ impl Drop for AddressFile {
     }
 }
 
-/// Written atomically, so that a waiting reader never sees half an address.
+/// Writes the host's address to a file. The write is atomic, so a reader that waits for the file never sees a
+/// partial address.
 fn write_address(path: &Path, scheme: &str, address: SocketAddr) -> std::io::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mut file = tempfile::NamedTempFile::new_in(folder)?;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 pub(super) struct Mounts {
     /// All mount points except the root.
     points: Vec<PathBuf>,
-    /// Whether the root is the file system of a container.
+    /// Whether the root file system is that of a container.
     pub(super) is_container: bool,
 }
 
@@ -18,7 +18,8 @@ impl Mounts {
         mounts
     }
 
-    /// Reads the format of `/proc/self/mountinfo`. The fifth field is the mount point, and the type follows a single dash.
+    /// Parses text in the format of `/proc/self/mountinfo`. The fifth field is the mount point. The file
+    /// system type follows a field that is a single dash.
     pub(super) fn parse(text: &str) -> Self {
         let mut mounts = Self { points: Vec::new(), is_container: false };
         for line in text.lines() {
@@ -32,14 +33,14 @@ impl Mounts {
         mounts
     }
 
-    /// Whether the path lies on another mount than the root. It need not exist.
+    /// Returns whether the path is on a mount other than the root mount. The path does not have to exist.
     pub(super) fn is_on_volume(&self, path: &Path) -> bool {
         let path = real(path);
         self.points.iter().any(|point| path.starts_with(point))
     }
 }
 
-/// The absolute path, with the links resolved in the part that exists.
+/// Returns the absolute path, with symbolic links resolved in the longest prefix that exists.
 pub(super) fn real(path: &Path) -> PathBuf {
     let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let resolved = |above: &Path| Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?));

@@ -14,7 +14,8 @@ use crate::settings::Settings;
 /// The data directory that the container image names.
 pub(super) const IMAGE_DATA_DIR: &str = "/app/data";
 
-/// The host's own folder among the artifacts. The other folders there are named after tenants, whose names cannot begin with a dot.
+/// The name of the host's own subfolder in the artifact folder. The other subfolders are named after tenants.
+/// Tenant names cannot begin with a dot, so the names never collide.
 const OWN: &str = ".inquisitor";
 
 /// The folder name for a host that has no stable name.
@@ -105,7 +106,7 @@ pub(super) fn shared_secret(effective: &Settings) -> anyhow::Result<Option<Secre
     Secret::read(&file).map(Some)
 }
 
-/// Writes a random secret, unless another member is faster. The file appears whole or not at all.
+/// Atomically writes a random secret to `file`, unless another member has created the file first.
 fn draw_secret(folder: &Path, file: &Path) -> std::io::Result<()> {
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     let mut draft = tempfile::NamedTempFile::new_in(folder)?;

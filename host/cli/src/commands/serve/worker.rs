@@ -52,7 +52,8 @@ pub(super) fn parts(
     })
 }
 
-/// The settings that have no effect on a worker. Folders are left out, because the container image sets them.
+/// Returns the names of the configured settings that have no effect on a worker. Folder settings are not
+/// reported, because the container image sets them.
 fn only_for_members(effective: &Settings, server: &ServerConfig) -> Vec<&'static str> {
     let usual = ServerConfig::new(server.http_listen);
     let settings = [

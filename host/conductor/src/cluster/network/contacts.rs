@@ -1,11 +1,11 @@
-//! When other members last answered, and why some do not.
+//! Tracks when each other member last answered, and why requests to it failed.
 
 use std::collections::BTreeMap;
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
-/// What this member knows of the others from talking to them.
+/// The outcome of this member's latest exchanges with each other member.
 #[derive(Default)]
 pub(crate) struct Contacts(Mutex<State>);
 
@@ -17,9 +17,9 @@ struct State {
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Contact {
-    /// When it last answered.
+    /// The time of the member's last answer.
     pub(crate) heard: Option<Instant>,
-    /// Why it did not answer since.
+    /// The reason why a request failed after the member's last answer, if one did.
     pub(crate) problem: Option<String>,
     /// Whether the problem is that no connection could be made to its address.
     pub(crate) is_unreachable: bool,

@@ -32,7 +32,7 @@ pub(crate) enum AskError {
 }
 
 impl AskError {
-    /// Whether the member has an address at which no connection could be made.
+    /// Returns whether the member has an address, but connecting to that address failed.
     pub(crate) fn is_unreachable(&self) -> bool {
         matches!(self, Self::Peer(error) if error.is_unreachable())
     }
@@ -45,7 +45,7 @@ pub(crate) const BLOCKED: &str = "if those members are running, the likely cause
 /// How long the name of a member may take to resolve.
 const LOOKUP_DEADLINE: Duration = Duration::from_secs(2);
 
-/// What this member needs to talk to others.
+/// The configuration, connections and state that this member needs to talk to other members.
 pub(crate) struct Links {
     pub(crate) config: ClusterConfig,
     pub(crate) local: Arc<LocalMember>,
@@ -74,7 +74,7 @@ impl Links {
         self.config.peers.address(self.local.name()).map(ToString::to_string).unwrap_or_default()
     }
 
-    /// The channel to a member of the list or the cluster.
+    /// Returns the channel to a member from the configured peer list or from the cluster's membership.
     pub(crate) fn channel(&self, member: &Member) -> Result<Channel, AskError> {
         let none = || AskError::NoAddress(member.name.clone());
         if member.address.is_empty() {
@@ -85,7 +85,7 @@ impl Links {
         Ok(self.peers.channel(&address, Some(&name)))
     }
 
-    /// For the leader: whether a member has answered lately.
+    /// Returns whether a member has answered within two election timeouts. The leader uses this.
     pub(crate) fn answers(&self, id: u64) -> bool {
         self.contacts.of(id).heard.is_some_and(|heard| heard.elapsed() <= 2 * self.config.election_timeout)
     }
@@ -152,7 +152,8 @@ impl Links {
         Ok(self.channel(&to.member)?.open(Class::Request, call).await?.peer)
     }
 
-    /// Whether a peer may act under an id: that of its disk, or the genesis id of its name if the peer owns the name.
+    /// Returns whether a peer may use `id`. A peer may use the id of its disk. It may also use the genesis id
+    /// of its name, if it owns that name.
     ///
     /// # Errors
     /// When a claim cannot be recorded.

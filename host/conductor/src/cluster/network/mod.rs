@@ -1,7 +1,7 @@
 //! The transport between members, on authenticated connections over one port.
 //!
-//! - here: Raft's requests to other members.
-//! - `links`: any request to any member; `contacts`: who answered when; `wire`: the messages.
+//! - this module: Raft's requests to other members.
+//! - `links`: any request to any member; `contacts`: when each member last answered; `wire`: the messages.
 //!
 //! Every request names the sender's id and the receiver's. A member with another id refuses it: names and addresses may pass
 //! to another disk, which must not get what was meant for the old one.
@@ -33,14 +33,14 @@ use crate::storage::pieces::Pieces;
 
 /// Appends of this many bytes or more may take longer to send than openraft waits for an answer.
 const LARGE_APPEND_BYTES: usize = 256 << 10;
-/// How long sending large entries may take. A dead member is noticed long before.
+/// The timeout for sending large entries. A dead member is detected long before this timeout expires.
 const LARGE_APPEND_DEADLINE: Duration = Duration::from_secs(60);
-/// How long a piece of a snapshot may take.
+/// The timeout for sending one piece of a snapshot.
 const PIECE_DEADLINE: Duration = Duration::from_secs(60);
 /// How long a member may take to install a snapshot. The limit is very long, because a timeout would only
 /// restart the installation, and a dead member is detected by its broken connection.
 const INSTALL_DEADLINE: Duration = Duration::from_secs(24 * 3600);
-/// The longest pause after a snapshot that did not arrive.
+/// The longest delay before a retry after a snapshot transfer failed.
 const MAX_SNAPSHOT_PAUSE: Duration = Duration::from_secs(5);
 /// How long to wait before retrying an unreachable member. This is well below an election timeout, so that a
 /// returning member hears from its leader before it stands for election.
@@ -76,7 +76,7 @@ pub(crate) struct Peer {
 struct Transfer {
     vote: Vote,
     prev: Option<LogId>,
-    /// The last of these entries.
+    /// The id of the last entry in this transfer.
     last: Option<LogId>,
     task: JoinHandle<Result<AppendEntriesResponse<u64>, AskError>>,
 }
@@ -207,7 +207,7 @@ fn failure(error: &AskError) -> RpcError {
 }
 
 impl Peer {
-    /// Logs once that a member is away, and once that it is back.
+    /// Logs one message when a member stops answering, and one when it answers again.
     fn tell(&mut self, answer: Result<&AppendEntriesResponse<u64>, &RpcError>) {
         let member = &self.to.member.name;
         match answer {

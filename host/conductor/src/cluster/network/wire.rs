@@ -19,7 +19,8 @@ use crate::raft::{LogId, Member, Raft, SnapshotMeta, Vote};
 use crate::storage::format::PROTOCOL;
 use crate::storage::pieces::PIECE_BYTES;
 
-/// The versions that a member speaks. The newest one announces the newest data format that it reads.
+/// Returns the range of protocol versions that a member supports. The highest version tells peers the newest
+/// data format that the member reads.
 pub(crate) fn protocol(newest: DataFormat) -> Protocol {
     Protocol::new(PROTOCOL.number(DataFormat::V2), PROTOCOL.number(newest))
 }
@@ -37,21 +38,23 @@ pub(crate) const READ_INDEX: &str = "/log/read-index";
 pub(crate) const CHANGE_MEMBERS: &str = "/cluster/change";
 /// Asks the leader to switch the cluster to a [`DataFormat`].
 pub(crate) const SWITCH_FORMAT: &str = "/cluster/switch-format";
-/// Answered by the stream of [`inquisitor_leases::stream`].
+/// The response to this request is the stream that [`inquisitor_leases::stream`] describes.
 pub(crate) const STEP_RUN: &str = "/step/run";
 pub(crate) const STEP_OFFER: &str = "/step/offer";
-/// Answered by the names of the member's serial ports. Releases that read only data format 4 refuse it.
+/// Asks for the names of the member's serial ports. Releases that read only data format 4 refuse this
+/// request.
 pub(crate) const STEP_PORTS: &str = "/step/ports";
 /// Asks a member to fetch the blobs that it lacks. The reply says how many are still missing. Releases that
 /// read only data format 5 refuse this request.
 pub(crate) const BACKFILL: &str = "/cluster/backfill";
-/// Followed by the digest.
+/// A path prefix. The blob's digest follows it.
 pub(crate) const BLOB_HOLD: &str = "/blob/hold/";
-/// Followed by the digest.
+/// A path prefix. The blob's digest follows it.
 pub(crate) const BLOB_PUT: &str = "/blob/put/";
-/// Followed by the digest: fetch the blob from the member that asks.
+/// The path prefix of a request that tells the receiver to fetch a blob from the sender. The blob's digest
+/// follows the prefix.
 pub(crate) const BLOB_PULL: &str = "/blob/pull/";
-/// Followed by the digest, `/`, and the offset.
+/// A path prefix. The blob's digest, `/` and the offset follow it.
 pub(crate) const BLOB_GET: &str = "/blob/get/";
 
 /// The most bytes of a blob in one message. A blob up to this size is pushed to the receiver. The receiver
@@ -60,7 +63,7 @@ pub(crate) const BLOB_CHUNK_BYTES: usize = 1 << 20;
 /// The most bytes of commands that are forwarded to the leader in one request. A single command may be
 /// larger.
 pub(crate) const MAX_PROPOSE_BYTES: usize = 1 << 20;
-/// Bytes of a request without its payload.
+/// The size limit of a request in bytes, not counting its payload.
 const FRAME_BYTES: u64 = 64 << 10;
 /// The largest append request. An entry holds a batch of 4 MiB plus at most one more command, so twice the
 /// largest command is enough.
@@ -84,13 +87,13 @@ pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
 /// Sender, receiver and cluster of a request. Another disk can take over a name or an address, but not an id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Envelope {
-    /// `None` until the sender knows it.
+    /// The cluster's id, or `None` if the sender does not know it yet.
     pub(crate) cluster: Option<Uuid>,
     pub(crate) from: u64,
     pub(crate) to: u64,
 }
 
-/// A member of a cluster by its id.
+/// A cluster member together with its id.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Target {
     pub(crate) id: u64,
@@ -108,7 +111,7 @@ impl Target {
     }
 }
 
-/// A new disk introduces itself.
+/// The message with which a member with a new disk introduces itself.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Hello {
     /// The sender's peer list in its normalized form.
@@ -117,7 +120,8 @@ pub(crate) struct Hello {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct HelloReply {
-    /// The incarnation that owns the asking member's name. `None` if the lists differ and no owner is recorded.
+    /// The incarnation that owns the asking member's name. `None` if the two members have different peer
+    /// lists and no owner is recorded.
     pub(crate) owner: Option<Uuid>,
     /// The answering member's peer list in its normalized form.
     pub(crate) list: String,
@@ -133,12 +137,12 @@ pub(crate) struct Established {
     pub(crate) members: Vec<Target>,
 }
 
-/// A member asks to become a voter at this address.
+/// A member's request to become a voter at the given address.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Join {
     pub(crate) id: u64,
     pub(crate) member: Member,
-    /// Whether it holds all blobs that its state names, as a voter must.
+    /// Whether the member holds all blobs that its state refers to, which is required of a voter.
     pub(crate) is_ready: bool,
 }
 
@@ -152,10 +156,11 @@ pub(crate) enum JoinReply {
     Refused(String),
 }
 
-/// The leader wants the asked member to lead in its place.
+/// The leader's request that the receiving member take over the leadership.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Elect {
-    /// Whether it stands for election at once, or as soon as a majority would vote for it.
+    /// If true, the member stands for election at once. Otherwise it waits until a majority would vote for
+    /// it.
     pub(crate) at_once: bool,
 }
 
@@ -185,7 +190,7 @@ pub(crate) struct PreVoteReply {
     pub(crate) is_member: bool,
 }
 
-/// What comes before the bytes of a piece of a snapshot.
+/// The header that precedes the bytes of one piece of a snapshot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SnapshotPiece {
     pub(crate) vote: Vote,
@@ -223,9 +228,10 @@ pub(crate) type SwitchReply = Result<(), SwitchError>;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum SwitchError {
-    /// For each member that is not known to read the format, its name and what to do.
+    /// Some members are not known to read the format. Each entry names one such member and says what to do
+    /// about it.
     TooEarly(Vec<String>),
-    /// Try again.
+    /// A temporary failure. The caller can retry.
     NotNow(String),
 }
 

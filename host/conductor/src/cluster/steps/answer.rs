@@ -1,4 +1,4 @@
-//! Running an attempt for the leader.
+//! Runs an attempt on this member at the leader's request.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::cluster::network::wire::{OfferReply, StepOrder};
 use crate::cluster::node::{Node, Running};
 use crate::state::read;
 
-/// How many attempts this member takes from the leader.
+/// Tells the leader how many attempts this member accepts.
 pub(crate) fn offer(node: &Node, running: &Running, from: u64) -> OfferReply {
     if running.raft.server_metrics().borrow().current_leader != Some(from) {
         return Err("it knows of another leader, or of none".to_owned());
@@ -26,7 +26,8 @@ pub(crate) fn serial_ports(node: &Node) -> Option<Vec<String>> {
     node.worker.worker().ok().map(|worker| worker.serial_ports())
 }
 
-/// Begins an attempt that the member `from` leased to this one. The answer's body lasts as long as the attempt.
+/// Begins an attempt that the member `from` leased to this member. The response body stays open for as long
+/// as the attempt runs.
 pub(crate) fn begin(
     node: &Arc<Node>,
     running: &Running,
@@ -93,7 +94,7 @@ async fn until_known(node: &Node, inquiry: &InquiryId, applied: Option<u64>) -> 
     }
 }
 
-/// Whether this member follows that leader in that term.
+/// Returns whether this member follows `leader` in `term`.
 fn is_led(running: &Running, leader: u64, term: u64) -> bool {
     let metrics = running.raft.server_metrics();
     let metrics = metrics.borrow();

@@ -1,4 +1,4 @@
-//! The leader's side: has other members run attempts.
+//! The leader's side of step leases: asks other members to run attempts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::cluster::network::links::{Links, Question};
 use crate::cluster::network::wire::{self, OfferReply, StepOrder, Target};
 use crate::cluster::node::{Node, Running};
 
-/// How often each member is asked how many attempts it takes.
+/// The interval at which the leader asks each member how many attempts it accepts.
 const ASK_EVERY: Duration = Duration::from_secs(1);
 /// The polling interval while some members accept no attempts. It is shorter because members do not all learn
 /// of a new leader at once.
@@ -78,7 +78,7 @@ async fn offer(node: &Node, links: &Links, other: &Target) -> Result<Offer, Stri
     reply.map(|offer| Offer { slots: offer.slots.min(MAX_GIVEN), ..offer })
 }
 
-/// The names of a member's serial ports; `None` if it does not say.
+/// Asks a member for the names of its serial ports. Returns `None` if the member does not report them.
 async fn serial_ports(node: &Node, links: &Links, other: &Target) -> Option<Vec<String>> {
     let from = node.running()?.id;
     let question = Question::new(wire::STEP_PORTS, &(), OFFER_DEADLINE);
@@ -86,7 +86,7 @@ async fn serial_ports(node: &Node, links: &Links, other: &Target) -> Option<Vec<
     reply.ok().flatten()
 }
 
-/// Another member as an executor.
+/// An executor that runs attempts on another member.
 struct Member {
     node: Arc<Node>,
     links: Arc<Links>,
@@ -98,7 +98,8 @@ impl Executor for Member {
     async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost> {
         let lost = |error: &dyn std::fmt::Display| Lost::unstarted(error.to_string());
         let running = self.node.running().ok_or_else(|| Lost::unstarted("this member has stopped"))?;
-        // The lease is applied here, so all that the attempt needs is in the log up to this index.
+        // This member has already applied the lease, so the log up to `applied` contains everything that the
+        // attempt needs.
         let order = StepOrder {
             assignment: assignment.clone(),
             applied: *self.node.published.applied.borrow(),
@@ -106,7 +107,8 @@ impl Executor for Member {
         };
         let head = self.links.head(running.id, self.target.id);
         let body = wire::encode(&head, &order, &[]).map_err(|error| lost(&error))?;
-        // The whole answer has no size limit, since it lasts as long as the attempt; each frame has one.
+        // The response streams for as long as the attempt runs, so its total size is not limited. Each frame
+        // has a size limit.
         let call = Call::new(wire::STEP_RUN).body(body).deadline(STEP_LEASE).max_reply_bytes(u64::MAX);
         let channel = self.links.channel(&self.target.member).map_err(|error| lost(&error))?;
         let mut reply = channel.open(Class::Request, call).await.map_err(|error| {

@@ -1,4 +1,4 @@
-//! The effect of one change, and its common cases.
+//! The effect of one change, and helpers that build the common effects.
 
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_values::InquiryId;
@@ -6,10 +6,10 @@ use inquisitor_values::InquiryId;
 use crate::command::entry::Note;
 use crate::error::Result;
 
-/// What became of a change, and what the ledger should say of it beside the change.
+/// The outcome of a change, with extra information for its ledger entry.
 pub(super) struct Effect {
     pub(super) applied: Applied,
-    /// Whether anything was changed, so that it needs a ledger entry.
+    /// Whether the state changed in a way that needs a ledger entry.
     pub(super) changed: bool,
     pub(super) note: Note,
 }
@@ -29,7 +29,7 @@ pub(super) fn done() -> Result<Effect> {
     Ok(Applied::Done.into())
 }
 
-/// The change was made, and is only bookkeeping that the ledger does not need.
+/// Returns the effect of a change that succeeded but gets no ledger entry, because it is only bookkeeping.
 pub(super) fn done_without_entry() -> Result<Effect> {
     Ok(Effect { applied: Applied::Done, changed: false, note: Note::None })
 }

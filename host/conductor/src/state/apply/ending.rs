@@ -49,7 +49,7 @@ pub(super) fn cancel(rows: &mut RowWriter, inquiry: &InquiryId, at: Timestamp) -
     done()
 }
 
-/// Concludes or aborts.
+/// Ends an inquiry by applying a `Conclude` or `Abort` change.
 pub(super) fn end(rows: &mut RowWriter, change: &Change) -> Result<Effect> {
     let (inquiry, end, stage) = match change {
         Change::Conclude { inquiry, finding, verdict, artifacts, inline, at } => (
@@ -86,7 +86,8 @@ pub(super) fn end(rows: &mut RowWriter, change: &Change) -> Result<Effect> {
     done()
 }
 
-/// Position of the first step without a final record. The caller knows that there is one.
+/// Returns the position of the first step without a final record. The caller must know that such a step
+/// exists.
 fn first_missing(rows: &impl ReadRows, inquiry: &InquiryId) -> Result<u32> {
     let mut expected = 0;
     for (key, value) in rows.starting_with(Table::Steps, &inquiry_prefix(inquiry), usize::MAX)? {

@@ -18,7 +18,8 @@ use crate::state::record::GatheredRow;
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-/// Most old entries that are removed when one is added. More than one, so that the surplus of a large tree is removed too.
+/// The maximum number of old entries that are removed when one entry is added. It is greater than one, so
+/// that the excess entries of a large tree are eventually removed too.
 const REMOVED_AT_ONCE: u64 = 2;
 
 /// The most gathered entries that one ledger entry covers, so that a proof can include them all.
@@ -38,7 +39,8 @@ pub(super) enum Place {
     Record,
 }
 
-/// Decides where a change is recorded. A new verdict goes to the ledger, and is remembered.
+/// Decides where a change is recorded. If a changed verdict goes to the ledger, the verdict is also stored
+/// for comparison with later updates.
 pub(super) fn place(rows: &mut RowWriter, change: &Change) -> Result<Place> {
     match change {
         Change::Lease { round: 1.., .. } => Ok(Place::Record),
@@ -58,8 +60,8 @@ pub(super) fn place(rows: &mut RowWriter, change: &Change) -> Result<Place> {
     }
 }
 
-/// Adds an entry about a change; `term` is that of the log entry. Returns the bytes of the entry, and whether there is room
-/// for another.
+/// Adds a gathered entry for a change. `term` is the term of the Raft log entry. Returns the bytes of the
+/// gathered entry, and whether the tree has room for another.
 pub(super) fn add(
     rows: &mut RowWriter,
     inquiry: &InquiryId,
@@ -71,7 +73,8 @@ pub(super) fn add(
     let mut tree = tree(&gathered)?;
     let mut entry = change.ledger_entry(gathered.next, term, note);
     if let Change::Record { step, .. } = change {
-        // The lease of a later round has no entry, so this one names the executor.
+        // The lease of a round after the first gets no entry of its own, so the record's entry names the
+        // executor.
         entry.body.insert("executor".to_owned(), steps::executor(rows, inquiry, *step)?.into());
     }
     let bytes = entry.to_bytes()?;
@@ -120,7 +123,8 @@ pub(super) fn remove(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
     Ok(())
 }
 
-/// How many entries are kept: for each round that is kept, a record and at most one finding.
+/// Returns the number of gathered entries to keep. Each kept round needs one entry for its record and at most
+/// one for a finding.
 fn most(rows: &RowWriter, inquiry: &InquiryId) -> Result<u64> {
     let rounds = inquiry_row(rows, inquiry)?.and_then(|row| row.rounds);
     Ok(rounds.map_or(0, |rounds| 2 * u64::from(rounds.history) * u64::from(rounds.count())))

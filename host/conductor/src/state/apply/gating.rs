@@ -66,7 +66,8 @@ fn no_such_tenant(tenant: &str) -> Result<Effect> {
     refused(Refusal::NoSuchTenant { tenant: tenant.to_owned() })
 }
 
-/// Removes a tenant, its keys and its plugins. Its ended inquiries stay, and so its name stays taken.
+/// Removes a tenant, its keys and its plugins. The tenant's ended inquiries are kept, so its name cannot be
+/// reused.
 pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &str) -> Result<Effect> {
     let in_use = |reason: String| refused(Refusal::TenantInUse { tenant: tenant.to_owned(), reason });
     if tenant == DEFAULT_TENANT {
@@ -129,7 +130,8 @@ pub(super) fn create_key(rows: &mut RowWriter, key: &KeyFacts, push_to: Option<&
     done()
 }
 
-/// The key that allowed the action, if it is revoked. Keys of the environment and of declared manifests have no row.
+/// Returns the id of the key that authorized the action, if that key is revoked. Keys from the environment
+/// and the keys of declared manifests have no row, so they never count as revoked.
 pub(super) fn revoked<'a>(rows: &impl ReadRows, access: &'a Access) -> Result<Option<&'a str>> {
     let Some(id) = access.key.as_deref() else { return Ok(None) };
     let row: Option<KeyRow> = rows.row(Table::Keys, id.as_bytes())?;
@@ -227,7 +229,7 @@ pub(super) fn remove_plugin(rows: &mut RowWriter, digest_text: &str, tenant: Opt
     done()
 }
 
-/// Saves JSON with its time, or removes it.
+/// Stores a saved value's JSON with its time, or removes the value if `row` is `None`.
 pub(super) fn save(
     rows: &mut RowWriter,
     kind: SavedKind,

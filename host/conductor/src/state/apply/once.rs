@@ -15,14 +15,14 @@ use crate::storage::encoding::decode_json;
 
 pub(super) const MAX_REMEMBERED: u64 = 65_536;
 
-/// The answer that the request got, if it was applied before.
+/// Returns the stored answer to a request, if the request was applied before.
 pub(super) fn answered(rows: &RowWriter, request: &RequestId) -> Result<Option<Applied>> {
     // The answer is stored as JSON, because postcard cannot encode refusals.
     let answer = rows.get(Table::Requests, request)?;
     answer.map(|answer| decode_json("an answer", &answer)).transpose()
 }
 
-/// Keeps an answer, and removes the oldest if there are too many.
+/// Stores the answer to a request. Removes the oldest answer if more than `at_most` are stored.
 pub(super) fn remember(
     rows: &mut RowWriter,
     request: &RequestId,
@@ -34,7 +34,7 @@ pub(super) fn remember(
     let number = last.first().map(|(key, _)| number_of(key)).transpose()?.map_or(0, |last| last + 1);
     rows.put(Table::Requests, request, &json)?;
     rows.put(Table::RequestOrder, &number.to_be_bytes(), request)?;
-    // The numbers have no gaps.
+    // Requests are numbered without gaps, so the number of the oldest can be calculated.
     if let Some(oldest) = number.checked_sub(at_most)
         && let Some(request) = rows.get(Table::RequestOrder, &oldest.to_be_bytes())?
     {

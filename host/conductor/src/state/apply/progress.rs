@@ -1,4 +1,4 @@
-//! The state that applying carries from one command to the next.
+//! The state that is carried from one applied command to the next.
 
 use bytes::Bytes;
 use inquisitor_ledger::Frontier;
@@ -12,19 +12,21 @@ pub(crate) struct Progress {
     /// Sequence number of the next inquiry.
     pub(crate) next_sequence: u64,
 
-    /// Term of the log entry.
+    /// The term of the log entry that is being applied.
     pub(crate) term: u64,
     /// The format of the log entry. An old entry must have the same effect as when it was first applied.
     pub(crate) format: u16,
-    /// Entries that were gathered since this was last emptied, for subscribers.
+    /// The gathered entries that were added since this list was last emptied. They are sent to subscribers.
     pub(crate) gathered: Vec<Gathered>,
 }
 
-/// An entry about a later round of a continuous inquiry. The ledger gets one entry for many of them.
+/// An entry about a round of a continuous inquiry, other than the first round. One ledger entry covers many
+/// such entries.
 #[derive(Debug, Clone)]
 pub struct Gathered {
     /// The inquiry.
     pub inquiry: InquiryId,
-    /// Canonical bytes of its entry; the index counts within the inquiry.
+    /// The canonical bytes of the entry. The index in the entry counts this inquiry's gathered entries, not
+    /// ledger entries.
     pub entry: Bytes,
 }

@@ -23,19 +23,20 @@ use crate::state::record::{Backlog, InquiryStage, PushCursorRow};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-/// Most bytes of unread rows of one inquiry. They are in the state, so every member has them.
+/// The maximum bytes of unread pushed rows for one inquiry. The rows are part of the state, so every member
+/// stores them.
 const MAX_UNREAD: u64 = 16 << 20;
 
 pub(super) fn push(rows: &mut RowWriter, inquiry: &InquiryId, pushed: &[u8], format: u16) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
-    // After a cancellation the last round may have begun, and nobody would read these rows.
+    // After a cancellation, the last round may already have begun, so no step would read these rows.
     if row.stage != InquiryStage::Running || (row.cancel_requested.is_some() && format >= TRACKS_UNREAD_ROWS)
     {
         return refused(Refusal::Ended);
     }
     let mut reading = match reading(rows, inquiry)? {
         Some(reading) => reading,
-        // All steps that are observed repeatedly read the rows, beginning with the first.
+        // On the first push, give every repeated step a cursor that starts at the first row.
         None => {
             let observes = |step: &u32| row.rounds.as_ref().is_some_and(|rounds| rounds.has(*step));
             let steps = (0..row.steps).filter(observes).map(|step| (step, 0, 0)).collect();
@@ -91,7 +92,8 @@ pub(super) fn not_read(
     if skips { read(rows, inquiry, step) } else { Ok(()) }
 }
 
-/// Called when a round of a step has brought readings. Removes rows that all steps have read.
+/// Advances a step's cursor after one of its rounds has produced readings. Removes the rows that all steps
+/// have read.
 pub(super) fn read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
     let needed = |reading: &PushCursorRow| reading.steps.iter().map(|(_, from, _)| *from).min().unwrap_or(0);
@@ -117,7 +119,7 @@ pub(super) fn read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Resu
     put_reading(rows, inquiry, &reading)
 }
 
-/// Removes all rows of an inquiry that has ended.
+/// Removes all pushed rows of an inquiry that has ended.
 pub(super) fn forget(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
     if !rows.has(Table::PushCursor, inquiry.as_bytes())? {
         return Ok(());

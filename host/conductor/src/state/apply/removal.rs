@@ -34,7 +34,7 @@ pub(super) fn remove(rows: &mut RowWriter, inquiry: &InquiryId, rule: &str, at: 
     rows.delete(Table::Order, &row.sequence.to_be_bytes())?;
     rows.delete(Table::TenantOrder, &numbered_key(&[&row.tenant], row.sequence))?;
     count_manifest(rows, &row.manifest, |count| count.saturating_sub(1))?;
-    // Its idempotency key may be used again.
+    // The removed inquiry's idempotency key may be used again.
     if let Some(key) = rows.get(Table::Idempotency, id)? {
         rows.delete(Table::Idempotency, &key)?;
         rows.delete(Table::Idempotency, id)?;

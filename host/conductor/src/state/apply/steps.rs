@@ -18,14 +18,14 @@ use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 use crate::storage::encoding::encode;
 
-/// The lease that is asked for.
+/// A request for a lease on a step.
 pub(super) struct Lease {
     pub(super) step: u32,
     pub(super) round: u32,
     pub(super) attempt: u32,
     /// Term of the log entry.
     pub(super) term: u64,
-    /// When it happened.
+    /// The time of the request.
     pub(super) at: Timestamp,
 }
 
@@ -113,8 +113,8 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
     let encoded = encode(&record)?;
     let key = record_key(inquiry, step, round, attempt);
     let there = rows.get(Table::Records, &key)?;
-    // Checked first: if its answer was lost, a repeated command must learn that it was recorded, whatever has happened
-    // since.
+    // Check for a repeated command first. If the first answer was lost, the caller must learn that the record
+    // was stored, no matter what has happened since.
     if there.as_ref() == Some(&encoded) {
         return already_done();
     }

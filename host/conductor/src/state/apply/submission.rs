@@ -21,7 +21,8 @@ use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 use crate::storage::encoding::{decode, encode};
 
-/// The inquiry that a proposal submits, if it does.
+/// Returns the inquiry that a proposal submits, with its plan's facts. Returns `None` if the proposal is not
+/// a submission.
 pub(super) fn of(proposal: &Proposal) -> Option<(&InquiryId, &PlanFacts)> {
     match proposal {
         Proposal::Plain(Change::Submit { inquiry, facts, .. })
@@ -30,7 +31,7 @@ pub(super) fn of(proposal: &Proposal) -> Option<(&InquiryId, &PlanFacts)> {
     }
 }
 
-/// Whether this very submission was accepted before.
+/// Returns whether a submission with the same id and content was accepted before.
 pub(super) fn is_there(rows: &impl ReadRows, inquiry: &InquiryId, facts: &PlanFacts) -> Result<bool> {
     Ok(inquiry_row(rows, inquiry)?.is_some_and(|there| there.content == facts.content))
 }
@@ -136,7 +137,8 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     done()
 }
 
-/// Stores a manifest's text, once for all inquiries with this manifest. It is removed with the last of them.
+/// Stores a manifest's text, one copy for all inquiries with this manifest. The text is removed with the last
+/// of these inquiries.
 pub(super) fn keep_manifest(rows: &mut RowWriter, text: &[u8]) -> Result<()> {
     let digest = Hash::digest(text).0;
     if rows.has(Table::Manifests, &digest)? {
@@ -146,7 +148,8 @@ pub(super) fn keep_manifest(rows: &mut RowWriter, text: &[u8]) -> Result<()> {
     rows.put(Table::Manifests, &digest, text)
 }
 
-/// Changes the number of inquiries with this manifest. Its text is removed with the last one.
+/// Updates the count of inquiries that use this manifest. Removes the manifest's text when the count reaches
+/// zero.
 pub(super) fn count_manifest(
     rows: &mut RowWriter,
     manifest: &str,
@@ -165,7 +168,8 @@ pub(super) fn count_manifest(
     }
 }
 
-/// The answer if the idempotency key was used before.
+/// Returns the effect of a submission whose idempotency key was used before, or `None` if the submission has
+/// no such key.
 fn made_before(rows: &impl ReadRows, facts: &PlanFacts) -> Result<Option<Effect>> {
     let Some(key) = &facts.idempotency else { return Ok(None) };
     let Some(made) = rows.row::<MadeRow>(Table::Idempotency, key)? else { return Ok(None) };

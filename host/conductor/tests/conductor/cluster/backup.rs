@@ -58,7 +58,7 @@ async fn a_backup_of_any_member_becomes_a_cluster_that_others_join() {
     // The restored member is no longer needed.
     new.kill("a");
     new.submit("b", "after").await;
-    // And the old cluster knows nothing of all this.
+    // The old cluster is not affected by the restored one.
     old.submit(&asked, "q5").await;
     old.agree().await;
     assert!(!new.has("c", "q5").await);

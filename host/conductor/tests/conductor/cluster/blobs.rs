@@ -1,4 +1,5 @@
-//! Blobs are on a majority before anything names them, and are fetched from any member that has them.
+//! Tests that a blob is stored on a majority before any command refers to it, and can be fetched from any
+//! member that has it.
 
 use inquisitor_journal::{AttemptStore as _, Command, Journal, JournalError};
 use inquisitor_ledger::Hash;

@@ -25,7 +25,7 @@ async fn a_lost_disk_is_replaced_by_a_new_one_under_an_id_of_its_own() {
         cluster.submit(lost, &format!("after {lost}")).await;
         cluster.agree().await;
         assert!(cluster.has(lost, "q0").await);
-        // The new disk fetched the earlier blobs, since a voter counts as a holder.
+        // The new disk must have fetched the earlier blobs, because every voter is assumed to hold them.
         let summary = cluster.member(lost).sizes().await.unwrap();
         assert!(summary.blobs >= 1);
     }

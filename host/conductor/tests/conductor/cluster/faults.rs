@@ -65,12 +65,13 @@ async fn a_decision_is_recorded_once_however_often_connections_break() {
     };
     let mut acknowledged = BTreeSet::new();
     for number in 0..60 {
-        // The connections break once for each decision, at varying moments, so that even a slow machine makes progress.
+        // Break the connections once for each `Decide` command, after a varying delay. Breaking them only
+        // once lets even a slow machine make progress.
         let breaking = async {
             tokio::time::sleep(Duration::from_millis(number % 20)).await;
             cluster.net.break_connections(&follower, &leader);
         };
-        // A decision without an answer may be recorded or not, but not twice.
+        // A decision whose answer was lost may or may not be recorded, but must never be recorded twice.
         match tokio::join!(member.propose(decide(number)), breaking).0 {
             Ok(applied) => {
                 assert_eq!(applied, Applied::Done);

@@ -1,4 +1,4 @@
-//! Members find each other and form one cluster, whatever the order.
+//! Tests that members find each other and form one cluster, in whatever order they start.
 
 use std::time::Duration;
 
@@ -45,13 +45,13 @@ async fn a_majority_forms_the_cluster_after_a_while_and_who_is_late_is_replicate
     cluster.grace = Duration::from_millis(300);
     cluster.start("a").await;
     until("it waits", async || waits_for(cluster.member("a"), "waits for b, c")).await;
-    // Restarted before there is a cluster.
+    // Restart a member before the cluster has formed.
     cluster.kill("a");
     cluster.start("a").await;
     cluster.start("b").await;
     cluster.leader().await;
     cluster.submit("a", "before").await;
-    // Restarted before all members were ever there.
+    // Restart both members before the remaining member has ever started.
     for name in ["a", "b"] {
         cluster.kill(name);
     }

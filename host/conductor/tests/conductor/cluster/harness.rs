@@ -1,4 +1,4 @@
-//! Clusters in one process.
+//! A test harness that runs clusters in one process.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -23,13 +23,13 @@ pub(crate) const THREE: [&str; 3] = ["a", "b", "c"];
 /// machine.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Waits for something that must happen, for as long as it may take on a busy machine.
+/// Awaits a future that must complete, with a timeout that is generous enough for a busy machine.
 pub(crate) async fn soon<T>(what: &str, future: impl Future<Output = T>) -> T {
     let bound = Duration::from_secs(180);
     tokio::time::timeout(bound, future).await.unwrap_or_else(|_| panic!("not within {bound:?}: {what}"))
 }
 
-/// Waits until something holds.
+/// Polls until `holds` returns true.
 pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut holds: impl FnMut() -> F) {
     soon(what, async {
         let mut pause = tokio::time::interval(Duration::from_millis(20));
@@ -57,18 +57,19 @@ pub(crate) struct Cluster {
     pub(crate) net: Net,
     disks: BTreeMap<String, TempDir>,
     pub(crate) members: BTreeMap<String, Arc<Conductor>>,
-    /// Names of the list that members are started with.
+    /// The names in the peer list that members are started with.
     pub(crate) list: Vec<String>,
     pub(crate) grace: Duration,
     election_timeout: Duration,
     pub(crate) snapshot_every: u64,
     pub(crate) rejoins: bool,
-    /// The newest formats of members that stand in for an older release.
+    /// The newest data format of each member that simulates an older release.
     pub(crate) newest_formats: BTreeMap<String, DataFormat>,
 }
 
 impl Cluster {
-    /// A cluster without members yet. They wait for all others before they form it.
+    /// Creates a cluster with no running members. Once started, members wait for all listed members before
+    /// they form the cluster.
     pub(crate) fn new(list: &[&str]) -> Self {
         Self {
             net: Net::default(),
@@ -98,8 +99,9 @@ impl Cluster {
         Self::new(&THREE).with_snapshots(every).started().await
     }
 
-    /// A cluster that has formed, for a test that fails if the leader changes by itself. With a still longer election timeout,
-    /// a handover or an election would not fit into the five seconds that members wait for it.
+    /// Starts a cluster with a doubled election timeout, for tests that fail if the leader changes
+    /// unprompted. The timeout cannot be longer, or a handover or an election would exceed the five seconds
+    /// that members wait for it.
     pub(crate) async fn steady(list: &[&str]) -> Self {
         Self { election_timeout: 2 * ELECTION_TIMEOUT, ..Self::new(list) }.started().await
     }
@@ -132,7 +134,7 @@ impl Cluster {
         }
     }
 
-    /// Starts a member, also one that was killed a moment ago and may still hold its files.
+    /// Starts a member. Retries if the member was killed a moment ago and still holds its files.
     pub(crate) async fn start(&mut self, name: &str) {
         let config = self.config(name);
         let opened = soon("the directory is free", async {
@@ -160,7 +162,7 @@ impl Cluster {
         self.net.is_gone(name);
     }
 
-    /// The disk of a member that does not run is replaced by an empty one.
+    /// Replaces the disk of a stopped member with an empty one.
     pub(crate) fn lose_disk(&mut self, name: &str) {
         self.disks.remove(name);
     }
@@ -219,7 +221,7 @@ impl Cluster {
         leader.unwrap()
     }
 
-    /// A member that runs and does not lead.
+    /// Returns the name of a running member that is not the leader.
     pub(crate) async fn follower(&self) -> String {
         let leader = self.leader().await;
         self.members.keys().find(|name| **name != leader).unwrap().clone()

@@ -20,20 +20,21 @@ use tokio::sync::mpsc;
 
 use super::harness::{Cluster, THREE, soon};
 
-/// Where the killed member finds its data and the others, as JSON; only the test sets it.
+/// The environment variable that gives the killed member its data directory and the addresses of the other
+/// members, as JSON. Only the test sets it.
 const MEMBER: &str = "INQUISITOR_TEST_MEMBER";
-/// How often the member is killed; ten times if this is not set.
+/// The environment variable that sets how many times the member is killed. The default is ten.
 const KILLS: &str = "INQUISITOR_KILLS";
 const NAME: &str = "c";
 
 /// The system calls that durably write something to the disk, or remove something from it.
 const STEPS: &str = "fdatasync,fsync,rename,renameat,renameat2,unlink,unlinkat,ftruncate,fallocate";
-/// How long each of them is delayed.
+/// The delay that is added to each of the system calls in [`STEPS`].
 const STEP: Duration = Duration::from_millis(5);
 /// How long the member needs to start and to install a snapshot, on an idle machine.
 const WORK: Duration = Duration::from_millis(600);
 
-/// Where the others are, by name.
+/// The addresses of the other members, by name.
 struct Others(HashMap<String, SocketAddr>);
 
 impl Resolver for Others {
@@ -44,8 +45,8 @@ impl Resolver for Others {
     }
 }
 
-/// The member that is killed. Until then it prints where it listens and what it has applied. Does nothing when run as a
-/// test.
+/// The body of the member process that the test kills. It prints the address that it listens on and the state
+/// that it has applied. Does nothing when run as an ordinary test.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn member() {
     let Ok(others) = std::env::var(MEMBER) else { return };
@@ -82,7 +83,7 @@ struct Process {
 }
 
 impl Process {
-    /// Starts the process; if a time is given, it is killed after that.
+    /// Starts the member process. If `until` is given, the process is killed after that time.
     async fn start(cluster: &mut Cluster, until: Option<Duration>) -> Self {
         let others: HashMap<&str, SocketAddr> =
             ["a", "b"].into_iter().map(|other| (other, cluster.net.address(NAME, other))).collect();
@@ -130,7 +131,7 @@ impl Process {
         }
     }
 
-    /// Waits until the member has the state of the others; false if it ends before.
+    /// Waits until the member has the same state as the others. Returns false if its process ends first.
     async fn agrees(&mut self, cluster: &Cluster) -> bool {
         while let Some(applied) = self.line("applied ").await {
             if format!("applied {applied}") == state(&cluster.status("a").await) {
@@ -147,7 +148,7 @@ impl Process {
 
     fn signal(&mut self) {
         if let Some(id) = self.id.take() {
-            // It may have ended by itself.
+            // The process may already have exited.
             let _ = kill_process(id, Signal::KILL);
         }
     }
@@ -187,7 +188,7 @@ async fn a_member_that_is_killed_at_any_step_comes_back() {
             }
         })
         .await;
-        // The golden ratio spreads any number of kills evenly.
+        // Multiples of the golden ratio spread the kill times evenly over `WORK`, for any number of kills.
         let until = WORK.mul_f64((number as f64 * 0.618).fract());
         let mut killed = Process::start(&mut cluster, Some(until)).await;
         amid_work += u64::from(!killed.agrees(&cluster).await);

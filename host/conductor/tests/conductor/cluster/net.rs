@@ -20,7 +20,7 @@ struct Way {
 
 #[derive(Default)]
 struct State {
-    /// Where members really listen.
+    /// The addresses on which the members actually listen, behind the proxies.
     members: HashMap<String, SocketAddr>,
     /// The address and route state of each proxy, keyed by the member that connects and the member that it
     /// leads to.
@@ -31,7 +31,7 @@ struct State {
 pub(crate) struct Net(Arc<Mutex<State>>);
 
 impl Net {
-    /// The resolver that leads a member to its proxies.
+    /// Returns a resolver that resolves the other members' names to the proxies of the member `from`.
     pub(crate) fn resolver(&self, from: &str) -> Arc<dyn Resolver> {
         Arc::new(From { net: self.clone(), from: from.to_owned() })
     }
@@ -60,7 +60,7 @@ impl Net {
         }
     }
 
-    /// Where a member reaches another one.
+    /// Returns the address of the proxy through which `from` reaches `to`.
     pub(crate) fn address(&self, from: &str, to: &str) -> SocketAddr {
         self.proxy(from, to).0
     }

@@ -17,16 +17,16 @@ type Given = (Token, StepRecord, bool);
 pub struct Model {
     pub inquiries: BTreeMap<InquiryId, Inquiry>,
     pub order: Vec<InquiryId>,
-    /// By inquiry, step, round and attempt; those that are still kept.
+    /// The records that are still kept, keyed by inquiry, step, round and attempt.
     records: BTreeMap<(InquiryId, usize, u32, u32), Given>,
-    /// By tenant and idempotency key.
+    /// The inquiries that were submitted with an idempotency key, keyed by tenant and idempotency key.
     made: BTreeMap<(String, String), InquiryId>,
     pub tenants: BTreeMap<String, Tenant>,
     /// Names of removed tenants.
     removed: BTreeSet<String>,
     pub keys: BTreeMap<String, KeyRecord>,
     pub plugins: BTreeMap<(Option<String>, Digest), PluginRecord>,
-    /// Entries of the ledger.
+    /// The number of ledger entries.
     pub entries: u64,
     /// By inquiry: how many gathered entries the ledger does not have yet, and the last verdict that got a ledger entry of
     /// its own.
@@ -88,7 +88,8 @@ impl Model {
         }
     }
 
-    /// The token, if the executor that holds the lease asks for it again.
+    /// Returns the lease's token if the command repeats a lease request from the executor that already holds
+    /// the lease.
     fn held_already(&self, command: &Command, term: u64) -> Option<Token> {
         let Command::Lease { inquiry, step, round, attempt, executor, .. } = command else { return None };
         let inquiry = self.inquiries.get(inquiry).filter(|one| one.status == Status::Running)?;
@@ -400,7 +401,7 @@ impl Model {
             return Err(Refusal::NoSuchPlugin { plugin: digest.to_string() });
         }
         let uses = |one: &&Inquiry| one.plan.instruments.values().any(|used| used.digest == *digest);
-        // By tenant, then in the order of submission.
+        // Sort by tenant, and then in the order of submission.
         let mut users: Vec<_> = self.running(tenant.as_deref()).into_iter().filter(uses).collect();
         users.sort_by_key(|one| one.bounds.tenant.clone());
         if let Some(user) = users.first() {

@@ -1,4 +1,4 @@
-//! Inquiries to test and measure with.
+//! Helpers that build inquiries for tests and measurements.
 #![allow(dead_code, missing_docs, unreachable_pub)]
 
 use std::collections::BTreeMap;
@@ -256,7 +256,7 @@ pub async fn already(conductor: &Conductor, command: Command) {
     assert_eq!(conductor.propose(command).await.expect("a command is committed"), Applied::AlreadyDone);
 }
 
-/// The entries of the ledger from an index on.
+/// Returns the ledger's entries, starting at index `from`.
 pub async fn entries(conductor: &Conductor, from: u64) -> Vec<Entry> {
     let bytes = conductor.ledger_entries(from, 1000).await.expect("the ledger can be read");
     bytes.into_iter().map(|(index, bytes)| Entry::parse(&bytes, index).expect("an entry")).collect()
@@ -343,7 +343,7 @@ pub fn finding(reason: &str) -> Finding {
     }
 }
 
-/// Stores the manifest that submissions name.
+/// Stores the manifest blob that test submissions refer to, and returns its digest.
 pub async fn manifest(conductor: &Conductor) -> Digest {
     conductor.put_blob(b"manifest".to_vec()).await.expect("a blob can be stored")
 }
@@ -360,7 +360,7 @@ pub async fn leased(conductor: &Conductor, inquiry: &str, step: usize, attempt: 
     }
 }
 
-/// Runs an inquiry of some steps to its end.
+/// Runs an inquiry with `steps` steps to its end.
 pub async fn run(conductor: &Conductor, inquiry: &str, manifest: &str, steps: usize) {
     done(conductor, submit(inquiry, manifest, plan("n", steps))).await;
     for step in 0..steps {
@@ -370,7 +370,7 @@ pub async fn run(conductor: &Conductor, inquiry: &str, manifest: &str, steps: us
     done(conductor, conclude(inquiry, "all well")).await;
 }
 
-/// Inquiries of a tenant that have not ended.
+/// Returns the number of a tenant's inquiries that have not ended.
 pub async fn unfinished_of(conductor: &Conductor, tenant: &str) -> usize {
     let filter = InquiryFilter {
         tenant: Some(tenant.to_owned()),

@@ -1,4 +1,4 @@
-//! Why a text is no formula.
+//! The errors of an invalid formula.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,25 +10,25 @@ use crate::finding::exclusion::ExpressionError;
 #[derive(Debug, Clone, PartialEq, Eq, Error, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum FormulaError {
-    /// It is too large, or is not CEL.
+    /// The formula is too large, or is not valid CEL.
     #[error("{error}")]
     InvalidExpression {
         /// What is wrong.
         error: ExpressionError,
     },
-    /// It has `^` or `**`.
+    /// The formula uses `^` or `**`.
     #[error("write a power as `pow(x, 2)`")]
     PowerOperator,
-    /// It has only numbers.
+    /// The formula contains only numbers and no quantity.
     #[error("the formula names no quantity")]
     NoQuantity,
-    /// It has a list, a map, a loop or a method.
+    /// The formula contains a list, a map, a loop or a method call.
     #[error("a formula is made of quantities, numbers, + - * / and functions")]
     NotArithmetic,
-    /// It has a constant that is no number.
+    /// The formula contains a constant that is not a number.
     #[error("a formula has numbers and no other values")]
     NotANumber,
-    /// It has a function or an operator that formulas do not have.
+    /// The formula uses an unsupported function or operator.
     #[error(
         "there is no `{name}`; there are + - * / and sqrt, exp, ln, log10, sin, cos, tan, asin, acos, atan, abs, \
          min, max, pow"
@@ -42,12 +42,12 @@ pub enum FormulaError {
     WrongArguments {
         /// Name of the function.
         function: String,
-        /// Arguments that it takes.
+        /// The number of arguments that the function takes.
         takes: usize,
-        /// Arguments that it was given.
+        /// The number of arguments that the formula passes.
         given: usize,
     },
-    /// It is too long once the derived quantities in it are replaced by their formulas.
+    /// The formula is too long after its derived quantities are replaced by their own formulas.
     #[error("with the derived quantities that it uses, the formula has more than {limit} operations")]
     TooManyOperations {
         /// Most operations allowed.

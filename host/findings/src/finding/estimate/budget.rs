@@ -12,20 +12,21 @@ use crate::finding::detail;
 pub struct BudgetLine {
     /// What causes the uncertainty.
     pub source: String,
-    /// `source` as a code with fields.
+    /// The content of `source`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub source_detail: Option<BudgetSource>,
-    /// How it was evaluated.
+    /// How this component was evaluated: Type A or Type B.
     pub evaluation: Source,
-    /// Its part of the result's standard uncertainty, in the result's unit.
+    /// This component's contribution to the result's standard uncertainty, in the result's unit.
     pub standard_uncertainty: f64,
     /// Degrees of freedom; `None` if they are infinite.
     pub degrees_of_freedom: Option<f64>,
-    /// Its share of the result's variance. The shares sum to 1. A line with a negative share is subtracted from the variance.
+    /// This component's share of the result's variance. The shares sum to 1. A line with a negative share is
+    /// subtracted from the variance.
     pub share: f64,
 }
 
-/// What causes a part of an uncertainty.
+/// The cause of one component of an uncertainty.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum BudgetSource {
@@ -48,7 +49,7 @@ pub enum BudgetSource {
     },
     /// The part of the differences between instruments that their own uncertainties do not explain.
     DifferencesBetweenInstruments,
-    /// The step of the instruments' displays.
+    /// The resolution of the instruments' displays.
     DisplayStep,
     /// The changes of the quantity over the record.
     ChangesOverRecord,
@@ -59,7 +60,7 @@ pub enum BudgetSource {
     },
     /// The correlation of the quantities of a formula.
     Correlation,
-    /// The curvature of a formula, together with the correlation of its quantities.
+    /// The nonlinearity of a formula, together with the correlation of its quantities.
     CurvatureAndCorrelation,
     /// The accuracy that is stated for a single reading.
     StatedAccuracy,
@@ -97,7 +98,8 @@ impl BudgetLine {
         }
     }
 
-    /// The lines above zero with their shares, the largest first.
+    /// Drops the lines without uncertainty, computes the share of each remaining line, and sorts the lines by
+    /// share, largest first.
     pub(crate) fn with_shares(mut lines: Vec<Self>) -> Vec<Self> {
         lines.retain(|line| line.standard_uncertainty > 0.0);
         let largest = lines.iter().map(|line| line.standard_uncertainty).fold(0.0, f64::max);

@@ -8,21 +8,21 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum NoEstimate {
-    /// All its readings were excluded.
+    /// All readings of the quantity were excluded.
     AllExcluded {
-        /// How many there were.
+        /// The number of excluded readings.
         readings: usize,
     },
-    /// It has usable readings, but none within the period of its requirements.
+    /// The quantity has usable readings, but none within the period of its requirements.
     NoneInPeriod,
-    /// No instrument gave a reading of it.
+    /// No instrument gave a reading of the quantity.
     NoReading {
-        /// Measuring steps that failed, and might have given one.
+        /// The number of measuring steps that failed and might otherwise have given a reading.
         failed_steps: usize,
     },
-    /// The values of its instruments could not be combined.
+    /// The values from the instruments could not be combined.
     NotCombined {
-        /// Why not.
+        /// The reason why the values could not be combined.
         refusal: Refusal,
     },
 }
@@ -33,48 +33,49 @@ pub enum NoEstimate {
 pub enum Refusal {
     /// Nothing to combine.
     Nothing,
-    /// Fewer instruments than the method's guarantee needs.
+    /// There are too few instruments for the method to tolerate `max_faulty` faulty instruments.
     TooFew {
         /// The method.
         #[schemars(with = "String")]
         method: Method,
-        /// Instruments that measure the quantity.
+        /// The number of instruments that measure the quantity.
         instruments: usize,
-        /// Faulty instruments to tolerate.
+        /// The number of faulty instruments that must be tolerated.
         max_faulty: usize,
-        /// Instruments needed.
+        /// The number of instruments that the method needs.
         needed: usize,
     },
-    /// More instruments are silent or excluded than may be faulty.
+    /// More than `max_faulty` instruments are silent or excluded.
     LostQuorum {
-        /// Instruments that measure the quantity.
+        /// The number of instruments that measure the quantity.
         instruments: usize,
-        /// Those without a usable reading.
+        /// The number of instruments without a usable reading.
         missing: usize,
-        /// Faulty instruments to tolerate.
+        /// The number of faulty instruments that are tolerated.
         max_faulty: usize,
     },
-    /// The method weighs by uncertainty and an input has none, or zero.
+    /// The method weights inputs by their uncertainty, but an input's uncertainty is unknown or zero.
     UncertaintyNeeded {
         /// The method.
         #[schemars(with = "String")]
         method: Method,
     },
-    /// The method assumes that the interval of an honest instrument holds the true value. Scatter alone does not ensure it.
+    /// The method needs a stated accuracy. It assumes that the interval of a working instrument contains the
+    /// true value, and an interval based only on scatter does not ensure that.
     AccuracyNeeded {
         /// The method.
         #[schemars(with = "String")]
         method: Method,
     },
-    /// Nothing tells how uncertain the value is.
+    /// There is no information from which to determine the value's uncertainty.
     NoUncertainty,
-    /// No point lies in as many intervals as there must be honest instruments.
+    /// The instruments' intervals do not overlap enough. No point lies in at least `needed` of the intervals.
     NoOverlap {
-        /// Intervals, one for each instrument.
+        /// The number of intervals, one for each instrument.
         intervals: usize,
-        /// Faulty instruments to tolerate.
+        /// The number of faulty instruments that are tolerated.
         max_faulty: usize,
-        /// Intervals that must share a point.
+        /// The number of intervals that must share a point.
         needed: usize,
     },
     /// The result is not a finite number.
@@ -85,23 +86,23 @@ pub enum Refusal {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum NoInterval {
-    /// No accuracy is stated, and nothing else makes the mean of a record uncertain.
+    /// No accuracy is stated, and the mean of a record has no other source of uncertainty.
     NoAccuracy,
     /// No accuracy is stated, and the readings show no scatter.
     NoUncertainty,
-    /// The record is too short to tell scatter from slow errors.
+    /// The record is too short to distinguish scatter from slowly changing errors.
     RecordTooShort,
 }
 
-/// A consensus of too few instruments to outvote the faulty ones.
+/// Describes a consensus that has too few instruments to outvote the faulty instruments.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TooFewInstruments {
     /// Name of the quantity.
     pub quantity: String,
-    /// Instruments that measure it.
+    /// The number of instruments that measure the quantity.
     pub instruments: usize,
-    /// Faulty instruments to tolerate.
+    /// The number of faulty instruments that must be tolerated.
     pub max_faulty: u32,
-    /// Instruments that the method needs for that.
+    /// The number of instruments that the method needs to tolerate `max_faulty` faulty instruments.
     pub needed: u64,
 }

@@ -1,4 +1,4 @@
-//! Why a text is no expression.
+//! The errors of an invalid expression.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -8,48 +8,48 @@ use thiserror::Error;
 #[derive(Debug, Clone, PartialEq, Eq, Error, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum ExpressionError {
-    /// It is empty.
+    /// The expression is empty.
     #[error("the expression is empty")]
     Empty,
-    /// It is longer than allowed.
+    /// The expression is longer than allowed.
     #[error("the expression has {bytes} bytes; at most {limit} are allowed")]
     TooLong {
-        /// Its length.
+        /// The length of the expression in bytes.
         bytes: usize,
         /// The greatest length allowed.
         limit: usize,
     },
-    /// It could be nested more deeply than allowed.
+    /// The expression has so many brackets that it could be nested too deeply.
     #[error(
         "the expression has {brackets} opening brackets; at most {limit} are allowed, so make it two axioms"
     )]
     TooManyBrackets {
-        /// Its opening brackets.
+        /// The number of opening brackets in the expression.
         brackets: usize,
         /// Most opening brackets allowed.
         limit: usize,
     },
-    /// Its syntax tree could be deeper than allowed.
+    /// The expression has so many operators that its syntax tree could be too deep.
     #[error(
         "the expression has {operators} characters of operators; at most {limit} are allowed, so make it \
          two axioms"
     )]
     TooManyOperators {
-        /// Its characters that make operators.
+        /// The number of operator characters in the expression.
         operators: usize,
-        /// Most such characters allowed.
+        /// The maximum number of operator characters.
         limit: usize,
     },
-    /// The parser refused it without a message.
+    /// The parser rejected the expression without a message.
     #[error("the expression is not CEL")]
     NotCel,
-    /// The parser refused it, and named no place.
+    /// The parser rejected the expression without giving a position.
     #[error("{message}")]
     Syntax {
         /// The parser's message.
         message: String,
     },
-    /// The parser refused it at a place.
+    /// The parser rejected the expression at a known position.
     #[error("line {line}, column {column}: {message}")]
     SyntaxAt {
         /// The line, from 1.
@@ -59,13 +59,13 @@ pub enum ExpressionError {
         /// The parser's message.
         message: String,
     },
-    /// It has a loop within a loop.
+    /// The expression has a loop inside another loop.
     #[error(
         "a loop (`all`, `exists`, `map`, `filter`) within a loop is not allowed: its work would grow with the \
          product of the lists"
     )]
     NestedLoop,
-    /// Its result is not true or false.
+    /// The expression's result is not a boolean.
     #[error(
         "the expression gives a {result_type}, and an axiom must be true or false; compare it with something"
     )]
@@ -73,25 +73,25 @@ pub enum ExpressionError {
         /// The type of its result in CEL.
         result_type: String,
     },
-    /// Its evaluation takes too long, even with sample values.
+    /// Evaluating the expression takes too many steps, even with sample values.
     #[error("it takes more than {limit} steps for one reading: make its lists and texts smaller")]
     TooManySteps {
         /// Most steps allowed for one reading.
         limit: u64,
     },
-    /// It calls a function that does not exist.
+    /// The expression calls a function that does not exist.
     #[error("there is no function `{name}` in the expression language (CEL)")]
     UnknownFunction {
         /// Name of the function.
         name: String,
     },
-    /// It calls a function with a double and an integer.
+    /// The expression calls a function with a mix of double and integer arguments.
     #[error("{message}: readings are doubles, so write whole numbers in arithmetic as `2.0`, not `2`")]
     MixedArguments {
         /// The interpreter's message.
         message: String,
     },
-    /// It applies an operator to a double and an integer.
+    /// The expression applies an operator to a double and an integer.
     #[error(
         "`{operator}` of a double and an integer: readings are doubles, so write whole numbers in arithmetic \
          as `2.0`, not `2`"
@@ -106,7 +106,7 @@ pub enum ExpressionError {
     /// The pattern of `matches` is longer than allowed.
     #[error("the pattern of `matches` has {bytes} bytes; at most {limit} are allowed")]
     PatternTooLong {
-        /// Its length.
+        /// The length of the pattern in bytes.
         bytes: usize,
         /// The greatest length allowed.
         limit: usize,
@@ -117,12 +117,12 @@ pub enum ExpressionError {
          most, so write `[a-z]` and `[0-9]`, and repeat less"
     )]
     PatternTooLarge,
-    /// The pattern of `matches` is no regular expression.
+    /// The pattern of `matches` is not a valid regular expression.
     #[error("`{pattern}` is no regular expression: {message}")]
     InvalidPattern {
         /// The pattern.
         pattern: String,
-        /// The message of its parser.
+        /// The message from the regular expression parser.
         message: String,
     },
     /// The thread that evaluates expressions could not be started.

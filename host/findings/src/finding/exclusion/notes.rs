@@ -31,13 +31,13 @@ pub enum NotApplied {
         /// The quantity that was not corrected.
         quantity: String,
     },
-    /// The unit of a calibration does not convert to that of the quantity.
+    /// The unit of a calibration cannot be converted to the quantity's unit.
     CalibrationInWrongUnit {
         /// Id of the instrument.
         instrument: String,
         /// The quantity that was not corrected.
         quantity: String,
-        /// Why it does not convert.
+        /// The conversion error.
         error: UnitError,
     },
 }

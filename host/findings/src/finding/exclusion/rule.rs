@@ -20,7 +20,7 @@ pub enum Rule {
         /// Upper bound.
         max: Option<f64>,
     },
-    /// The readings of one instrument do not change faster than this.
+    /// The readings of one instrument change by at most `max_rate` within `per`.
     Rate {
         /// Name of the quantity.
         quantity: String,
@@ -47,7 +47,7 @@ pub enum Rule {
     Frozen {
         /// Name of the quantity.
         quantity: String,
-        /// The time within which it must change.
+        /// The time within which the value must change.
         longest: TimeSpan,
     },
     /// An expression is true.
@@ -57,14 +57,14 @@ pub enum Rule {
     },
     /// The value is a finite number that arithmetic can handle.
     FiniteValue {
-        /// Its greatest magnitude.
+        /// The largest allowed absolute value.
         max_magnitude: f64,
     },
     /// The uncertainty is finite and not negative, and the lists of a series have the same length.
     ValidUncertainty,
     /// The confidence lies between 0 and 1.
     ValidConfidence,
-    /// The value is not the number by which instruments report an overload.
+    /// The value is not the special number that instruments use to report an overload.
     NoOverload,
     /// A temperature lies above absolute zero.
     PossibleTemperature,
@@ -72,33 +72,33 @@ pub enum Rule {
     PossibleHumidity,
     /// The time of the reading does not lie in the future.
     NotInFuture,
-    /// The reading has a unit, because the manifest names one for its quantity.
+    /// The reading must have a unit, because the manifest specifies a unit for its quantity.
     HasUnit {
         /// UCUM code of the manifest's unit.
         unit: String,
     },
-    /// The reading's unit converts to the one that the manifest names for its quantity.
+    /// The reading's unit can be converted to the unit that the manifest specifies for its quantity.
     ConvertsToDeclaredUnit {
         /// UCUM code of the manifest's unit.
         unit: String,
     },
     /// The reading's unit is a UCUM code.
     ValidUnit,
-    /// The reading's unit converts to the one in which its quantity is estimated.
+    /// The reading's unit can be converted to the unit in which its quantity is estimated.
     ConvertsToQuantityUnit {
         /// Name of the quantity.
         quantity: String,
         /// UCUM code of the quantity's unit.
         unit: String,
     },
-    /// The value has a counterpart in the unit of its quantity.
+    /// The value can be expressed in the unit of its quantity.
     ExpressibleInUnit {
         /// UCUM code of the quantity's unit.
         unit: String,
     },
     /// The confidence is at least the manifest's `minimum_confidence`.
     MinimumConfidence {
-        /// That confidence.
+        /// The manifest's `minimum_confidence`.
         minimum: f64,
     },
     /// The confidence is above 0.

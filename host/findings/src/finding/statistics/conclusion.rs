@@ -1,15 +1,15 @@
-//! What a statistical test shows.
+//! The conclusion of a statistical test.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What a statistical test shows.
+/// The conclusion of a statistical test.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum TestConclusion {
     /// The test was not run. Its `refused_detail` says why.
     NotRun,
-    /// There is only one mean to compare.
+    /// There is only one group, so there is no other mean to compare its mean with.
     Mean {
         /// Name of the group.
         group: String,
@@ -18,7 +18,7 @@ pub enum TestConclusion {
     },
     /// The largest difference between the means of two groups.
     LargestDifference {
-        /// Whether its interval lies above zero.
+        /// Whether the confidence interval of the difference lies above zero.
         significant: bool,
         /// The group with the highest mean.
         highest: String,
@@ -26,9 +26,9 @@ pub enum TestConclusion {
         lowest: String,
         /// The difference of these means.
         difference: f64,
-        /// Lower end of its interval.
+        /// The lower end of the confidence interval of the difference.
         lower: f64,
-        /// Upper end of its interval.
+        /// The upper end of the confidence interval of the difference.
         upper: f64,
         /// The significance level, over all pairs of groups.
         alpha: f64,
@@ -39,7 +39,7 @@ pub enum TestConclusion {
         significant: bool,
         /// Which mean was tested.
         of: TestedMean,
-        /// The value that it was tested against.
+        /// The value that the mean was tested against.
         mu: f64,
         /// The statistic.
         t: f64,
@@ -104,16 +104,18 @@ pub enum TestConclusion {
         /// The significance level.
         alpha: f64,
     },
-    /// A fitted line whose residuals depend on earlier ones for too long to tell its uncertainty.
+    /// A fitted line without an uncertainty. Its residuals are correlated over too long a time for the
+    /// uncertainty to be determined.
     LineWithoutInterval {
         /// The line.
         line: FittedLine,
     },
     /// The result of a test of equivalence.
     Equivalence {
-        /// The instrument that the others were compared with; `None` for their consensus.
+        /// The instrument that the other instruments were compared with, or `None` if they were compared with
+        /// their consensus.
         reference: Option<String>,
-        /// The instruments that do not agree with it.
+        /// The instruments that do not agree with the reference.
         not_equivalent: Vec<String>,
     },
 }
@@ -141,7 +143,7 @@ pub enum TestedMean {
 /// The least-squares line y = intercept + slope · x.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct FittedLine {
-    /// What x is.
+    /// The variable that is used as x.
     pub x: Regressor,
     /// The value of y where x is zero.
     pub intercept: f64,
@@ -167,7 +169,7 @@ pub enum Regressor {
         /// Name of the attribute.
         name: String,
     },
-    /// Other readings.
+    /// The readings of another quantity or another instrument.
     Readings {
         /// Name of their quantity.
         quantity: String,

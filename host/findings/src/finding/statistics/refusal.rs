@@ -16,14 +16,14 @@ pub enum TestRefusal {
         /// What is wrong.
         error: TestParameterError,
     },
-    /// The quantity that the test names has no usable number.
+    /// The quantity that the test names has no usable numeric readings.
     NoNumbers {
         /// Name of the quantity.
         quantity: String,
-        /// The quantities that have some.
+        /// The quantities that have usable numeric readings.
         available: Vec<String>,
     },
-    /// The test names no quantity, and none is the obvious one.
+    /// The test names no quantity, and no quantity is an obvious default.
     QuantityNeeded {
         /// The quantities that have usable numbers.
         available: Vec<String>,
@@ -37,30 +37,30 @@ pub enum TestRefusal {
     },
     /// No group has readings.
     NoGroups,
-    /// There are more groups than a test compares.
+    /// There are more groups than a test can compare.
     TooManyGroups {
-        /// Groups with readings.
+        /// The number of groups with readings.
         groups: usize,
         /// Most groups allowed.
         limit: usize,
     },
     /// A standard error needs at least two values.
     TooFewValues {
-        /// Which values.
+        /// The set of values that is too small.
         of: TestedValues,
-        /// How many there are.
+        /// The number of values in the set.
         values: usize,
     },
-    /// The values depend on earlier ones for so long that too few are independent.
+    /// The values are autocorrelated over so long a time that too few of them are independent.
     Autocorrelated {
-        /// Which values.
+        /// The set of values that is autocorrelated.
         of: TestedValues,
     },
     /// Readings without times are paired by position, and the two sides differ in length.
     UnequalCounts {
-        /// Readings of the first side.
+        /// The number of readings on the first side.
         first: usize,
-        /// Readings of the second side.
+        /// The number of readings on the second side.
         second: usize,
     },
     /// The readings leave no degrees of freedom.
@@ -69,20 +69,20 @@ pub enum TestRefusal {
     NotFinite,
     /// A t-test needs two groups, or one if it is not paired.
     WrongGroupsForTTest {
-        /// Groups with readings.
+        /// The number of groups with readings.
         groups: usize,
     },
     /// A t-test of one group lacks the parameter `mu`.
     MuNeeded,
-    /// A paired t-test has the parameter `equal_variance`.
+    /// The parameter `equal_variance` was given, but does not apply to a paired t-test.
     EqualVarianceOfPairs,
-    /// A t-test of one group has the parameter `equal_variance`.
+    /// The parameter `equal_variance` was given, but does not apply to a t-test of one group.
     EqualVarianceOfOneGroup,
     /// The values of a t-test are all equal.
     NoScatter,
     /// An analysis of variance needs at least two groups.
     TooFewGroupsForAnova {
-        /// Groups with readings.
+        /// The number of groups with readings.
         groups: usize,
     },
     /// A group has no readings.
@@ -92,32 +92,32 @@ pub enum TestRefusal {
     },
     /// No group of an analysis of variance has more than one reading.
     NoRepeatedReadings,
-    /// The readings of each group are equal.
+    /// Within each group, all readings are equal.
     NoScatterWithinGroups,
     /// A correlation without the parameter `with` needs two groups.
     WrongGroupsForCorrelation {
-        /// Groups with readings.
+        /// The number of groups with readings.
         groups: usize,
     },
     /// The two groups of a correlation have no times, and differ in length.
     UnequalGroupsForCorrelation {
-        /// Readings of the first group.
+        /// The number of readings in the first group.
         first: usize,
-        /// Readings of the second group.
+        /// The number of readings in the second group.
         second: usize,
     },
     /// A correlation with the parameter `with` needs exactly one group.
     WithNeedsOneGroup,
     /// A correlation needs at least three pairs.
     TooFewPairs {
-        /// How many there are.
+        /// The number of pairs.
         pairs: usize,
     },
-    /// One side of the pairs of a correlation does not vary.
+    /// One of the two variables of a correlation is constant.
     ConstantSide,
     /// A regression needs exactly one group.
     WrongGroupsForRegression {
-        /// Groups with readings.
+        /// The number of groups with readings.
         groups: usize,
     },
     /// The parameters of a regression name more than one x.
@@ -141,12 +141,12 @@ pub enum TestRefusal {
     },
     /// A regression needs at least three points.
     TooFewPoints {
-        /// How many there are.
+        /// The number of points.
         points: usize,
     },
     /// The x of a regression does not vary.
     ConstantRegressor {
-        /// What x is.
+        /// The variable that is used as x.
         x: Regressor,
     },
     /// A test of equivalence needs an estimate of the quantity.
@@ -208,7 +208,7 @@ pub enum TestParameterError {
         /// The parameters that the test has.
         known: Vec<String>,
     },
-    /// It must be a text.
+    /// The parameter must be a string.
     #[error("`{name}` must be a text, not {value}")]
     NotText {
         /// Name of the parameter.
@@ -216,7 +216,7 @@ pub enum TestParameterError {
         /// Its value.
         value: Value,
     },
-    /// It must be a number.
+    /// The parameter must be a number.
     #[error("`{name}` must be a number, not {value}")]
     NotNumber {
         /// Name of the parameter.
@@ -224,7 +224,7 @@ pub enum TestParameterError {
         /// Its value.
         value: Value,
     },
-    /// It must be true or false.
+    /// The parameter must be true or false.
     #[error("`{name}` must be true or false, not {value}")]
     NotBoolean {
         /// Name of the parameter.

@@ -1,8 +1,9 @@
-//! Tables of the manual that tests calculate. A page is named by its path in the repository.
+//! Helpers for the tables in the manual that tests generate. A page is identified by its path in the
+//! repository.
 
 use std::path::{Path, PathBuf};
 
-/// The position of a table in its page: between two comments that name it.
+/// The location of a table in its page. The table lies between two comments that contain its name.
 struct Table {
     path: PathBuf,
     text: String,

@@ -77,7 +77,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
     }
 }
 
-/// As [`plan`], where each instrument reads a column of its own from a file.
+/// Like [`plan`], but each instrument reads its own column from a file.
 pub fn over_a_file(ids: &[&str]) -> Plan {
     let mut plan = plan(ids);
     plan.substrate = Some(Substrate::File { path: "rows.csv".to_owned(), parameters: Parameters::new() });
@@ -152,7 +152,8 @@ pub fn expression(text: &str) -> Axiom {
     Axiom::Expression { expression: text.to_owned() }
 }
 
-/// Between 2 and 8 °C, with excursions up to 15 °C for a day as far as the mean kinetic temperature allows.
+/// A requirement of 2 to 8 °C. It allows excursions up to 15 °C for a day, provided that the mean kinetic
+/// temperature stays within its limit.
 pub fn storage(of: Subject) -> Requirement {
     Requirement {
         id: format!("{of:?}"),
@@ -182,7 +183,7 @@ pub fn storage(of: Subject) -> Requirement {
     }
 }
 
-/// Between 2 and 8 °C by all instruments together, without excursions.
+/// A requirement of 2 to 8 °C for the consensus of all instruments. It allows no excursions.
 pub fn strict_consensus() -> Requirement {
     Requirement { allow: Vec::new(), ..storage(Subject::Consensus) }
 }
@@ -206,7 +207,7 @@ pub fn cold_chain() -> Belief {
     }
 }
 
-/// Numbers from 0 to 1 that look random and are always the same (SplitMix64).
+/// Returns pseudo-random numbers from 0 to 1 (SplitMix64). The same seed gives the same numbers.
 pub fn noise(seed: u64) -> impl Iterator<Item = f64> {
     let mut state = seed;
     std::iter::repeat_with(move || {
@@ -242,7 +243,7 @@ pub fn logger(id: &str, interval: u64, values: &[f64]) -> Observed {
     of_series(id, Series { times, values, ..temperatures(&[], 0.5 / 3.0_f64.sqrt()) })
 }
 
-/// Between 2 and 8 °C at each instrument, without excursions.
+/// A requirement of 2 to 8 °C for each instrument. It allows no excursions.
 pub fn fridge() -> Requirement {
     Requirement { id: "storage".to_owned(), allow: Vec::new(), ..storage(Subject::EachInstrument) }
 }
@@ -267,7 +268,8 @@ pub fn why(finding: &Finding) -> String {
     format!("{:?} {:?}", finding.reasons_details, Vec::from_iter(subjects.map(|one| &one.reasons_details)))
 }
 
-/// 5 °C, except for these runs of readings: first position, length and value.
+/// Returns `length` values of 5 °C, overwritten by `runs`. Each run is a start position, a length and a
+/// value.
 pub fn record(length: usize, runs: &[(usize, usize, f64)]) -> Vec<f64> {
     let mut values = vec![5.0; length];
     for (first, length, value) in runs {
@@ -276,7 +278,7 @@ pub fn record(length: usize, runs: &[(usize, usize, f64)]) -> Vec<f64> {
     values
 }
 
-/// A time that is moved by this many seconds, in either direction.
+/// Returns `time` shifted by `seconds`, which may be negative.
 pub fn shifted_by(time: Timestamp, seconds: i64) -> Timestamp {
     let shift = seconds.unsigned_abs() * SECOND;
     if seconds < 0 { time - shift } else { time + shift }

@@ -9,7 +9,7 @@ use inquisitor_manifest::{
 use inquisitor_values::Digest;
 use serde_json::{Value, json};
 
-/// Installed plugins. Knows a few units, and refuses expressions that contain `@`.
+/// A catalogue of installed plugins. It knows a few units, and rejects expressions that contain `@`.
 pub struct Installed(pub Vec<Arc<PluginInfo>>);
 
 pub fn plugin(name: &str, version: &str, digest: char) -> PluginInfo {

@@ -92,7 +92,7 @@ fn item(mark: &str, indent: f64, text: &str) -> Vec<Drawing> {
     set(&[mark, Column::new(indent, WIDTH - indent).with(BODY, text)], 1.5, |_| {})
 }
 
-/// Two columns, of which the first is as wide as it needs.
+/// Lays out name and value pairs in two columns. The first column is sized to fit the names.
 fn pairs(pairs: &[(String, String)], first: Style) -> Strips {
     let width = pairs.iter().map(|(name, _)| first.width(name)).fold(60.0, f64::max).min(0.4 * WIDTH);
     let row = |(name, value): &(String, String)| {
@@ -172,7 +172,8 @@ fn column_widths(table: &Table) -> Vec<f64> {
     widths.into_iter().map(|width| width + spare).collect()
 }
 
-/// The font is proportional, so each run of words is moved to the column in which it begins.
+/// Draws a line of space-aligned text. The font is proportional, so each group of words is positioned
+/// explicitly at the column where it begins.
 fn code_line(line: &str) -> Drawing {
     const COLUMN: f64 = WIDTH / 100.0;
     let mut strip = Drawing::new(WIDTH, 12.0);

@@ -5,7 +5,7 @@ use crate::text::printable;
 
 /// Width of the text on a page, in points.
 pub(super) const WIDTH: f64 = 495.0;
-/// Distance of two lines, in units of the font's size.
+/// The distance between two lines, as a multiple of the font size.
 const LEADING: f64 = 1.38;
 /// The maximum number of lines that stay together. Longer text is cut into parts, which may go on different
 /// pages.
@@ -35,7 +35,8 @@ impl Column {
     }
 }
 
-/// Columns side by side, with `padding` above and below. `background` draws behind each part.
+/// Lays out columns side by side, with `padding` above and below. Long columns are split into several
+/// drawings, and `background` draws the background of each.
 pub(super) fn set(columns: &[Column], padding: f64, background: impl Fn(&mut Drawing)) -> Vec<Drawing> {
     let longest = columns.iter().map(|column| column.lines.len()).max().unwrap_or(0);
     let part = |first: usize| {
@@ -78,9 +79,9 @@ pub(super) fn words(text: &str) -> Vec<String> {
     words
 }
 
-/// Lines that fit into `width`. A word is broken only if it is wider than a line.
+/// Wraps `text` into lines that fit into `width`. A word is broken only if it is wider than a line.
 fn wrap(style: Style, text: &str, width: f64) -> Vec<String> {
-    // Sums of the same widths may differ in their last bits.
+    // Allow for rounding errors, because two sums of the same widths may differ in their last bits.
     let width = width + 0.01;
     let mut lines: Vec<String> = Vec::new();
     let mut used = f64::INFINITY;

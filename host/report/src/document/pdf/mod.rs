@@ -21,12 +21,12 @@ use crate::ReportError;
 use crate::text::printable;
 use crate::times::Times;
 
-/// What a viewer shows about the file.
+/// The metadata and attachments that a PDF viewer shows for the file.
 pub(crate) struct Properties<'a> {
     pub(crate) author: Option<&'a str>,
     /// When the document was created.
     pub(crate) created: Timestamp,
-    /// In the order of their names.
+    /// The attached files, sorted by name.
     pub(crate) attachments: &'a [Attachment],
 }
 
@@ -35,7 +35,7 @@ pub(crate) struct Attachment {
     pub(crate) name: &'static str,
     pub(crate) media_type: &'static str,
     pub(crate) description: &'static str,
-    /// Bytes before compression.
+    /// The size in bytes before compression.
     pub(crate) size: u64,
     /// The content in the zlib format.
     pub(crate) deflated: Vec<u8>,
@@ -47,7 +47,7 @@ impl Document {
         let mut pdf = Pdf::new();
         let mut next = Ref::new(1);
         let mut painter = Painter::default();
-        // `appendix` relies on these numbers.
+        // `appendix` relies on the object numbers that are assigned here.
         let [catalog, tree, resources, outline, info] = [(); 5].map(|()| next.bump());
         let pages: Vec<Ref> = laid_out.pages.iter().map(|_| next.bump()).collect();
         pdf.pages(tree).kids(pages.iter().copied()).count(pages.len() as i32);

@@ -5,13 +5,13 @@ use super::columns::WIDTH;
 use crate::document::{Block, Document};
 use crate::drawing::{Anchor, Drawing, Ink, Pen, Shape};
 
-/// In points.
+/// The width and height of an A4 page, in points.
 const PAGE: (f64, f64) = (595.28, 841.89);
 const LEFT: f64 = (PAGE.0 - WIDTH) / 2.0;
 const TOP: f64 = 46.0;
 const BOTTOM: f64 = PAGE.1 - 62.0;
 
-/// A heading, for the list that a viewer shows beside the pages.
+/// An entry of the PDF outline, which viewers show beside the pages. It points to a heading.
 pub(super) struct Bookmark<'a> {
     pub(super) title: &'a str,
     pub(super) page: usize,
@@ -21,7 +21,7 @@ pub(super) struct Bookmark<'a> {
 pub(super) struct Pages<'a> {
     pub(super) pages: Vec<Drawing>,
     pub(super) bookmarks: Vec<Bookmark<'a>>,
-    /// Where the next strip goes on the last page.
+    /// The vertical position of the next strip on the last page.
     top: f64,
 }
 
@@ -55,7 +55,7 @@ impl<'a> Pages<'a> {
         self.top = TOP;
     }
 
-    /// Begins a page unless `height` fits on this one.
+    /// Starts a new page if content of this `height` does not fit on the current page.
     fn make_room(&mut self, height: f64) {
         if self.top + height > BOTTOM && self.top > TOP {
             self.begin_page();

@@ -20,9 +20,9 @@ const IDENTITY: SystemInfo<'_> =
 /// Paints pages, and remembers which resources they need.
 #[derive(Default)]
 pub(super) struct Painter {
-    /// By the name of the font.
+    /// The glyphs in use, keyed by font name.
     fonts: BTreeMap<&'static str, Subset>,
-    /// In percent.
+    /// The opacities in use, in percent.
     opacities: BTreeSet<u8>,
 }
 
@@ -30,7 +30,7 @@ pub(super) struct Painter {
 struct Subset {
     font: &'static Font,
     numbers: GlyphRemapper,
-    /// The character of each new number, so that the text can be searched and copied.
+    /// Maps each glyph number in the subset to its character, so that the text can be searched and copied.
     letters: BTreeMap<u16, char>,
 }
 
@@ -100,7 +100,7 @@ impl Painter {
         content.end_text();
     }
 
-    /// Writes the fonts, and at `id` the resources that all pages share.
+    /// Writes the fonts, and writes the resources that all pages share as the object `id`.
     pub(super) fn finish(self, pdf: &mut Pdf, id: Ref, next: &mut Ref) -> Result<(), ReportError> {
         let mut fonts = Vec::new();
         for (name, subset) in &self.fonts {
@@ -155,7 +155,8 @@ impl Subset {
             .ascent(scaled(face.ascender()))
             .descent(scaled(face.descender()))
             .cap_height(scaled(face.capital_height().unwrap_or(face.ascender())))
-            // Required, and used only to choose a substitute for a font that is not embedded.
+            // PDF requires this entry, but viewers use it only to choose a substitute for a font that is not
+            // embedded.
             .stem_v(f32::from(face.weight().to_number()) / 4.0)
             .pair(Name(if is_true_type { b"FontFile2" } else { b"FontFile3" }), file);
         let mut map = UnicodeCmap::new(Name(b"Custom"), IDENTITY);
@@ -188,7 +189,7 @@ fn path<'c>(content: &'c mut Content, parts: &[Vec<Point>]) -> &'c mut Content {
     for part in parts {
         let Some((x, y)) = part.first() else { continue };
         content.move_to(rounded(*x), rounded(*y));
-        // A dot is a line to its own point.
+        // A single point is drawn as a line of zero length, which appears as a dot.
         for (x, y) in &part[usize::from(part.len() > 1)..] {
             content.line_to(rounded(*x), rounded(*y));
         }

@@ -1,4 +1,4 @@
-//! The wording of why a belief could not be formed, or decides nothing.
+//! The sentences that explain why a belief could not be computed or reached no decision.
 
 use inquisitor_findings::finding::{DissentingReading, InvalidBelief, Withheld};
 use inquisitor_findings::format::{significant, with_unit};
@@ -28,7 +28,7 @@ pub fn invalid_belief(invalid: &InvalidBelief) -> String {
     }
 }
 
-/// Why no state is decided, whatever the probabilities say.
+/// Explains why the decision on a state is withheld regardless of the probabilities.
 pub fn withheld(why: &Withheld, reader: Reader<'_>) -> String {
     match why {
         Withheld::NoAccuracy { quantity } => format!(
@@ -60,13 +60,14 @@ pub fn withheld(why: &Withheld, reader: Reader<'_>) -> String {
     }
 }
 
-/// Says that more instruments are silent than may be.
+/// Returns the sentence stating that more instruments gave no usable reading than `max_faulty` allows.
 fn silent_instruments(instruments: &[String], reader: Reader<'_>) -> String {
     let max_faulty = reader.parameter(Parameter::MaxFaulty);
     format!("{} gave no usable reading; {max_faulty} says how many may fail", instruments.join(", "))
 }
 
-/// Names the readings, and counts the dissenting instruments that have none among them.
+/// Lists the dissenting `readings`, followed by the number of further dissenting instruments that are not
+/// listed.
 fn dissent(readings: &[DissentingReading], instruments: usize, unit: &str, reader: Reader<'_>) -> String {
     let mut named = Vec::with_capacity(readings.len());
     for reading in readings {

@@ -1,4 +1,4 @@
-//! The wording of derived quantities: why there is no result, and notes on one.
+//! The sentences about derived quantities: why there is no result, and notes on a result.
 
 use inquisitor_findings::finding::{DerivedNote, NoInterval, NoResult};
 use inquisitor_findings::format::{elapsed, significant, with_unit};

@@ -1,4 +1,5 @@
-//! The wording of estimates: why there is none or no interval, and what an uncertainty is made of.
+//! The sentences about estimates: why an estimate or its interval is missing, and the components of an
+//! uncertainty.
 
 use inquisitor_findings::arbitration::method_name;
 use inquisitor_findings::finding::{
@@ -9,7 +10,8 @@ use inquisitor_values::Parameter;
 use super::parameters::{calibration, max_faulty_is};
 use crate::wording::reader::Reader;
 
-/// The convention of [`differences`](inquisitor_findings::arbitration::differences) in words.
+/// Describes the convention by which [`differences`](inquisitor_findings::arbitration::differences) computes
+/// uncertainties.
 pub const EQUIVALENCE: &str =
     "U(d) at 95 % from the instruments' own uncertainties, without τ, after Cox 2002";
 
@@ -77,7 +79,7 @@ pub fn no_interval(why: Option<NoInterval>, reader: Reader<'_>) -> String {
     }
 }
 
-/// Why a consensus proves nothing, and what would help.
+/// Explains that there are too few instruments for a consensus, and how to fix that.
 pub fn too_few_instruments(too_few: &TooFewInstruments, reader: Reader<'_>) -> String {
     let TooFewInstruments { quantity, instruments, max_faulty, needed } = too_few;
     let (measure, trusted) = match instruments {

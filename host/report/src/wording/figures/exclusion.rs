@@ -10,11 +10,11 @@ use crate::wording::reader::Reader;
 
 /// An axiom in words, such as `temperature within [-273.15, 100] °C`.
 pub fn axiom(axiom: &Axiom) -> String {
-    // Only rules of the host give advice, so every reader gets the same words.
+    // Only the host's built-in rules include advice, so the text of an axiom is the same for every reader.
     rule(&Rule::from(axiom), Reader::STORED)
 }
 
-/// What a rule demands of a reading.
+/// Describes the condition that a reading must meet under `rule`.
 pub fn rule(rule: &Rule, reader: Reader<'_>) -> String {
     match rule {
         Rule::Bounds { quantity, unit, min, max } => {
@@ -75,7 +75,8 @@ fn with_unit(text: &str, unit: Option<&str>) -> String {
     }
 }
 
-/// How the reader gives readings a unit. `check` has no instruments to configure, and takes the unit of its files instead.
+/// Tells the reader how to specify the unit of the readings. Users of `check` cannot configure instruments,
+/// so they specify the unit of their files instead.
 fn naming(unit: &str, reader: Reader<'_>) -> String {
     if reader.audience == Audience::Manifest {
         let setting = Setting::Unit { unit: unit.to_owned() };

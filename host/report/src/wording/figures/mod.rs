@@ -17,7 +17,7 @@ pub use self::exclusion::{axiom, evaluation_error, not_applied, overdue_calibrat
 use self::statistics::{test_conclusion, test_refusal};
 use crate::wording::reader::Reader;
 
-/// Writes the sentences that a newly drawn finding stores beside the details of its figures.
+/// Fills in the sentences that a newly computed finding stores next to the structured details of its figures.
 pub fn fill(finding: &mut Finding) {
     for estimate in &mut finding.estimates {
         fill_estimate(estimate);
@@ -83,7 +83,7 @@ fn fill_exclusions(finding: &mut Finding) {
     for exclusion in &mut finding.exclusions {
         let detail = match exclusion.axiom {
             None => exclusion.rule_detail.as_ref(),
-            // An axiom stands only in the counts.
+            // The details of an axiom are stored only in `exclusion_counts`, so look them up there.
             axiom => {
                 let count = finding.exclusion_counts.iter().find(|count| count.axiom == axiom);
                 count.and_then(|count| count.rule_detail.as_ref())

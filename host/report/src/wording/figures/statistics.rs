@@ -1,4 +1,5 @@
-//! The wording of statistical tests. Only a manifest can ask for one, so all readers get the same words.
+//! The sentences about statistical tests. Only a manifest can request a test, so the wording is the same for
+//! all readers.
 
 use inquisitor_findings::finding::{
     FittedLine, Regressor, TestConclusion, TestRefusal, TestedMean, TestedValues,
@@ -9,7 +10,7 @@ use super::estimate::EQUIVALENCE;
 
 const CORRELATION_TAKES: &str = "a correlation takes two instruments, or one and another quantity as `with`";
 
-/// What a test shows.
+/// Describes the conclusion of a statistical test.
 pub(super) fn test_conclusion(conclusion: &TestConclusion) -> String {
     match conclusion {
         TestConclusion::NotRun => "the test was not run".to_owned(),

@@ -1,4 +1,5 @@
-//! Snapshots of the sentences. `cases.json` has at least one case for each code, as a finding stores it.
+//! Snapshot tests of the sentences. `cases.json` has at least one case for each code, in the form in which a
+//! finding stores it.
 
 use std::collections::BTreeSet;
 use std::fmt::{Debug, Write as _};
@@ -19,7 +20,8 @@ use super::*;
 use crate::audience::Audience;
 use crate::times::Times;
 
-/// The sentence of each case of a type, followed by those of other readers where they differ.
+/// Returns the sentence for each test case of type `T`, followed by the wording for other readers where it
+/// differs.
 fn sentences<T>(word: impl Fn(&T, Reader<'_>) -> String) -> String
 where
     T: Serialize + DeserializeOwned + JsonSchema + PartialEq + Debug,
@@ -115,7 +117,7 @@ fn an_overdue_calibration() {
     insta::assert_snapshot!(overdue_calibration(&overdue), @"the calibration of a was overdue: it was due on 2026-03-02");
 }
 
-/// A finding that has only these lists.
+/// Builds a finding that is empty except for the fields in `lists`.
 fn finding_with(lists: &Value) -> Finding {
     let mut finding = json!({
         "verdict": "MEASURED", "reasons": [], "estimates": [], "undetermined": [], "exclusions": [],

@@ -30,7 +30,7 @@ pub(crate) static INQUIRY: LazyLock<InquiryId> =
     LazyLock::new(|| InquiryId::new("019b76da-a800-7000-8000-000000000001"));
 pub(crate) const ROOT: &str = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
 
-/// Everything that a report is made of.
+/// A test case with all the inputs of a report.
 pub(crate) struct Case {
     pub(crate) plan: Plan,
     pub(crate) finding: Finding,
@@ -85,7 +85,8 @@ impl Case {
         render(&artifact, &self.input(), &self.numbers()).unwrap()
     }
 
-    /// A report without the version, which would change every snapshot at a release.
+    /// Renders a report with the software version replaced by a placeholder, so that a release does not
+    /// change the snapshots.
     pub(crate) fn text(&self, kind: ArtifactKind, format: ArtifactFormat) -> String {
         String::from_utf8(self.bytes(kind, format, "{}")).unwrap().replace(SOFTWARE, "Inquisitor VERSION")
     }
@@ -194,7 +195,7 @@ pub(crate) fn hello_world() -> Case {
 
 const LOGGERS: [&str; 4] = ["logger-a", "logger-b", "logger-c", "logger-d"];
 
-/// Three days of a shipment, a reading each half an hour, about 5 °C.
+/// Returns three days of shipment temperatures around 5 °C, with one reading every half hour.
 fn temperatures(logger: usize) -> Vec<f64> {
     let scatter = |row: usize| 0.2 * ((row * 7 % 12) as f64 / 12.0 - 0.5);
     (0..=144)
@@ -336,7 +337,8 @@ pub(crate) fn undecided() -> Case {
     Case::new(case.plan, case.observed)
 }
 
-/// One logger's file in this zone, with a reading every ten minutes and limits of 2 to 8 °C. `change` edits the plan.
+/// Builds a case with one logger whose file is in the time zone `zone`. There is a reading every ten minutes,
+/// and the limits are 2 to 8 °C. `change` edits the plan.
 pub(crate) fn logger(values: &[f64], zone: Zone, change: impl Fn(&mut Plan)) -> Case {
     let mut plan = plan("Fridge", &["fridge"]);
     plan.requirements = shipment_plan().requirements;
@@ -366,8 +368,9 @@ pub(crate) fn logger(values: &[f64], zone: Zone, change: impl Fn(&mut Plan)) -> 
     case
 }
 
-/// Loggers in one file that read every `interval` minutes with this standard uncertainty, and limits of 2 to 8 °C. `change` edits the requirement and
-/// the series of each logger.
+/// Builds a case with several loggers in one file and limits of 2 to 8 °C. Each logger takes a reading every
+/// `interval` minutes, with the standard uncertainty `uncertainty`. `change` edits the requirement and the
+/// series of each logger.
 pub(crate) fn loggers(
     records: &[(&str, &[f64])],
     interval: u64,
@@ -437,7 +440,8 @@ pub(crate) fn believed() -> Case {
     shipment_with(|_, _, values| values[60..75].iter_mut().for_each(|value| *value += 5.5), plan)
 }
 
-/// Voltmeters on one source, of which one is off; nothing is required, and a current is derived.
+/// Builds a case in which several voltmeters measure one source, and one voltmeter deviates from the others.
+/// There is no requirement, and a current is derived.
 pub(crate) fn measured() -> Case {
     let meters = [
         ("dmm-1", 10.0013, 0.0004),
@@ -494,7 +498,7 @@ pub(crate) fn silent() -> Case {
 pub(crate) const HOSTILE: &str =
     "</title><script>alert('x')</script> | `a` **b** [c](javascript:d) \u{1b}[2J\u{202e}&amp;";
 
-/// A case in which every text is hostile.
+/// Returns a copy of `case` in which every string is replaced with malicious text.
 pub(crate) fn hostile(case: &Case) -> Case {
     // Go through JSON to replace every text of the finding and of the plan, in any field.
     let finding: Finding =

@@ -140,7 +140,7 @@ pub(crate) async fn misbehave(request: SessionRequest, step: serde_json::Value) 
     report
 }
 
-/// The failure of a step of the hostile guest.
+/// Runs a step of the hostile guest and returns its failure.
 pub(crate) async fn failure(request: SessionRequest, step: serde_json::Value) -> Failure {
     misbehave(request, step).await.result.expect_err("the guest should have failed")
 }
@@ -150,7 +150,7 @@ pub(crate) async fn assert_well() {
     assert_eq!(report.result.map(|observation| number(&observation)), Ok(0.5), "the next session must work");
 }
 
-/// The number of the only reading.
+/// Returns the numeric value of the observation's only reading.
 pub(crate) fn number(observation: &Observation) -> f64 {
     assert_eq!(observation.readings.len(), 1);
     observation.readings[0].value.as_f64().unwrap()

@@ -1,11 +1,13 @@
-//! The events of an inquiry as a stream (server-sent events).
+//! Streams the events of an inquiry as server-sent events.
 //!
-//! Durable events are the inquiry's ledger entries: `id:` is the position in the ledger, `event:` the kind of entry. Each
-//! comes once and in order, starting after `Last-Event-ID`, so that a client can resume after an interruption. When the
-//! inquiry has ended, `end` is sent and the stream closes.
+//! Durable events are the inquiry's ledger entries. The field `id:` is the entry's position in the ledger,
+//! and `event:` is its kind. Each durable event is sent once and in order, starting after `Last-Event-ID`, so
+//! that a client can resume after an interruption. When the inquiry has ended, the host sends `end` and
+//! closes the stream.
 //!
-//! Live events have no id: `log`, `progress`, and the results of later rounds of a continuous inquiry, which share one
-//! ledger entry every few minutes. A client that reads too slowly loses some of them.
+//! Live events have no id. They are `log`, `progress`, and the results of the later rounds of a continuous
+//! inquiry. These rounds have no ledger entries of their own, because one entry every few minutes covers them
+//! all. A client that reads too slowly misses some live events.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -44,7 +46,7 @@ use crate::problem::{HttpError, Result};
 
 /// The number of an inquiry's ledger entries that are read in one batch.
 const SLICE: usize = 200;
-/// An event has at most this many values.
+/// The maximum number of measured values in one event.
 const MAX_VALUES: usize = 20;
 /// Time between comments that keep the connection alive.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
@@ -61,7 +63,8 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 struct EventsQuery {
     /// Begin after the event with this id. The header `Last-Event-ID` takes precedence.
     after: Option<u64>,
-    /// `false`: close the stream after the entries that exist already. If the inquiry still runs, no `end` is sent.
+    /// If `false`, the stream closes after the existing entries. If the inquiry is still running, no `end`
+    /// event is sent.
     follow: Option<bool>,
 }
 
@@ -120,7 +123,7 @@ async fn events(
     let mut response = Sse::new(follower.stream()).keep_alive(keep_alive).into_response();
     let headers = response.headers_mut();
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    // Buffering proxies would hold events back.
+    // Ask proxies not to buffer the response, because buffering would delay events.
     headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
     Ok(response)
 }
@@ -237,7 +240,7 @@ impl Follower {
                 self.pending.push_back(SseEvent::default().comment("the host is stopping; come again"));
                 self.state = FollowerState::Ending;
             }
-            // An error means that the host is stopping. `closed` handles that.
+            // `changed` fails only when the host is stopping, which the `closed` branch handles.
             _ = self.registry.changed() => if !self.app.gate.still_holds(&self.principal) {
                 self.lose_key();
             },
@@ -253,7 +256,8 @@ impl Follower {
                 }
                 Ok(entry) => {
                     if self.push_entry(entry.index, &entry.bytes) {
-                        // Reading again gets the summary that `end` needs.
+                        // Return to the `Reading` state, which fetches the summary that the `end` event
+                        // needs.
                         self.state = FollowerState::Reading;
                     }
                 }
@@ -294,7 +298,7 @@ impl Follower {
         event.json_data(DurableEvent { index, values, ..durable(parsed, &self.names) }).ok()
     }
 
-    /// The last values of the attempt that an entry is about.
+    /// Returns the last value of each quantity from the attempt that this ledger entry records.
     fn values(&self, parsed: &Entry) -> Vec<EventValue> {
         let Body { step, round, attempt, count: Some(1..), .. } = parsed.body else { return Vec::new() };
         let (Some(step), Some(round), Some(attempt)) = (step, round, attempt) else { return Vec::new() };
@@ -345,7 +349,7 @@ fn parse(index: u64, bytes: &[u8]) -> Option<Entry> {
         .ok()
 }
 
-/// The data of an event, with step names from the plan.
+/// Converts a ledger entry into a durable event, and adds the step and instrument names from the plan.
 fn durable(parsed: Entry, names: &Names) -> DurableEvent {
     let Entry { kind, time, body, .. } = parsed;
     let (step, instrument) = match body.step.and_then(|position| names.get(position)) {

@@ -1,4 +1,5 @@
-//! A submission as a form (RFC 7578): the manifest, and the files that it names.
+//! Parses a submission that is sent as a multipart form (RFC 7578). The form contains the manifest and the
+//! files that the manifest refers to.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -22,8 +23,8 @@ pub(super) const FORM: &str = "multipart/form-data";
 pub(super) struct SubmissionForm {
     /// The manifest, as YAML or JSON.
     manifest: String,
-    /// A file that a source of the manifest names or matches. `filename` is its path as the manifest has it. Repeat this
-    /// part for each file.
+    /// A data file that one of the manifest's sources names or matches. Set `filename` to the file's path as
+    /// written in the manifest. Repeat this part for each file.
     #[schema(value_type = Option<String>, format = Binary)]
     file: Option<Vec<u8>>,
 }

@@ -69,7 +69,7 @@ async fn list(
 async fn details(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Response> {
     let summary = inquiries::readable(&app, &principal, &id).await?;
     let removed = app.conductor.removed_readings(&id).await?;
-    // A cached answer is out of date once the readings were removed.
+    // Bypass the cache if the readings have been removed, because a cached response would be out of date.
     let is_final = !matches!(summary.stage, SummaryStage::Running) && removed.is_none();
     let headers = [(header::CONTENT_TYPE, "application/json")];
     if is_final && let Some(cached) = app.caches.ended.get(&id) {
@@ -186,6 +186,6 @@ async fn logs(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct LogsQuery {
-    /// Only attempts of this round.
+    /// Return only the attempts of this round.
     round: Option<u32>,
 }

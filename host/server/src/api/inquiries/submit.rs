@@ -40,11 +40,12 @@ const MAX_IDEMPOTENCY_KEY: usize = 255;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct SubmitQuery {
-    /// Submit nothing, only validate and plan, as `POST /v1/inquiries/validate` does. But a manifest with mistakes, or a key
-    /// that may not submit, gets the same error as a real submission.
+    /// Validate and plan the manifest without submitting it, as `POST /v1/inquiries/validate` does. Unlike
+    /// that endpoint, a dry run returns the same error as a real submission if the manifest is invalid or the
+    /// key may not submit.
     dry_run: Option<bool>,
-    /// Take over from the running continuous inquiry with the same manifest id. That one concludes, and its alarms, pauses and
-    /// periods go on in the new one.
+    /// Replace the running continuous inquiry that has the same manifest id. The old inquiry concludes, and
+    /// its alarms, pauses and periods continue in the new inquiry.
     replace: Option<bool>,
 }
 
@@ -91,7 +92,7 @@ pub(super) async fn submit(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response> {
-    // Check before the body is read: most refusals do not depend on what is sent.
+    // Check the permission before reading the body, because most rejections do not depend on the body.
     app.gate.require(&principal, Action::InquirySubmit).await?;
     let idempotency_key = idempotency_key(&headers)?;
     let validation = receive(&app, &principal, &headers, body).await?;

@@ -158,15 +158,16 @@ async fn component(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct SchemaQuery {
-    /// Which parameters: those of the `session` (the instrument in a manifest, the default) or of a `step`.
+    /// Whose parameters to describe: `session` for the parameters of an instrument in a manifest, or `step`
+    /// for the parameters of a step. Defaults to `session`.
     #[param(inline)]
     of: Option<SchemaOf>,
-    /// For keys above tenants: the name means what it would mean in a manifest of this tenant.
+    /// Resolve the plugin's name as a manifest of this tenant would. For keys that do not belong to a tenant.
     #[param(max_length = 63)]
     tenant: Option<String>,
 }
 
-/// Whose parameters a schema describes.
+/// Whether a schema describes the parameters of a session or of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum SchemaOf {

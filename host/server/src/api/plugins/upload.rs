@@ -29,16 +29,17 @@ use crate::problem::{HttpError, Result};
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct UploadQuery {
-    /// For keys above tenants: the only tenant that gets the plugin. If left out, all tenants get it. A key with a tenant
-    /// uploads to its own.
+    /// Make the plugin available only to this tenant. For keys that do not belong to a tenant. If omitted,
+    /// the plugin is available to all tenants. A key that belongs to a tenant always uploads to that tenant.
     #[param(max_length = 63)]
     tenant: Option<String>,
-    /// Replace an uploaded plugin with the same owner, name and version, if there is one. For plugins under development.
-    /// Ended inquiries keep what they ran with.
+    /// Replace an uploaded plugin with the same owner, name and version, if there is one. This is meant for
+    /// plugins under development. Inquiries that have ended keep the plugin that they ran with.
     #[serde(default)]
     #[param(default = false)]
     replace: bool,
-    /// A reference, `oci://REGISTRY/NAME:TAG` or `…@sha256:DIGEST`. The host pulls the plugin with its signatures, and the body is empty.
+    /// An OCI reference from which the host pulls the plugin and its signatures: `oci://REGISTRY/NAME:TAG` or
+    /// `…@sha256:DIGEST`. If this is given, send an empty body.
     from: Option<String>,
 }
 
@@ -133,7 +134,7 @@ async fn install(
     Ok((status, Plugin { outdated: plugin_use::outdated(app, principal, &plugin).await?, ..plugin }))
 }
 
-/// Whether the client asks not to wait (RFC 7240).
+/// Returns whether the client sent `Prefer: respond-async` (RFC 7240).
 fn wants_no_wait(headers: &HeaderMap) -> bool {
     headers
         .get_all("prefer")

@@ -50,8 +50,8 @@ pub(super) struct Sent {
     pub(super) precision: Precision,
 }
 
-/// Reads the body. One in an encoding that the decoder does not know must not be parsed, because it would look like lost rows.
-/// `other_encoding` makes the error for that.
+/// Reads the body of a push. A body with an unsupported `Content-Encoding` is rejected with the error that
+/// `other_encoding` creates. Parsing such a body would wrongly record its rows as lost.
 pub(super) async fn body(
     headers: &HeaderMap,
     body: Body,
@@ -108,7 +108,7 @@ pub(super) async fn keep(
         decoded.inspect_err(|error| note(PushOutcome::Refused, Some(error.detail().to_owned())))?;
     let faults: Vec<String> = faults.iter().map(|fault| cause_in_words(fault, Audience::Manifest)).collect();
     if !lines.is_empty() {
-        // The rows may be much larger than the body was.
+        // Reserve memory for the converted rows, because they may be much larger than the request body.
         let _memory = reserve(&app.budgets.bodies, Some(tenant), lines.len())?;
         admit_bytes(app, principal, Action::InquiryPush, tenant, lines.len()).await?;
         app.gate.commit(permit, Command::Push { inquiry: inquiry.to_owned(), rows: lines, at }).await?;
@@ -134,7 +134,8 @@ pub(super) async fn keep(
     }
 }
 
-/// Whether the rows were refused because of the state of the inquiry or the cluster, as they are when the inquiry has just ended.
+/// Returns whether the rows were rejected because of the state of the inquiry or the cluster, for example
+/// because the inquiry has just ended.
 pub(super) fn is_conflict(error: &HttpError) -> bool {
     matches!(error, HttpError::App(AppError::Conflict(_) | AppError::UpgradeIncomplete(_)))
 }

@@ -28,13 +28,14 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(write))
 }
 
-/// Parameters of a write, as in InfluxDB. Unknown ones are ignored, as there.
+/// The query parameters of a write, as defined by InfluxDB. Like InfluxDB, the host ignores unknown
+/// parameters.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct WriteQuery {
     /// Id of the manifest whose running inquiry gets the rows.
     bucket: String,
-    /// The tenant. Without it, that of the key, else `default`.
+    /// The tenant. Defaults to the key's tenant, or to `default` if the key has none.
     org: Option<String>,
     /// Unit of the times.
     #[param(inline)]
@@ -44,9 +45,9 @@ struct WriteQuery {
 /// An error in InfluxDB's format.
 #[derive(Debug, Serialize, ToSchema)]
 struct InfluxError {
-    /// `invalid`, `unauthorized`, `not found`, …
+    /// InfluxDB's error code, such as `invalid`, `unauthorized` or `not found`.
     code: &'static str,
-    /// What is wrong.
+    /// A description of the error.
     message: String,
 }
 

@@ -34,7 +34,7 @@ use commit::{Precision, Sent, keep};
 pub(crate) use influx::PATH as INFLUX_PATH;
 pub(crate) use influx::errors as influx_errors;
 
-/// The content types of rows.
+/// The content types in which rows can be pushed, each with its format.
 const TYPES: [(&str, TextFormat); 6] = [
     ("application/jsonl", TextFormat::Json),
     ("application/x-ndjson", TextFormat::Json),
@@ -48,7 +48,8 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(push)).routes(routes!(push_to_manifest)).merge(influx::routes())
 }
 
-/// Other parameters are ignored, because gateways add their own, such as `event=up`.
+/// The query parameters of a push. Unknown parameters are ignored, because gateways add their own, such as
+/// `event=up`.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct PushQuery {
@@ -60,7 +61,7 @@ struct PushQuery {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct TenantQuery {
-    /// The tenant. Without it, that of the key, else `default`.
+    /// The tenant. Defaults to the key's tenant, or to `default` if the key has none.
     tenant: Option<String>,
 }
 
@@ -126,7 +127,7 @@ async fn push(
         if !kept.as_ref().is_err_and(is_conflict) {
             return kept.map(Json);
         }
-        // A successor may have taken over in the meantime, through another member.
+        // Another member may have started a successor of this inquiry in the meantime, so catch up and check.
         app.conductor.linearize().await?;
         if app.conductor.lineage(&id).await?.1.newest == newest {
             return kept.map(Json);

@@ -14,18 +14,21 @@ use inquisitor_values::Timestamp;
 
 use super::message::Delivery;
 
-/// The host pings once this fraction of the queue's size has arrived, so that ordinary traffic never adds up to a full queue.
+/// The host pings whenever `1 / PING_DIVISOR` of the queue's capacity has arrived, so that ordinary traffic
+/// is never mistaken for a full queue.
 const PING_DIVISOR: u64 = 10;
 
 pub(super) struct Backlog {
     max_queued: u64,
     /// See [`Protocol::max_in_flight`](super::protocol::Protocol::max_in_flight).
     max_in_flight: u64,
-    /// The most unacknowledged messages that the broker has sent so far. Its own limit is at least as high.
+    /// The highest number of unacknowledged messages seen so far. The broker's own limit is at least this
+    /// high.
     most_in_flight: u64,
-    /// Durable messages since the last ping.
+    /// The number of durable messages received since the last ping.
     in_flight: u64,
-    /// Messages since the queue was last empty, and when the first of them arrived.
+    /// The number of messages received since the broker's queue was last empty. `since` is when the first of
+    /// them arrived.
     count: u64,
     since: Timestamp,
 }

@@ -11,10 +11,11 @@ use super::message::{Delivery, Message};
 
 /// Turns messages into rows.
 pub(crate) trait Decode: Send + Sync {
-    /// The rows of a message that arrived at `received`. The error says why the whole message is lost.
+    /// Decodes a message that arrived at `received` into rows. An error means that the whole message is lost,
+    /// and gives the reason.
     fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem>;
 
-    /// The parameters for reading the lines of all messages as one file.
+    /// Returns the parameters with which the file reader reads the decoded lines of all messages as one file.
     fn file_parameters(&self) -> Parameters;
 }
 
@@ -23,14 +24,16 @@ pub(crate) trait Decode: Send + Sync {
 pub(crate) struct Rows {
     /// JSON Lines.
     pub(crate) lines: String,
-    /// How many rows count towards which entry of `Topics::enough`.
+    /// Pairs of an index into `Topics::enough` and the number of these rows that count towards that entry.
     pub(crate) counts: Vec<(usize, u64)>,
-    /// Why there are no lines, if the reason may be a mistake in the manifest.
+    /// An explanation of why the message gave no rows. Set only if the reason may be a mistake in the
+    /// manifest.
     pub(crate) hint: Option<String>,
 }
 
 impl Rows {
-    /// Subtracts these rows from those that are still wanted. Returns whether no more are wanted.
+    /// Subtracts these rows from the remaining counts in `wanted`. Returns whether all counts have reached
+    /// zero.
     pub(super) fn complete(&self, wanted: &mut [u64]) -> bool {
         for (position, rows) in &self.counts {
             wanted[*position] = wanted[*position].saturating_sub(*rows);
@@ -39,7 +42,8 @@ impl Rows {
     }
 }
 
-/// The decoder of a `stream` source. `parameters` are those that concern its rows.
+/// Creates the decoder for a `stream` source. `parameters` are the source's parameters that describe its
+/// rows.
 pub(super) fn of_source(mut parameters: Parameters) -> Result<Decoder, Vec<ParameterProblem>> {
     let types = parameters.get_mut("types").and_then(Value::as_object_mut);
     if let Some(types) = types.filter(|types| !types.is_empty()) {

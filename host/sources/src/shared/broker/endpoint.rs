@@ -15,7 +15,8 @@ pub(crate) struct Endpoint {
     pub(crate) authority: String,
     pub(crate) encryption: Encryption,
     pub(crate) grants: Grants,
-    /// A broker may send without end, so everything that it sends is read on these threads of low priority.
+    /// The low-priority threads that read all data from the broker. They are needed because a broker may send
+    /// without pause.
     pub(crate) threads: Threads,
 }
 
@@ -24,7 +25,7 @@ impl Endpoint {
         inquisitor_net::connect(self.grants.clone(), &self.authority, self.encryption, timeout).await
     }
 
-    /// The cause of a failure if the broker stays silent after the connection is made.
+    /// Returns the error message for a broker that accepts the connection and then sends nothing.
     pub(crate) fn silence(&self, timeout: Duration) -> String {
         format!("{} did not answer within {} s", self.url, timeout.as_secs_f64())
     }

@@ -1,4 +1,5 @@
-//! The messages and losses of one step between two rounds, and the state of its connection.
+//! Buffers the messages and losses of one step between two rounds, and tracks the state of the step's
+//! connection.
 
 use std::sync::Arc;
 
@@ -33,12 +34,13 @@ pub(super) struct Inbox {
     queue_left: u64,
     /// Whether every message so far was durable; `None` before the first.
     is_durable: Option<bool>,
-    /// The shortest time after which a message so far would have expired at the broker.
+    /// The shortest expiry interval of any message so far. After this interval, the broker would have
+    /// discarded the message.
     expiry: Option<TimeSpan>,
     pub(super) so_far: RowsSoFar,
 }
 
-/// Lines of JSON, and the host's memory that they occupy.
+/// Rows as JSON Lines, with the host memory that is reserved for them.
 #[derive(Default)]
 pub(super) struct Batch {
     pub(super) rows: Vec<u8>,
@@ -135,7 +137,7 @@ impl Inbox {
         if self.outage.is_some() || self.is_durable != Some(true) {
             return None;
         }
-        // The expiry tells the next driver how long it may be away.
+        // The expiry tells the next host that drives the inquiry how long the broker keeps the messages.
         let cause = Cause::KeptByBroker { expiry: self.expiry };
         Some(Loss { is_recoverable: true, ..Loss::new(Part::Window, now, now, cause) })
     }
@@ -144,7 +146,8 @@ impl Inbox {
         self.outage.is_some()
     }
 
-    /// Notes a new subscription at `now`. A recoverable outage lasts until the resumed session has delivered its messages.
+    /// Records that a new subscription began at `now`. A recoverable outage does not end until the resumed
+    /// session has delivered its queued messages.
     pub(super) fn connected(&mut self, now: Timestamp, is_resumed: bool, max_queued: u64) {
         self.queue_left = max_queued;
         if !(is_resumed && self.outage.as_ref().is_some_and(|outage| outage.is_recoverable)) {
@@ -153,12 +156,14 @@ impl Inbox {
         }
     }
 
-    /// Stops relying on the broker for the messages of the outage.
+    /// Marks the outage as unrecoverable: the broker is not expected to deliver the messages that were
+    /// missed.
     pub(super) fn give_up_recovery(&mut self) {
         self.outage.iter_mut().for_each(|outage| outage.is_recoverable = false);
     }
 
-    /// Ends the outage at `now`. It is a loss unless the broker has delivered its messages.
+    /// Ends the outage at `now`. The outage is recorded as a loss unless the broker has delivered the missed
+    /// messages.
     pub(super) fn end_outage(&mut self, now: Timestamp) {
         let Some(outage) = self.outage.take() else { return };
         let mut outage = Loss { until: now.max(outage.from), ..outage };
@@ -174,7 +179,8 @@ impl Inbox {
         }
     }
 
-    /// The rows and losses for a round at `now`. They stay until [`Inbox::acknowledge`].
+    /// Returns the rows and losses for a round at `now`. The inbox keeps them until [`Inbox::acknowledge`] is
+    /// called.
     pub(super) fn take(&mut self, now: Timestamp) -> (Vec<Arc<Batch>>, Vec<Loss>) {
         let Self { fresh, given, .. } = self;
         given.extend((!fresh.rows.is_empty()).then(|| Arc::new(std::mem::take(fresh))));
@@ -184,13 +190,13 @@ impl Inbox {
         (self.given.clone(), losses)
     }
 
-    /// Forgets what the last round took.
+    /// Discards the rows and losses that were given to the last round.
     pub(super) fn acknowledge(&mut self) {
         self.given.clear();
         self.given_losses.clear();
     }
 
-    /// Whether there are rows that no round has finished with.
+    /// Whether any rows are still waiting to be taken or acknowledged by a round.
     pub(super) fn is_behind(&self) -> bool {
         !self.given.is_empty() || !self.fresh.rows.is_empty()
     }

@@ -1,4 +1,5 @@
-//! Gets the messages for one attempt: those of one window, or those that arrived since the previous round.
+//! Gets the messages for one attempt. These are either the messages of one window, or all messages since the
+//! previous round.
 
 use std::fs::File;
 
@@ -60,7 +61,7 @@ fn of_source<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics
     Ok((endpoint, asked))
 }
 
-/// The rows and losses of one window.
+/// Listens for one window, and returns its rows and losses. Fails if no message gave a row.
 pub(crate) async fn listen_once<P: Protocol>(
     endpoint: &Endpoint,
     asked: &Topics,

@@ -1,8 +1,9 @@
-//! Collects a broker's messages between the rounds of a continuous inquiry. Each round reads what arrived since the previous one.
+//! Collects a broker's messages between the rounds of a continuous inquiry. Each round reads the messages
+//! that arrived since the previous round.
 //!
-//! The host that drives the inquiry listens and runs these rounds itself, so it knows when a round is
-//! recorded. It connects only during a round. The round's lease proves that the host still leads, so a
-//! deposed leader never takes the session from its successor.
+//! The host that drives the inquiry both listens and runs these rounds, so it knows when a round has been
+//! recorded. The host opens a connection only during a round. The round's lease proves that the host is still
+//! the leader, so a former leader never takes the session from its successor.
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -37,27 +38,28 @@ pub(crate) struct Listeners(Mutex<HashMap<InquiryId, OfInquiry>>);
 
 #[derive(Default)]
 struct OfInquiry {
-    /// By position of the step.
+    /// The listeners, keyed by the index of their step.
     steps: HashMap<usize, Arc<Listener>>,
     leaving: Option<Leaving>,
 }
 
 /// The subscription of one step.
 pub(super) struct Listener {
-    /// The name of its persistent session. It is the same on every member.
+    /// The name of the persistent session at the broker. The name is the same on every member.
     session: String,
     inbox: Arc<Mutex<Inbox>>,
     link: Mutex<Link>,
     /// Cancelled once enough rows have arrived to end the first round's window early.
     pub(super) has_enough: CancellationToken,
-    /// The inquiry that began to listen. A successor may have inherited the listener.
+    /// The inquiry that started this listener. A successor of that inquiry may have inherited the listener
+    /// since.
     pub(super) begun_by: InquiryId,
 }
 
 enum Link {
-    /// The next round connects.
+    /// Not connected. The next round opens the connection.
     Down,
-    /// A task collects messages. If it has ended, the next round connects again.
+    /// A task collects messages. If the task has ended, the next round reconnects.
     Up {
         task: AbortOnDropHandle<Result<(), Failure>>,
         stop: CancellationToken,
@@ -69,7 +71,7 @@ enum Link {
 }
 
 impl Listeners {
-    /// The listener of a step, and whether this round is its last one.
+    /// Returns the listener of a step. If this round is the listener's last, also returns the reason.
     pub(super) fn of(
         &self,
         inquiry: &Inquiry,
@@ -247,7 +249,8 @@ impl Listener {
         Ok(())
     }
 
-    /// Lets the task read the last messages and disconnect. Returns why its connection broke, if it did.
+    /// Stops the collecting task after it has read the last messages and disconnected. Returns an error if
+    /// the task's connection broke.
     async fn stop_task(&self) -> Result<(), Failure> {
         let link = std::mem::replace(&mut *self.link.lock(), Link::Down);
         let Link::Up { task, stop, .. } = link else { return Ok(()) };

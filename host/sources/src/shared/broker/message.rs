@@ -15,7 +15,8 @@ pub(crate) struct Message {
 pub(crate) struct Delivery {
     /// Whether the broker would have kept the message for a session that is not connected.
     pub(crate) is_durable: bool,
-    /// Whether the broker sends the message for a new subscription. It may then be of any age.
+    /// Whether this is a retained message, which the broker sends when a subscription is made. A retained
+    /// message may be of any age.
     pub(crate) is_retained: bool,
     /// The seconds after which the broker would have discarded the message.
     pub(crate) expiry: Option<u32>,

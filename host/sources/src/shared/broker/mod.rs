@@ -1,4 +1,5 @@
-//! What the sources for message brokers share. A step listens for one window. In a continuous inquiry, the host listens all the time.
+//! Code that all sources for message brokers share. A step listens for one window. In a continuous inquiry,
+//! the host listens all the time.
 
 mod backlog;
 mod connector;

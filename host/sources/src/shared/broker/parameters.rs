@@ -34,7 +34,8 @@ const WINDOW: Duration = Duration::from_secs(10);
 pub(crate) const MAX_QUEUED: u64 = 1000;
 /// The values that `keep_alive` may have, in seconds.
 const KEEP_ALIVES: RangeInclusive<u16> = 3..=3600;
-/// The keep-alives to ask for if the manifest names none. A broker may refuse the longer ones.
+/// The keep-alive intervals to try in order, in seconds, if the manifest sets none. A broker may refuse the
+/// longer intervals.
 const USUAL_KEEP_ALIVES: [u16; 3] = [60, 30, 10];
 const PING_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -44,10 +45,10 @@ pub(crate) const NAME: &str = "the messages";
 pub(crate) const WRONG_WILDCARD: &str =
     "has a wildcard in a wrong place: `+` stands for a whole level, `#` for all that follow";
 
-/// What a step listens to, and for how long.
+/// The settings of a step's subscription, such as its topics and how long to listen.
 #[derive(Clone)]
 pub(crate) struct Topics {
-    /// Filters of topics (MQTT 3.1.1, 4.7), or subjects of NATS.
+    /// MQTT topic filters (MQTT 3.1.1, 4.7), or NATS subjects.
     pub(crate) topics: Vec<String>,
     /// How long to listen.
     pub(crate) window: Duration,
@@ -57,26 +58,27 @@ pub(crate) struct Topics {
     pub(crate) decoder: Arc<dyn Decode>,
     /// Whether each round needs the retained messages again.
     pub(crate) rereads_retained: bool,
-    /// Name and password; the latter may be empty.
+    /// The user name and the password. The password may be empty.
     pub(crate) user: Option<(String, String)>,
-    /// A token that logs in without a name.
+    /// A token for logging in without a user name.
     pub(crate) token: Option<String>,
-    /// Whether the client id must be one that every MQTT broker accepts.
+    /// Whether to use a client id that is short enough for every MQTT broker.
     pub(crate) has_short_id: bool,
-    /// The seconds after which a broker may drop a silent client. The host pings three times as often.
+    /// The seconds after which a broker may drop a silent client. The host pings three times in each such
+    /// interval.
     pub(crate) keep_alive: Option<u16>,
     /// How long the broker may take to accept the connection, and to answer the login or the subscription.
     pub(crate) timeout: Duration,
     pub(crate) ping_timeout: Duration,
     /// How many messages the broker queues for a client before it drops some.
     pub(crate) max_queued: u64,
-    /// The most bytes of a message that is read.
+    /// The size of the largest message that the host reads, in bytes.
     pub(crate) max_message: usize,
 }
 
-/// The parameters of a source for TLS, in PEM.
+/// The TLS parameters of a source, in PEM format.
 pub(super) struct Tls {
-    /// Certificates to trust as the broker's.
+    /// Trusted certificates for verifying the broker.
     pub(super) certificates: Option<String>,
     /// The host's own certificate and private key, if the broker asks for them.
     pub(super) identity: Option<String>,
@@ -142,7 +144,7 @@ impl Topics {
         Ok((asked, tls))
     }
 
-    /// The keep-alives to ask for in turn, in seconds. There is at least one.
+    /// Returns the keep-alive intervals to try in order, in seconds. The list is never empty.
     pub(crate) fn keep_alives(&self) -> &[u16] {
         self.keep_alive.as_ref().map_or(&USUAL_KEEP_ALIVES, std::slice::from_ref)
     }

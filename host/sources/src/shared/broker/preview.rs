@@ -1,4 +1,4 @@
-//! Shows the messages of a broker as they are, before a manifest says how to read them.
+//! Shows a broker's raw messages, before a manifest defines how to decode them.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::connector::scheme;
 use crate::context::Host;
 use crate::failure::{invalid, problems};
 
-/// Larger messages, in bytes, are not shown.
+/// The size of the largest message that is shown, in bytes.
 const MAX_SHOWN: usize = 32 << 10;
 
 /// A channel that receives the topic and the payload of each message. Messages are dropped while the channel

@@ -14,7 +14,7 @@ use crate::failure::invalid;
 /// The maximum number of messages that may arrive before the broker answers a request.
 pub(crate) const MAX_EARLY: usize = 10_000;
 
-/// A packet of a broker.
+/// A packet received from a broker.
 pub(crate) enum Incoming {
     Message(Message),
     /// An extra copy of a message, sent for another matching filter. The copy also took up a slot in the
@@ -35,7 +35,7 @@ pub(crate) trait Protocol: Sized + Send + 'static {
     /// Whether a broker can keep the messages of a client that is not connected.
     const HAS_SESSIONS: bool = false;
 
-    /// When a connection with this scheme is encrypted.
+    /// Returns whether, and at which point, a connection with this URL scheme starts TLS.
     fn encryption(scheme: &str) -> Encryption;
 
     /// Returns the broker and the topics if they are named by an instrument's own parameters.
@@ -72,10 +72,11 @@ pub(crate) trait Protocol: Sized + Send + 'static {
         None
     }
 
-    /// The next packet. Dropping the future must lose no message. A failure is transient unless it would repeat on the same session.
+    /// Returns the next packet. Dropping the future must not lose a message. A failure must be transient,
+    /// unless it would happen again on the same session.
     fn next(&mut self, url: &str) -> impl Future<Output = Result<Incoming, Failure>> + Send;
 
-    /// Acknowledges all messages so far, and asks the broker for a sign of life.
+    /// Acknowledges all messages received so far, and sends a ping to the broker.
     fn ping(&mut self, url: &str) -> impl Future<Output = Result<(), Failure>> + Send;
 
     /// Asks the broker to send its retained messages again.
@@ -83,7 +84,7 @@ pub(crate) trait Protocol: Sized + Send + 'static {
         async { Ok(()) }
     }
 
-    /// Ends the connection, once the broker knows which messages have arrived.
+    /// Acknowledges the messages that have arrived, and then closes the connection.
     fn disconnect(self) -> impl Future<Output = ()> + Send {
         async {}
     }

@@ -26,12 +26,13 @@ pub(super) struct Subscription<P> {
     url: String,
     decoder: Arc<dyn Decode>,
     backlog: Option<Backlog>,
-    /// Whether the broker had the persistent session, with the messages that it kept for it.
+    /// Whether the broker still had the persistent session, including the messages that it had queued for the
+    /// session.
     pub(super) is_resumed: bool,
     /// When the last packet came.
     pub(super) alive_at: Timestamp,
     yielded: Instant,
-    /// How often the broker is asked for a sign of life, and how long it may take to give one.
+    /// The interval between pings. `ping_timeout` is how long the broker may take to reply.
     ping_every: Duration,
     ping_timeout: Duration,
     next_ping: Instant,
@@ -46,7 +47,7 @@ pub(super) struct Subscription<P> {
 pub(super) struct Heard {
     pub(super) rows: Rows,
     pub(super) losses: Vec<Loss>,
-    /// `None` if the packet is no message.
+    /// How the broker treats the message. `None` if the packet is not a message.
     pub(super) delivery: Option<Delivery>,
 }
 

@@ -19,20 +19,20 @@ use crate::shared::spool::Spool;
 /// The pause before each attempt to reconnect.
 const RECONNECT_AFTER: Duration = Duration::from_millis(250);
 
-/// The most bytes of messages that are read after the end of a window.
+/// The maximum number of message bytes that are read after a window has ended.
 const MAX_LAST_BYTES: usize = 1 << 20;
 
 struct Window {
     end: Instant,
     rows: Spool,
-    /// The rows that are still wanted, as in [`Topics::enough`].
+    /// The number of rows still needed for each entry of [`Topics::enough`].
     wanted: Vec<u64>,
     has_enough: bool,
     so_far: RowsSoFar,
     losses: Vec<Loss>,
 }
 
-/// The rows of one window, whether there are any, and the window's losses.
+/// Listens for one window. Returns a file with the rows, whether any message gave a row, and the losses.
 pub(super) async fn listen<P: Protocol>(
     endpoint: &Endpoint,
     asked: &Topics,
@@ -73,7 +73,8 @@ impl Window {
         self.rows.push(heard.rows.lines.as_bytes()).await
     }
 
-    /// Takes the messages that were still on their way when the window ended. The inner error is that of the connection.
+    /// Reads the messages that were still in transit when the window ended. The inner error is a failure of
+    /// the connection.
     async fn finish(
         &mut self,
         subscription: &mut Subscription<impl Protocol>,
@@ -103,7 +104,8 @@ impl Window {
         })
     }
 
-    /// Takes messages until the window ends. Returns the beginning of a loss if the connection breaks first.
+    /// Collects messages until the window ends. If the connection breaks first, also returns a loss that
+    /// starts at the break.
     async fn fill(
         mut self,
         mut subscription: Subscription<impl Protocol>,

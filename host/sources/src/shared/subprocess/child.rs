@@ -1,4 +1,5 @@
-//! The child's side: it sets its own limits before it reads a byte, writes the rows to its standard output, and exits.
+//! The code that runs in the child process. The child sets its own resource limits before it reads any input,
+//! writes the rows to its standard output, and exits.
 
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::process::ExitCode;
@@ -10,17 +11,17 @@ use serde_json::Value;
 
 use super::task::{Error, LATER, REFUSED, TASK, Task};
 
-/// Files that the child may have open: its three streams. A client of a server also has its connection and an event
-/// loop.
+/// The number of files that the child may have open: its three standard streams. A child that is a database
+/// client needs more, for its connection and its event loop.
 const OPEN_FILES: u64 = 3;
 const OPEN_FILES_OF_CLIENT: u64 = 16;
-/// Bytes that are written at once.
+/// The size of the output buffer, in bytes.
 const CHUNK: usize = 1 << 20;
 /// The bytes of address space that the program itself needs: its code, and the space that its allocator
 /// reserves.
 const OF_PROGRAM: u64 = 256 << 20;
-/// Bytes of writable memory for the allocator's own tables. Its first arena alone has 64 MiB. At some addresses the tables
-/// must grow before that arena can be used.
+/// Extra writable memory for the allocator's own tables, in bytes. The allocator's first arena alone has 64
+/// MiB. Depending on the arena's address, the tables must grow before the arena can be used.
 const OF_ALLOCATOR: u64 = 4 << 20;
 
 /// Sets the limits, then runs `job`, which reads standard input and writes rows to standard output. Returns
@@ -81,7 +82,7 @@ fn limit(task: &Task) -> rustix::io::Result<()> {
     setrlimit(Resource::Fsize, Rlimit { current: Some(task.output_bytes), maximum: Some(task.output_bytes) })
 }
 
-/// Where rows are written to, one JSON object a line.
+/// Writes rows to an output, as one JSON object per line.
 pub(crate) struct Rows<W> {
     pub(crate) output: W,
     pub(crate) count: u64,

@@ -3,7 +3,7 @@
 
 use std::io::{self, Read, Seek, SeekFrom};
 
-/// Bytes of the whole file.
+/// Returns the size in bytes of the file on standard input.
 pub(crate) fn length() -> u64 {
     rustix::fs::fstat(io::stdin()).map_or(0, |stat| u64::try_from(stat.st_size).unwrap_or(0))
 }

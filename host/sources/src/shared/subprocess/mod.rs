@@ -1,8 +1,9 @@
 //! Runs an untrusted reader in a child process.
 //!
-//! The libraries for workbooks, Parquet, SQLite and MySQL trust what a file or a server says: a few bytes may ask for gigabytes
-//! of memory. So they run in a child with little memory that can open hardly any files. The child is this same program. It writes
-//! the rows into a file, which the host then parses like any other.
+//! The libraries for workbooks, Parquet, SQLite and MySQL trust their input, so a few bytes from a file or a
+//! server can make them allocate gigabytes. They therefore run in a child process that has little memory and
+//! can open very few files. The child runs the same executable as the host. It writes the rows into a file,
+//! which the host then parses like any other file.
 
 mod child;
 pub(crate) mod input;

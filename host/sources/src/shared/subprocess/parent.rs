@@ -1,4 +1,5 @@
-//! The parent's side: it starts the child, and collects its rows or its message.
+//! The code that runs in the parent process. It starts the child, and collects the child's rows or error
+//! message.
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _};
@@ -13,7 +14,7 @@ use super::task::{CHILD, Error, LATER, REFUSED, TASK, Task};
 
 /// The most bytes of rows that a child may write.
 const MAX_ROWS_BYTES: u64 = 1 << 30;
-/// The most bytes of a child's message that are passed on.
+/// The maximum number of bytes of a child's error message that are reported.
 const MAX_MESSAGE: u64 = 1000;
 
 /// Runs a child that writes rows to a temporary file. `input` is the file of `table`, or a MySQL job if

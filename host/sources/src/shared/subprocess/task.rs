@@ -1,4 +1,4 @@
-//! What the parent and the child agree on: the task, the exit codes and the errors.
+//! The interface between the parent and the child process: the task, the exit codes and the errors.
 
 use inquisitor_substrate::table::Table;
 use inquisitor_values::Failure;
@@ -10,12 +10,12 @@ pub const CHILD: &str = "__rows";
 
 /// Environment variable with the [`Task`].
 pub(crate) const TASK: &str = "INQUISITOR_ROWS";
-/// The exit code if the file or the query is to blame.
+/// The exit code for a failure that the file or the query caused.
 pub(crate) const REFUSED: i32 = 65;
 /// The exit code if another attempt may succeed.
 pub(crate) const LATER: i32 = 75;
 
-/// Why there are no rows.
+/// The reason that the child process did not deliver the rows.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Error {
     /// The content is malformed, or the query cannot be run. The text says where and why.
@@ -41,7 +41,7 @@ impl From<Error> for ReadError {
     }
 }
 
-/// What the child has to do, and its limits.
+/// The job for a child process, and the child's resource limits.
 pub(crate) struct Task {
     /// The table to read from the file on standard input. `None` if the input is a query for a MySQL server.
     pub(crate) table: Option<Table>,

@@ -41,7 +41,8 @@ pub(crate) fn memory_mib(file: &File, format: Format) -> Result<usize, Error> {
     Ok((MEMORY_MIB + (length >> 20)) as usize)
 }
 
-/// The rows of a table as text, in a temporary file. `timeout` limits the processor time.
+/// Converts a table to text in a child process, and returns a temporary file with the rows. `timeout` limits
+/// the processor time.
 pub(crate) async fn convert(file: File, table: &Table, timeout: Duration) -> Result<File, Error> {
     let memory = memory_mib(&file, table.format)? as u64;
     subprocess::run(file, Some(table), memory, timeout).await

@@ -1,4 +1,5 @@
-//! A Parquet file: its plain columns, or those that the manifest names.
+//! Reads a Parquet file. Reads the columns that the manifest names, or by default all columns with plain,
+//! non-nested values.
 
 use std::fmt::Write as _;
 use std::io::{Read as _, Write};
@@ -20,7 +21,7 @@ use crate::shared::subprocess::{Rows, number};
 
 /// The number of significant digits that distinguishes all 16-bit floating-point numbers.
 const HALF_DIGITS: usize = 5;
-/// The most bytes of a decimal. The widest type of common writers has 32.
+/// The maximum size of a decimal, in bytes. The widest decimal type that common writers produce has 32 bytes.
 const MAX_DECIMAL_BYTES: usize = 128;
 const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 
@@ -66,13 +67,14 @@ fn column(schema: &Type, name: &str) -> Result<TypePtr, String> {
     }
 }
 
-/// Why a column cannot be read, if it cannot.
+/// Returns the reason that a column cannot be read, or `None` if it is readable.
 fn obstacle(field: &Type) -> Option<&'static str> {
     let info = field.get_basic_info();
     if !field.is_primitive() || !info.has_repetition() || info.repetition() == Repetition::REPEATED {
         return Some("is nested; rows hold plain values only");
     }
-    // The library accepts this type in a schema, and panics when it converts a value. It converts all other types that it accepts.
+    // The library accepts `INTERVAL` in a schema, but panics when it converts such a value. It can convert
+    // every other type that it accepts.
     (info.converted_type() == ConvertedType::INTERVAL)
         .then_some("is an INTERVAL, which cannot be read; export it as a number of seconds")
 }
@@ -119,8 +121,9 @@ fn cell(field: &Field, kind: Option<&LogicalType>) -> Result<Value, String> {
     })
 }
 
-/// A decimal as an integer if it has no fraction and fits one, and otherwise as the nearest floating-point number. `bytes` is a
-/// whole number in two's complement, the highest byte first, with `scale` digits behind the point.
+/// Converts a decimal to an integer if it has no fraction and fits in `i64`, and otherwise to the nearest
+/// floating-point number. `bytes` is the unscaled value in big-endian two's complement. `scale` is the number
+/// of digits after the decimal point.
 fn decimal(bytes: &[u8], scale: i32) -> Result<Value, String> {
     const BASE: u64 = 1_000_000_000;
     if bytes.len() > MAX_DECIMAL_BYTES {

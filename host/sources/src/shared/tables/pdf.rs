@@ -1,4 +1,5 @@
-//! The table that is attached to a PDF. Many loggers write their report with the readings attached as text.
+//! Extracts a table that is attached to a PDF. Many loggers attach their readings to their PDF report as a
+//! text file.
 
 use std::io::{Read, Write};
 
@@ -6,9 +7,9 @@ use hayro_syntax::Pdf;
 use hayro_syntax::object::{Dict, MaybeRef, Object, Stream};
 use inquisitor_substrate::table::SheetChoice;
 
-/// The endings of attachments that may be tables.
+/// The file extensions of attachments that may be tables.
 const TABLES: [&str; 4] = [".csv", ".tsv", ".txt", ".dat"];
-/// Levels of dictionaries within one object that are searched.
+/// The maximum nesting depth of dictionaries that is searched within one object.
 const MAX_DEPTH: usize = 6;
 const EXPORT: &str = "open the logger's software, and export the readings as CSV or as a workbook";
 

@@ -1,4 +1,5 @@
-//! A SQLite database: the rows of a query, or of the only table. The whole database is in memory, so nothing is opened by name.
+//! Reads a SQLite database: the rows of a query, or of the only table. The whole database is loaded into
+//! memory, so SQLite never opens a file by name.
 
 use std::io::{Read as _, Write};
 
@@ -14,10 +15,10 @@ use crate::shared::subprocess::{Rows, number};
 /// The maximum size in bytes of a value and of a row. It equals the longest line that the file reader
 /// accepts.
 const MAX_LENGTH: i32 = 1 << 20;
-/// Bytes of the header of a database.
+/// The size of a SQLite database header, in bytes.
 const HEAD: usize = 100;
-/// The bytes of the header that say how the database is written: 2 with a write-ahead log, 1 without. See "The SQLite
-/// Database File Format", 1.3.3.
+/// The positions of the format version bytes in the header. Their value is 2 with a write-ahead log, and 1
+/// without. See "The SQLite Database File Format", 1.3.3.
 const FORMAT_VERSIONS: std::ops::Range<usize> = 18..20;
 
 pub(crate) fn write(table: &Table, rows: &mut Rows<impl Write>) -> Result<(), String> {

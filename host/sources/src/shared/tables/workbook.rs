@@ -43,7 +43,7 @@ pub(crate) fn write(
     output.write_all(b"\n").map_err(written)
 }
 
-/// A sheet with more numbers than this is no summary.
+/// A sheet with more numbers than this is not treated as a summary sheet.
 const SUMMARY_NUMBERS: u64 = 50;
 /// The number of cells at the top of a sheet that are searched for its header.
 const HEAD_CELLS: usize = 1000;
@@ -110,7 +110,7 @@ fn choose<F: Read + Seek>(workbook: &mut Sheets<F>, wanted: Option<&str>) -> Res
     Ok(choice)
 }
 
-/// Visits the cells that hold something, row by row. A sheet of xlsx is streamed.
+/// Visits the non-empty cells of a sheet, row by row. An xlsx sheet is streamed.
 fn each_cell<F: Read + Seek>(
     workbook: &mut Sheets<F>,
     sheet: &str,
@@ -155,9 +155,9 @@ fn field(value: &Data) -> String {
     match value {
         Data::String(text) => format!("\"{}\"", text.replace('"', "\"\"").replace(['\r', '\n'], " ")),
         Data::DateTime(time) => time_text(*time),
-        // A spreadsheet shows 15 digits; more are the noise of its arithmetic.
+        // A spreadsheet shows 15 digits. Any further digits are floating-point noise.
         Data::Float(number) => format!("{number:.14e}").parse().unwrap_or(*number).to_string(),
-        // `PT08H10M00S` is a time of day in ods.
+        // The ods format stores a time of day as a duration, such as `PT08H10M00S`.
         Data::DurationIso(text) => {
             text.trim_start_matches("PT").trim_end_matches('S').replace(['H', 'M'], ":")
         }
@@ -165,7 +165,7 @@ fn field(value: &Data) -> String {
     }
 }
 
-/// A time of day alone, a date alone, or both.
+/// Formats a cell as a time of day, as a date, or as a date with a time.
 fn time_text(time: ExcelDateTime) -> String {
     /// The serial day of 9999-12-31.
     const LAST_DAY: f64 = 2_958_465.0;
@@ -173,7 +173,8 @@ fn time_text(time: ExcelDateTime) -> String {
     if !(0.0..LAST_DAY).contains(&days) {
         return days.to_string();
     }
-    // The date is taken from the library, which knows the workbook's first year. The time is rounded here.
+    // The date comes from the library, because it knows the workbook's epoch. The time of day is computed and
+    // rounded here.
     let milliseconds = ((days.fract() * 86_400_000.0).round() as u64).min(86_400_000);
     let seconds = milliseconds / 1000;
     let mut clock = format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
@@ -181,7 +182,7 @@ fn time_text(time: ExcelDateTime) -> String {
         clock = format!("{clock}.{:03}", milliseconds % 1000);
     }
     let (year, month, day, hour, ..) = time.to_ymd_hms_milli();
-    // Just before midnight, the library may have gone on to the next day already.
+    // For a time just before midnight, the library may already have rounded up to the next day.
     let is_next_day = hour == 0 && days.fract() > 0.5;
     match () {
         () if days < 1.0 => clock,

@@ -1,4 +1,5 @@
-//! The zone and the start of a file's times, from the options, the header or the preamble.
+//! Determines the time zone and the start time of a file's times from the options, the header or the
+//! preamble.
 
 use inquisitor_findings::explanation::Explanation;
 use inquisitor_findings::loss::{Cause, RowFault};
@@ -21,7 +22,8 @@ use crate::file::time::{Clock, Format, History, has_offset};
 use crate::parameters::shown;
 use crate::words::words;
 
-/// The text and the line of the start that a preamble states: in one line, or as a date and a time in two.
+/// Returns the text and the line number of the start time in a preamble. The start may be on one line, or its
+/// date and time may be on two lines.
 pub(super) fn stated_start(preamble: &[Record]) -> Option<(String, u64)> {
     let mut date = None;
     let mut start = None;
@@ -48,7 +50,8 @@ pub(super) fn stated_start(preamble: &[Record]) -> Option<(String, u64)> {
     start
 }
 
-/// The zone that the header gives a column, or the only one that the preamble states.
+/// Returns the time zone that the header gives for a column. Falls back to the preamble's zone, if the
+/// preamble names exactly one.
 fn stated_zone(name: &str, column: usize, layout: Option<&Layout>) -> Option<(NamedZone, ZoneOrigin)> {
     let below = || layout?.unit_rows.iter().find_map(|row| NamedZone::mentioned_in(&row.text(column)));
     let in_header = NamedZone::mentioned_in(name).or_else(below).map(|zone| (zone, ZoneOrigin::Header));
@@ -82,7 +85,7 @@ pub(super) struct Evidence<'a> {
     pub(super) layout: Option<&'a Layout>,
     pub(super) options: &'a TimeOptions,
     pub(super) origin: Origin,
-    /// Whether the manifest declares that column.
+    /// Whether the manifest declares the time column.
     pub(super) is_declared: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The columns of a table: their names, and what the other steps of detection find out about them.
+//! Determines the columns of a table: their names, and the properties that the other detection steps find.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -111,7 +111,8 @@ pub(in crate::file) fn values(columns: &[Column]) -> impl Iterator<Item = usize>
     })
 }
 
-/// The names from `columns` or the header. An empty one becomes `column 3`, and a repeated one `Temp (2)`.
+/// Returns the column names from the `columns` parameter or from the header. An empty name is replaced by one
+/// like `column 3`, and a repeated name is numbered, as in `Temp (2)`.
 fn column_names(layout: &Layout, options: &Options) -> Result<Vec<String>, Refusal> {
     match (&options.columns, &layout.header) {
         (Some(columns), _) if columns.len() == layout.width => Ok(columns.clone()),
@@ -192,10 +193,11 @@ impl Table<'_> {
         self.add(name, None);
     }
 
-    /// Gives the columns that exist so far their declared types.
+    /// Applies the types from the `types` parameter to the columns that exist so far.
     fn declare_types(&mut self) {
         for (name, kind) in &self.options.types {
-            // In a message, a column `Time` with the time of day is only a part of the declared `time`.
+            // In a message, a `Time` column that holds only the time of day is just one part of the declared
+            // `time` column, so it does not get the declared type.
             let is_clock = |text: &[u8]| {
                 text.contains(&b':') && Written::scan(text).is_some_and(|time| time.date.is_none())
             };
@@ -282,7 +284,7 @@ impl Table<'_> {
         }
     }
 
-    /// Every column that `types` and `units` name has to exist.
+    /// Checks that every column named in `types` and `units` exists.
     fn check_names(&self) -> Result<(), Refusal> {
         let Options { types, units, .. } = self.options;
         let named = types
@@ -302,7 +304,7 @@ impl Table<'_> {
         if problems.is_empty() { Ok(()) } else { Err(Refusal::Parameters(problems)) }
     }
 
-    /// Whether a column has numbers that neither count the rows nor are a part of the time.
+    /// Whether a column holds values: it is numeric, is not a row counter, and is not a part of the time.
     fn is_value(&self, column: usize) -> bool {
         let mut counts = self.sample.cells(column).map(integer);
         let first = counts.next().flatten().filter(|_| self.sample.rows.len() > 2);
@@ -467,7 +469,7 @@ impl Table<'_> {
         .clock(order, description)
     }
 
-    /// Writes the roles of the columns, and what else the header tells a person.
+    /// Adds each column's role to the description, with other details from the header that help a user.
     fn describe_roles(&self, description: &mut Description) {
         let search = self.search();
         let names = self.names();
@@ -509,7 +511,7 @@ impl Table<'_> {
             logger::find(self.layout.map_or(&[], |layout| &layout.preamble), &names, &self.sample);
     }
 
-    /// Writes the columns of times and the units into the parameters.
+    /// Records the time columns and the units in the description's parameters.
     fn describe(&self, time_column: Option<usize>, description: &mut Description) {
         description.time_column = time_column.map(|column| self.columns[column].info.name.clone());
         let mut write = |parameter: &str, name: &str, value: &str| {

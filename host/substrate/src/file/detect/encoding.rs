@@ -1,8 +1,8 @@
-//! The encoding of a text, from its first bytes.
+//! Detects the encoding of a text from its first bytes.
 
 use encoding_rs::{Encoding, GBK, SHIFT_JIS, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
-/// Files that are no text, by their first bytes.
+/// The magic bytes of unsupported file formats, each with the error message to show.
 const OTHER_FORMATS: &[(&[u8], &str)] = &[
     (b"%PDF", "this is a PDF document; export the readings as CSV"),
     (b"PK\x03\x04", "this is a zip archive or a workbook; unpack it, or save it as CSV"),

@@ -1,4 +1,4 @@
-//! The syntax of a text, from its first lines.
+//! Detects the format of a text from its first lines.
 
 use inquisitor_manifest::spec::Parameters;
 
@@ -21,7 +21,8 @@ pub(in crate::file) fn lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
         .filter(|line| !line.trim_ascii().is_empty())
 }
 
-/// The format, if the text shows it. The first row may be damaged.
+/// Detects the format from the content, or returns `None` if the content does not reveal it. Tolerates a
+/// damaged first row.
 pub(in crate::file) fn of_text(text: &[u8]) -> Option<TextFormat> {
     // Also accept a line that begins with `[` and ends with `}]`. No table begins like that, and a damaged
     // JSON list on a single line has no second line to check.

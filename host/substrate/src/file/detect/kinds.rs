@@ -1,4 +1,4 @@
-//! The decimal mark of a file and the types of its columns, from the first rows.
+//! Detects the decimal mark of a file and the types of its columns from the first rows.
 
 use std::collections::HashSet;
 
@@ -37,7 +37,7 @@ fn may_be_thousands(text: &[u8]) -> bool {
     matches!(digits, [b'1'..=b'9', .., b',', _, _, b'0'..=b'9'] if digits.len() <= "999,999".len())
 }
 
-/// What the first rows of a column hold.
+/// Counts of the kinds of cells in the first rows of a column.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Seen {
     /// Cells that are neither empty nor placeholders.
@@ -46,11 +46,13 @@ pub(super) struct Seen {
     integers: usize,
     numbers: usize,
     overloads: usize,
-    /// Numbers with the other decimal mark. They become losses when they are read.
+    /// The count of numbers that have a different decimal mark than the file. They become losses when they
+    /// are read.
     other_marks: usize,
-    /// Whether the column has at least as many different numbers as different other texts.
+    /// Whether the column has at least as many distinct numbers as distinct non-numeric texts.
     varies_in_numbers: bool,
-    /// Whether a whole number has leading zeros. That marks a code, which would lose them as a number.
+    /// Whether some integer has leading zeros. Such a value is a code, and reading it as a number would drop
+    /// the zeros.
     has_code: bool,
     /// The first unit that appears in a cell.
     pub(super) unit: Option<&'static str>,

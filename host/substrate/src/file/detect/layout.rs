@@ -47,7 +47,8 @@ impl Line {
         self.looks.iter().filter(|look| matches!(look, Look::Number | Look::Time)).count()
     }
 
-    /// What similar rows have in common: the position of the time, or else the number of fields.
+    /// Returns a key that is equal for similar rows. The key is based on the position of the time field, or
+    /// on the number of fields if there is no time.
     fn signature(&self) -> (Option<usize>, usize) {
         match self.looks.iter().position(|look| *look == Look::Time) {
             Some(time) => (Some(time), usize::from(self.look(0) == Look::Number)),
@@ -55,7 +56,8 @@ impl Line {
         }
     }
 
-    /// Whether it is a comment of the form `# key: value`. A header may begin with `#` too, but has no single key.
+    /// Whether the line is a comment of the form `# key: value`. A header may also begin with `#`, but does
+    /// not have exactly one key.
     fn is_setting(&self) -> bool {
         let keys = (0..self.record.filled()).filter(|field| self.record.trimmed(*field).ends_with(b":"));
         matches!(self.record.trimmed(0), [b'#', _, ..]) && keys.count() == 1
@@ -71,11 +73,11 @@ struct Reading<'a> {
     options: &'a Options,
     delimiter: Delimiter,
     lines: Vec<Line>,
-    /// The run of lines with the most values; empty if no line has any.
+    /// The range of consecutive lines that has the most values. Empty if no line has a value.
     run: Range<usize>,
     shape: Shape,
     header: Option<usize>,
-    /// The position of the first row in `lines`.
+    /// The index in `lines` of the first data row.
     first: usize,
 }
 
@@ -149,7 +151,7 @@ fn best_reading<'a>(lines: &Head, options: &'a Options) -> Reading<'a> {
         if !spaced.run.is_empty() && spaced.rank() > best.rank() {
             return spaced;
         }
-        // Rows with times and numbers are the table, even if no line above them names their columns.
+        // Rows with times and numbers count as the table, even if they have no header.
         let has_readings = spaced.shape.time.is_some() && spaced.shape.numeric().next().is_some();
         if has_readings
             && best.shape.time.is_none()
@@ -163,14 +165,15 @@ fn best_reading<'a>(lines: &Head, options: &'a Options) -> Reading<'a> {
     best
 }
 
-/// The delimiter of a first line such as `sep=;`.
+/// Returns the delimiter that a first line such as `sep=;` declares.
 fn stated_delimiter(line: &[u8]) -> Option<Delimiter> {
     let rest = line.strip_prefix(b"\"").unwrap_or(line).strip_prefix(b"sep=")?;
     Delimiter::from_name(std::str::from_utf8(rest.get(..1)?).ok()?)
         .filter(|_| !rest.iter().any(u8::is_ascii_alphanumeric))
 }
 
-/// The record that begins with the first of these lines, and how many lines it takes.
+/// Parses the record that begins at the first of these lines. Returns the record and the number of lines that
+/// it spans.
 fn split(lines: &Head, delimiter: Delimiter) -> (Record, usize) {
     let mut record = Record::default();
     record.line = lines[0].0;
@@ -479,7 +482,7 @@ impl<'a> Reading<'a> {
         })
     }
 
-    /// The number of fields up to the last one that some row fills.
+    /// Returns the number of fields in the widest row, ignoring empty fields at the end.
     fn filled(&self) -> usize {
         self.rows().map(|row| row.record.filled()).max().unwrap_or(0)
     }
@@ -579,7 +582,7 @@ impl<'a> Reading<'a> {
     }
 }
 
-/// The fields of a line of the preamble as one text.
+/// Joins the fields of a preamble line with spaces.
 pub(super) fn spaced(line: &Record) -> String {
     (0..line.filled()).map(|field| line.text(field)).collect::<Vec<_>>().join(" ")
 }

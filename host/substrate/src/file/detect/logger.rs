@@ -1,4 +1,5 @@
-//! What a file says about its logger: in the preamble, in the names of its columns, or in a column of its own.
+//! Finds details about the logger that wrote a file. They may be in the preamble, in the column names, or in
+//! a separate column.
 
 use super::sample::Sample;
 use crate::description::Logger;
@@ -34,7 +35,7 @@ pub(super) fn find(preamble: &[Record], columns: &[&str], sample: &Sample) -> Lo
     logger
 }
 
-/// The keys and the values of a line, in their order.
+/// Splits a line into its keys and values, in order.
 fn parts(line: &Record) -> Vec<String> {
     let mut parts = Vec::new();
     for field in 0..line.filled() {
@@ -54,7 +55,7 @@ fn parts(line: &Record) -> Vec<String> {
     parts
 }
 
-/// Keeps the first value for each fact.
+/// Stores `value` in the field of `logger` that `key` refers to, unless that field is already set.
 fn note(logger: &mut Logger, key: &str, value: &str) {
     let value = value.trim_start_matches('\'');
     let is_key = field(logger, value).is_some() && !value.contains(|letter: char| letter.is_ascii_digit());
@@ -66,7 +67,7 @@ fn note(logger: &mut Logger, key: &str, value: &str) {
 
 type Test = fn(&str) -> bool;
 
-/// The fact that a key names, and the test for its value.
+/// Returns the field of `logger` that `key` refers to, and a function that validates a value for that field.
 fn field<'l>(logger: &'l mut Logger, key: &str) -> Option<(&'l mut Option<String>, Test)> {
     let words = words(key);
     let has = |starts: &[&str]| words.iter().any(|word| starts.iter().any(|start| word.starts_with(start)));

@@ -1,8 +1,10 @@
-//! Completes the options of a file from its content. The result depends on the bytes and the options alone, and an option
-//! always wins. Everything that is detected is written into the description as parameters.
+//! Detects the options of a file that the parameters leave open. The result depends only on the file's bytes
+//! and the given options, and a given option always overrides detection. Every detected option is recorded in
+//! the description as a parameter.
 //!
-//! The steps, in order: `encoding`; the `format`; the `layout` of the first lines; the names, `kinds` and `units` of the columns from a
-//! sample of rows; the columns of `times`; the `order` of their dates; their `clock`; the roles of the columns; and the `logger`.
+//! The steps run in this order: the `encoding`; the `format`; the `layout` of the first lines; the names,
+//! `kinds` and `units` of the columns, from a sample of rows; the columns with `times`; the `order` of day,
+//! month and year in their dates; their zone and start (`clock`); the roles of the columns; and the `logger`.
 
 mod clock;
 mod columns;
@@ -45,7 +47,7 @@ const HEAD_BYTES: usize = 1 << 20;
 const SHOWN_LINES: usize = 6;
 const SHOWN_CHARACTERS: usize = 240;
 
-/// The encoding of a content that is not decoded yet; `None` is UTF-8.
+/// Determines the encoding of content that has not been decoded yet. `None` means UTF-8.
 fn encoding(
     content: &Content,
     options: &Options,
@@ -122,7 +124,7 @@ fn delimited(
     Ok(Syntax::Delimited(Arc::new(layout)))
 }
 
-/// The first lines, and the first ones after `skip_rows`.
+/// Returns the first lines of the file, and also the first lines after the `skip_rows` skipped lines.
 fn head(content: &Content, skip_rows: u64) -> Result<Vec<(u64, Vec<u8>)>, Refusal> {
     let mut lines = Lines::after(content.open(), 0)?;
     let mut head = Vec::new();

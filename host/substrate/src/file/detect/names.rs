@@ -26,7 +26,7 @@ pub(super) fn mentions_time(name: &str) -> bool {
     words(name).iter().any(|word| TIME_WORDS.contains(&word.as_str()) || word == "yyyy")
 }
 
-/// Whether a name says that this is the time of the row, and not `Response time` or `Expiry date`.
+/// Whether a column name denotes the time of the row. Names such as `Response time` and `Expiry date` do not.
 pub(super) fn is_time(name: &str) -> bool {
     let words = words(name);
     let is_core = |word: &String| TIME_WORDS.contains(&word.as_str()) || word == "ts";
@@ -54,7 +54,7 @@ pub(super) fn may_be_epoch(name: &str) -> bool {
         )
 }
 
-/// The `timestamp_format` of the unit of time in a name.
+/// Returns the `timestamp_format` for the time unit that a column name mentions, such as `epoch_ms` for `ms`.
 pub(super) fn count(name: &str) -> Option<&'static str> {
     words(name).iter().find_map(|word| count_of(word))
 }
@@ -72,7 +72,7 @@ fn count_of(word: &str) -> Option<&'static str> {
     })
 }
 
-/// The order of a pattern in a name, as in `Time (DD/MM/YYYY)`.
+/// Returns the date order of a pattern in a column name, such as `Time (DD/MM/YYYY)`.
 pub(super) fn date_order(name: &str) -> Option<DateOrder> {
     let words = words(name);
     let initial = |word: &String| {
@@ -82,7 +82,7 @@ pub(super) fn date_order(name: &str) -> Option<DateOrder> {
     DateOrder::ALL.into_iter().find(|order| order.name() == initials)
 }
 
-/// The names of the columns from a year down to a second.
+/// The recognized column names for each part of a time, from the year down to the second.
 pub(super) const PARTS: [&[&str]; 6] = [
     &["year", "yyyy", "yy", "yr", "jahr", "année", "año", "anno"],
     &["month", "mm", "mo", "mon", "monat", "mois", "mes"],
@@ -98,7 +98,7 @@ pub(super) fn mentions_units(name: &str) -> bool {
     words(name).iter().any(is_word)
 }
 
-/// Whether a name says nothing about the quantity.
+/// Whether a column name is generic, such as `value`, and so does not identify a quantity.
 pub(super) fn is_generic(name: &str) -> bool {
     matches!(words(name).as_slice(), [word] if ["value", "state", "reading", "readings", "wert", "messwert", "column"].contains(&word.as_str()))
 }

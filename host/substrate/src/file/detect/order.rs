@@ -1,4 +1,4 @@
-//! The order of day, month and year, from the dates themselves.
+//! Infers the order of day, month and year from the dates in the file.
 
 use inquisitor_findings::explanation::Explanation;
 use inquisitor_values::Setting;
@@ -9,7 +9,7 @@ use crate::file::time::written::{DAY, Date, DateOrder, Written};
 /// The evidence from the dates seen so far for each order in [`DateOrder::ALL`].
 #[derive(Debug, Clone, Default)]
 pub(super) struct Votes {
-    /// The orders under which some date does not exist.
+    /// For each order, whether it is ruled out because it would make some date invalid.
     is_out: [bool; 3],
     /// For each order, how often the date changed between two rows that are less than a day apart.
     midnights: [u64; 3],
@@ -69,7 +69,7 @@ impl Votes {
         self.left().find(|order| self.left().all(|other| other == *order || beats(*order, other)))
     }
 
-    /// Whether later rows may still be needed.
+    /// Whether the order is still undecided, so that more rows may be needed.
     pub(super) fn is_open(&self) -> bool {
         self.first.is_some() && self.winner().is_none()
     }
@@ -101,7 +101,8 @@ impl Votes {
             assumptions.push(format!("Dates such as {text} are read with the day first.").into());
             return Ok(Some(DateOrder::Dmy));
         }
-        // With a single date, the order changes no interval, and nearly every program writes the year last.
+        // If all rows have the same date, the order does not affect the intervals between them. Assume that
+        // the year comes last, as it does in nearly every program.
         if let [order @ (0 | 1), 2] = self.left().collect::<Vec<_>>()[..]
             && !self.has_several_days
         {

@@ -1,4 +1,4 @@
-//! Why the options of a file could not be completed from its content.
+//! Errors from detecting the options of a file from its content.
 
 use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::ParameterProblem;
@@ -19,7 +19,8 @@ pub(in crate::file) enum Refusal {
     /// The file is a table, and one of its rows is malformed.
     #[error("{0}")]
     Row(Explanation),
-    /// The file can be read in several ways. `choices` is empty if they cannot be listed.
+    /// The file can be read in several ways, so the user must choose. `choices` is empty if the ways cannot
+    /// be listed.
     #[error("{message}")]
     Question { choices: Vec<Setting>, message: Explanation },
 }

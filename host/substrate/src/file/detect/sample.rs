@@ -65,7 +65,7 @@ impl Sample {
         Ok(Self { rows, rest: has_more.then_some(reader) })
     }
 
-    /// The cells of a column that hold something, without surrounding space.
+    /// Returns the readable, non-empty cells of a column, without surrounding whitespace.
     pub(super) fn cells(&self, column: usize) -> impl Iterator<Item = &[u8]> {
         let readable = self.rows.iter().filter(move |row| row.why_unreadable(column).is_none());
         readable.map(move |row| row.trimmed(column)).filter(|text| !text.is_empty())

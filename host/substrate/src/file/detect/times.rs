@@ -1,4 +1,4 @@
-//! Which columns hold times, and which of them has the time of each row.
+//! Detects which columns hold times, and which of those columns gives the time of each row.
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -22,10 +22,10 @@ use crate::words::words;
 
 /// The number of a column's cells that are examined for times.
 const LOOKED_AT: usize = 100;
-/// The serial days of 2000 and 2100 in a spreadsheet.
+/// The range of spreadsheet serial day numbers from the year 2000 to the year 2100.
 const SERIALS: Range<f64> = 36_526.0..73_051.0;
 
-/// The `timestamp_format` of `2018091500`.
+/// The `timestamp_format` for a date followed by an hour, such as `2018091500`.
 const DATED_HOUR: &str = "%Y%m%d%H";
 
 /// The kind of value in most cells of a column.
@@ -33,7 +33,7 @@ const DATED_HOUR: &str = "%Y%m%d%H";
 enum Holds {
     /// Dates and times with their offset.
     Moments,
-    /// Dates and times without one.
+    /// Dates and times without an offset.
     LocalTimes,
     /// Dates without a time, or with the time set to midnight.
     Dates,
@@ -43,10 +43,10 @@ enum Holds {
 
 /// The columns of times, and how they are written.
 pub(super) struct Times {
-    /// The column with the time of each row comes first.
+    /// The indexes of the time columns. The first is the column that gives the time of each row.
     pub(super) columns: Vec<usize>,
     pub(super) format: Format,
-    /// Whether the times count from a start that the file or the manifest has to state.
+    /// Whether the times are elapsed times. The file or the manifest must then give the start.
     pub(super) is_elapsed: bool,
 }
 
@@ -60,7 +60,7 @@ pub(super) struct Search<'a> {
     pub(super) has_joined: bool,
     /// Whether to search the nested columns instead of the top-level ones.
     pub(super) is_nested: bool,
-    /// Whether a column must be named like a time.
+    /// Whether a column is considered only if its name suggests a time.
     pub(super) needs_name: bool,
 }
 
@@ -155,7 +155,8 @@ impl Search<'_> {
                 || (is_unnamed && self.cells(column).all(is_bare_clock) && rises_each_day()))
     }
 
-    /// Whether the cells are dates with an hour, as `2018091500`. Consecutive Unix times are hardly ever all such dates.
+    /// Whether the cells are dates followed by an hour, such as `2018091500`. Unix times are unlikely to be
+    /// mistaken for these, because consecutive Unix times are rarely all valid in this format.
     fn has_dated_hours(&self, column: usize) -> bool {
         let is_one = |text: &[u8]| {
             let time = strtime::parse(DATED_HOUR, text).and_then(|time| time.to_datetime());
@@ -176,7 +177,7 @@ impl Search<'_> {
             if self.mostly(column, |text| strtime::parse(pattern, text).is_ok()))
     }
 
-    /// Whether the cells are whole serial days, or begin with one.
+    /// Whether most cells are, or begin with, a spreadsheet's serial day number without a fraction.
     fn has_serial_days(&self, column: usize) -> bool {
         let day = |text: &[u8]| number(text.split(|byte| *byte == b' ').next()?);
         self.mostly(column, |text| day(text).is_some_and(|day| SERIALS.contains(&day) && day.fract() == 0.0))
@@ -233,7 +234,7 @@ impl Search<'_> {
         if parts.len() < if date.is_some() { 2 } else { 3 } { Vec::new() } else { parts }
     }
 
-    /// `None` if the rows have no times.
+    /// Finds the time columns and their format. Returns `None` if the rows have no times.
     pub(super) fn times(
         &self,
         has_start: bool,
@@ -374,7 +375,7 @@ impl Search<'_> {
         }
     }
 
-    /// The numbers of a column that has mostly numbers.
+    /// Returns the numbers in a column, or `None` unless most of its cells are numbers.
     fn values(&self, column: usize) -> Option<Vec<f64>> {
         let number = |text: &[u8]| match self.numbers.value(text) {
             Value::Number(number, None) => Some(number),
@@ -552,7 +553,7 @@ impl Search<'_> {
 fn shows_clock(text: &[u8]) -> bool {
     const LONGEST: usize = 40;
     let count = |of: fn(&u8) -> bool| text.iter().filter(|byte| of(byte)).count();
-    // `10.0.0.7:5025` is an address with a port.
+    // Do not mistake an address with a port, such as `10.0.0.7:5025`, for a time of day.
     let is_clock = |colon| {
         let (hour, minutes) = text.split_at(colon);
         matches!(hour, [.., b'0'..=b'9'])

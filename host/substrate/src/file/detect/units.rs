@@ -1,4 +1,4 @@
-//! The units of columns, from wherever a file states them.
+//! Detects the units of columns from all the places where a file may give them.
 
 use super::layout::spaced;
 use super::names;
@@ -73,7 +73,8 @@ pub(super) fn strange(column: usize, names: &[&str], layout: Option<&Layout>) ->
     })
 }
 
-/// The unit of temperatures that the preamble states, as in `Temp unit: C`, or the only one that it mentions.
+/// Returns the temperature unit that the preamble declares, as in `Temp unit: C`. Otherwise returns the
+/// temperature unit that the preamble mentions, if it mentions only one.
 pub(super) fn of_preamble(preamble: &[Record]) -> Option<&'static str> {
     let lines: Vec<String> = preamble.iter().map(spaced).collect();
     let stated = |line: &String| {
@@ -83,7 +84,7 @@ pub(super) fn of_preamble(preamble: &[Record]) -> Option<&'static str> {
     lines.iter().find_map(stated).or_else(|| names::temperature_in(&lines.join("\n")))
 }
 
-/// Each column of values with the column that holds its units.
+/// Pairs each value column with the column that holds its units.
 pub(super) fn unit_columns(
     sample: &Sample,
     columns: &[Column],
@@ -93,7 +94,8 @@ pub(super) fn unit_columns(
     let holds_units = |column: &usize| {
         let is_named = names::mentions_units(&columns[*column].info.name);
         let spelled = |text: &[u8]| units::spelled(&String::from_utf8_lossy(text)).is_some();
-        // A column `unit` may also name machines: `A`, `B`, `C`.
+        // A column named `unit` may instead list machines, such as `A`, `B` and `C`, so a single letter is
+        // not clearly a unit.
         let is_clear = |text: &[u8]| spelled(text) && (text.len() > 1 || text == b"%");
         let cells = || sample.cells(*column);
         let is_scale = |text: &[u8]| matches!(text, b"C" | b"F" | b"K" | b"c" | b"f");

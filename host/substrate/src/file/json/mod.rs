@@ -1,5 +1,5 @@
-//! Rows in JSON: objects that follow each other, as in JSON Lines, or the objects of a list. Values become fields of text, as in
-//! delimited files.
+//! Reads rows from JSON: a sequence of objects as in JSON Lines, or a list of objects. Each value becomes a
+//! text field, as in delimited files.
 
 mod split;
 
@@ -36,7 +36,7 @@ pub(super) struct JsonRows {
     pub(super) members: Arc<Members>,
     /// The number of items read so far. `Some` while the window is inside a list.
     items: Option<u64>,
-    /// Whether the end of the text may be a row that is half written.
+    /// Whether the file is still being written, so that its last row may be incomplete.
     is_growing: bool,
 }
 
@@ -83,7 +83,7 @@ impl JsonRows {
 
     /// Skips the separators between rows. Returns false at the end.
     fn skip_to_row(&mut self) -> Result<bool, SourceError> {
-        // The last of these bytes precedes each row in RFC 7464.
+        // Skip separators. 0x1e is the record separator that precedes each row in RFC 7464.
         while self.window.skip(|byte| byte.is_ascii_whitespace() || matches!(byte, b',' | 0x1e))? {
             self.items = match (self.window.rest()[0], self.items) {
                 (b'[', None) => Some(0),
@@ -96,7 +96,7 @@ impl JsonRows {
     }
 }
 
-/// Fills the record; false if the text is not JSON.
+/// Parses a JSON object into `record`. Returns `false` if the text is not JSON.
 fn read_object(text: &[u8], members: &mut Arc<Members>, record: &mut Record) -> bool {
     let mut read = |text: &[u8]| {
         record.empty();
@@ -105,7 +105,7 @@ fn read_object(text: &[u8], members: &mut Arc<Members>, record: &mut Record) -> 
     read(text) || read(&inquisitor_loose_json::strict(text))
 }
 
-/// A walk through the values of one row.
+/// The state for traversing the nested values of one row.
 struct Walk<'a> {
     members: &'a mut Arc<Members>,
     record: &'a mut Record,
@@ -114,7 +114,7 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
-    /// Reads the values in an object or a list; false if it is not JSON.
+    /// Reads the values in an object or a list. Returns `false` if the text is not JSON.
     fn inside(&mut self, json: &str, level: usize) -> bool {
         let parent = self.path.len();
         let visitor = EachValue(|name: &str, value: &str| {
@@ -163,7 +163,7 @@ impl Walk<'_> {
                 self.record.set(field, label.as_bytes());
             }
         }
-        // If a client has sent the marker, it is an unreadable row of that message.
+        // If the loss marker came from a client, it is treated as an unreadable row of the client's message.
         let why = RowFault::Refused { message: legacy::losses::sentence(&cause) };
         let stored = Some((cause, (from, until)));
         self.record.fault = Some(Box::new(Fault { why, columns, has_all_labels, stored }));
@@ -174,7 +174,8 @@ impl Walk<'_> {
 #[derive(Deserialize)]
 struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
 
-/// Calls a function with the name and the text of each value in an object or a list. A list's names are its indexes.
+/// A visitor that calls a function with the name and the text of each value in an object or a list. The name
+/// of a list item is its index.
 struct EachValue<F>(F);
 
 impl<'de, F: FnMut(&str, &str)> Visitor<'de> for EachValue<F> {

@@ -1,22 +1,23 @@
-//! Finds where a JSON object ends, and where the next one begins after damage. Pure.
+//! Pure functions that find where a JSON object ends, and where the next object begins after damaged text.
 
 /// The maximum nesting depth of objects and lists in a row.
 pub(super) const MAX_DEPTH: u32 = 64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum End {
-    /// The brackets close after this many bytes.
+    /// The object ends after this many bytes.
     After(usize),
-    /// The text ends first.
+    /// The text ends before the object is closed.
     Open,
     Broken,
     TooDeep,
 }
 
-/// The end of the object with which `text` begins. The search stops at the first sign of damage, so that it does not run through
-/// the rows that follow.
+/// Finds the end of the object at the start of `text`. The search stops at the first sign of damage, so that
+/// it does not consume the rows that follow.
 pub(super) fn end_of_object(text: &[u8]) -> End {
-    // Each open bracket has one bit, which is set for a list.
+    // `lists` is a stack with one bit for each open bracket. The bit is set for a list, and clear for an
+    // object.
     let (mut lists, mut depth, mut previous) = (0_u64, 0, b':');
     let mut bytes = text.iter().enumerate();
     while let Some((at, &byte)) = bytes.next() {

@@ -1,4 +1,4 @@
-//! Writes the rows of one message as JSON lines, and a marker for each part that cannot be read.
+//! Writes the rows of one message as JSON lines, and a loss marker for each part that cannot be read.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -18,14 +18,15 @@ use crate::lost::{Marker, Timeline};
 
 /// The maximum size of a stored row in bytes.
 const MAX_ROW_BYTES: usize = 64 << 10;
-/// The bytes that rows leave free, so that one marker with the longest reason always fits.
+/// The number of bytes that rows must leave free, so that one loss marker with the longest reason always
+/// fits.
 const ROOM_FOR_MARKER: usize = 4 << 10;
 /// The maximum number of reasons in [`Decoded::faults`].
 const MAX_FAULTS: usize = 10;
 
 type Labels = BTreeMap<String, String>;
 
-/// How the records of a message are read.
+/// The dialect and the per-column state for reading the records of a message.
 pub(super) struct Reading<'a> {
     pub(super) dialect: &'a Dialect,
     /// See [`Schema::sources`].
@@ -38,7 +39,7 @@ impl<'a> Reading<'a> {
         Self { dialect, sources, states: vec![ColumnState::default(); dialect.columns.len()] }
     }
 
-    /// A cell as it is stored; `null` if it has no value.
+    /// Converts a cell to the JSON value that is stored for it. The value is `null` if the cell has no value.
     fn stored(
         &mut self,
         record: &Record,
@@ -79,7 +80,7 @@ struct Row<'a> {
     members: Map<String, Json>,
     labels: Labels,
     time: Option<i64>,
-    /// The columns that the record has, with or without a value, apart from times.
+    /// The non-time columns that appear in the record, with or without a value.
     named: Vec<&'a Declared>,
     /// The cells that cannot be read, each with the reason.
     unreadable: Vec<(&'a Declared, RowFault)>,
@@ -87,7 +88,7 @@ struct Row<'a> {
     has_unreadable_time: bool,
 }
 
-/// What is known of a part of a message that cannot be read. See [`Marker`].
+/// The known details of an unreadable part of a message. See [`Marker`].
 struct LostPart {
     fault: RowFault,
     labels: Labels,
@@ -96,7 +97,7 @@ struct LostPart {
 }
 
 impl LostPart {
-    /// A part that may have had any columns, and further labels.
+    /// Creates a lost part that may have contained any column, and labels beyond the known ones.
     fn any(fault: RowFault, labels: Labels) -> Self {
         Self { fault, labels, has_all_labels: false, columns: None }
     }
@@ -173,7 +174,7 @@ impl<'a> Collector<'a> {
         row
     }
 
-    /// Adds the row or the marker of a record.
+    /// Adds a record to the output as a row, or as a loss marker if it cannot be read.
     pub(super) fn take(&mut self, record: &Record, reading: &mut Reading<'_>) -> Result<(), Refused> {
         let mut row = self.row(record, reading);
         // The time is capped at the arrival time. A loss in the future would lie outside the period that a
@@ -211,7 +212,8 @@ impl<'a> Collector<'a> {
         let is_counted = has_value || lost.is_none();
         let mut arrival = self.message.received;
         if row.time.is_none() && has_value {
-            // Each repetition gets a time of its own, so that the alarms and the limits see every value.
+            // If a column repeats in rows without a time, each repetition gets a distinct time, so that
+            // alarms and limits see every value.
             let seen = self.untimed.entry(row.labels.clone()).or_default();
             let count = |column: &'a Declared| {
                 *seen.entry(&column.info.name).and_modify(|count| *count += 1).or_insert(0)
@@ -241,7 +243,8 @@ impl<'a> Collector<'a> {
         if let Some(lost) = lost {
             self.mark(Some(record), lost, time);
         }
-        // JSON repeats the names of the columns in every row, so a table may grow beyond the limit.
+        // JSON repeats the column names in every row, so a table may exceed the size limit once it is
+        // converted.
         if self.decoded.lines.len() > MAX_BYTES - ROOM_FOR_MARKER { Err(Refused::TooLarge) } else { Ok(()) }
     }
 
@@ -273,7 +276,7 @@ impl<'a> Collector<'a> {
         self.timeline.add(marker, time.map(|time| (time, time)));
     }
 
-    /// The rows, followed by the markers.
+    /// Appends the loss markers after the rows, and returns the result.
     pub(super) fn finish(mut self) -> Decoded {
         let markers = std::mem::take(&mut *self.timeline.finish()).at(self.message.received);
         let room = MAX_BYTES.saturating_sub(self.decoded.lines.len());

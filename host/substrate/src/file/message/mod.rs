@@ -37,7 +37,7 @@ use crate::parameters::{for_manifest, shown};
 pub const MAX_BYTES: usize = 1 << 20;
 /// The maximum number of names in [`Decoded::fields`].
 const MAX_FIELDS: usize = 40;
-/// The column for a message that is only a value.
+/// The column name for a message that consists of a single value.
 const VALUE: &str = "value";
 
 /// One request or message.
@@ -45,9 +45,9 @@ const VALUE: &str = "value";
 pub struct Message<'a> {
     /// The bytes, which may be compressed by gzip.
     pub body: &'a [u8],
-    /// When it arrived, in nanoseconds since the Unix epoch.
+    /// The time at which the message arrived, in nanoseconds since the Unix epoch.
     pub received: i64,
-    /// Where it was published, if it came from a broker.
+    /// The topic on which the message was published, if it came from a broker.
     pub topic: Option<&'a str>,
     /// The format that the sender declares. It is used only if the format is not evident from the body.
     pub format: Option<TextFormat>,
@@ -57,7 +57,7 @@ pub struct Message<'a> {
 }
 
 impl<'a> Message<'a> {
-    /// A message of which only the body and the time of arrival are known.
+    /// Creates a message from only its body and its arrival time.
     pub fn new(body: &'a [u8], received: i64) -> Self {
         Self { body, received, topic: None, format: None, precision: None }
     }
@@ -66,13 +66,13 @@ impl<'a> Message<'a> {
 /// The result of decoding a message.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Decoded {
-    /// The rows and the markers, each a JSON object with a line break after it.
+    /// The rows and the loss markers as JSON lines. Each line ends with a line break.
     pub lines: String,
-    /// The rows in `lines`.
+    /// The number of rows in `lines`.
     pub rows: usize,
-    /// The rows that have no declared column apart from a time.
+    /// The number of rows that were ignored because they have no declared column other than a time.
     pub ignored: usize,
-    /// The rows that could not be read, in whole or in part.
+    /// The number of rows that could not be read, in whole or in part.
     pub unreadable: usize,
     /// The position and the reason for the first few unreadable rows.
     pub faults: Vec<Cause>,
@@ -86,13 +86,13 @@ pub struct Decoded {
     pub is_line_protocol: bool,
 }
 
-/// Why nothing of a message was read.
+/// The reason that a whole message was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// It is too large once it is unpacked or converted.
+    /// The message is too large after decompression or conversion.
     #[error("unpacked and as JSON lines, the rows may have {MAX_BYTES} bytes; send fewer at once")]
     TooLarge,
-    /// It begins like gzip, and cannot be unpacked.
+    /// The message begins with gzip's magic bytes, but cannot be decompressed.
     #[error("the body is no gzip: {0}")]
     BrokenGzip(String),
 }
@@ -109,7 +109,7 @@ impl From<Refused> for MessageProblem {
 /// Reads the messages of one source.
 pub struct Decoder {
     schema: Schema,
-    /// [`Schema::sources`] for the messages that are not tables.
+    /// The result of [`Schema::sources`] for all messages that are not delimited tables.
     sources: Vec<Vec<usize>>,
 }
 
@@ -164,7 +164,8 @@ impl Decoder {
             (Some(TextFormat::Json), _) => Some(TextFormat::Json),
             (_, None) if text.trim_ascii().starts_with(b"{") => Some(TextFormat::Json),
             (_, None) if self.schema.columns.iter().any(is_any_text) => None,
-            // Clients send any text as `text/plain`, which is also the type of line protocol.
+            // `text/plain` is the media type of line protocol, but clients also use it for any other text.
+            // Text without `=` is therefore read as delimited.
             (None, Some(TextFormat::LineProtocol)) if has_rows && !text.contains(&b'=') => {
                 Some(TextFormat::Delimited)
             }
@@ -297,7 +298,8 @@ fn read_rows(
     }
 }
 
-/// The first rows of a message, so that a person can choose a column. Each has the names and the texts of its cells.
+/// Returns the first rows of a message, so that a user can choose a column. Each row is a list of column
+/// names with the texts of their cells.
 pub fn preview(body: &[u8]) -> Vec<Vec<(String, String)>> {
     let value = Parameters::from_iter([("types".to_owned(), serde_json::json!({ VALUE: "number" }))]);
     let (Ok(decoder), Ok(body)) = (Decoder::new(&value), unpacked(body)) else { return Vec::new() };
@@ -341,21 +343,23 @@ pub fn is_packed(body: &[u8]) -> bool {
     body.starts_with(&GZIP)
 }
 
-/// The body without its compression. A file that was compressed may be compressed once more for its transfer.
+/// Decompresses a body. Up to two layers of gzip are removed, because a compressed file may be compressed
+/// again for transfer.
 ///
 /// # Errors
-/// If the body is too large or cannot be unpacked.
+/// If the body is too large or cannot be decompressed.
 pub fn unpacked(body: &[u8]) -> Result<Cow<'_, [u8]>, Refused> {
     let mut body = Cow::Borrowed(body);
     for _ in 0..2 {
         if is_packed(&body) {
             let mut bytes = Vec::new();
-            // `GzDecoder` would stop after the first member, and drop the rows of the others without an error.
+            // `GzDecoder` would stop after the first gzip member, and silently drop the rows of the other
+            // members.
             let read = MultiGzDecoder::new(&*body).take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes);
             read.map_err(|error| Refused::BrokenGzip(error.to_string()))?;
             body = bytes.into();
         }
     }
-    // The file reader would unpack a third layer without a limit.
+    // Reject a third layer of gzip, because the file reader would decompress it without a size limit.
     if body.len() > MAX_BYTES || is_packed(&body) { Err(Refused::TooLarge) } else { Ok(body) }
 }

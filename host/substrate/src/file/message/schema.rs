@@ -15,9 +15,10 @@ use crate::file::options::{self, Options, TextFormat};
 use crate::file::origin::Origin;
 use crate::parameters::{ExplainedProblem, only, position_of};
 
-/// The column that says where a message of a broker was published. `topic.0`, `topic.1` and so on are its levels.
+/// The name of the column that holds the topic of a broker's message. The columns `topic.0`, `topic.1` and so
+/// on hold the topic's levels.
 pub const TOPIC: &str = "topic";
-/// The column that says when a message arrived.
+/// The name of the column that holds a message's arrival time.
 pub const RECEIVED: &str = "received";
 
 /// The name for the messages in reports of parameter problems. It has no file extension, so it implies no
@@ -29,9 +30,10 @@ pub(super) struct Schema {
     pub(super) columns: Vec<Declared>,
     /// The declared column with the time of each row.
     pub(super) time: Option<usize>,
-    /// The options for a message that is a table, and so has a dialect of its own.
+    /// The options for a message that is a delimited table. The dialect of each such message is detected
+    /// separately.
     pub(super) options: Options,
-    /// The dialect of all other messages.
+    /// The dialect of all messages that are not delimited tables.
     pub(super) dialect: Dialect,
     /// The parameters for reading the stored rows.
     pub(super) stored: Parameters,
@@ -115,8 +117,8 @@ impl Schema {
         Ok(Self { columns: all, time, options: Options { columns, ..options }, dialect, stored })
     }
 
-    /// For each declared column, the columns of a message that may have its value, the best one first. In a table's header, names
-    /// match as they do in a file.
+    /// Returns, for each declared column, the message's columns that may supply its value, with the best
+    /// match first. Names in a table's header are matched in the same way as in a file.
     pub(super) fn sources(&self, message: &Dialect) -> Vec<Vec<usize>> {
         let names = message.columns.iter().map(|column| column.info.name.as_str());
         let sources = |declared: &Declared| {

@@ -69,8 +69,9 @@ impl PointRows {
         if let Some(why) = fault {
             lose(record, &point, &self.members, why);
         }
-        // Two stray quotes turn the points between them into one string. A string is suspected of that if its last line starts like a
-        // point. Its lines never become rows, because the string may be a text that quotes points.
+        // Two stray quotes turn all points between them into one string. This is suspected if the string's
+        // last line starts like a point. The string's lines still never become rows, because the string may
+        // be real text that quotes points.
         let mut lines = text.split(|byte| *byte == b'\n');
         let first = lines.next().unwrap_or_default().len();
         if lines.clone().next_back().is_some_and(|last| Point::parse(last, &self.members).has_field) {
@@ -128,7 +129,7 @@ fn fill(
     is_sound: bool,
 ) {
     let time = time.map(|time| (TIMES[0], Kind::Field, time));
-    // The point's own time replaces a field of that name.
+    // The point's timestamp replaces any field named `time`.
     let own = point.members.iter().filter(|(name, _)| time.is_none() || *name != TIMES[0]);
     let own = own.map(|(name, (kind, text))| (&**name, *kind, &**text));
     for (name, kind, text) in own.chain(time.as_ref().map(|(name, kind, text)| (*name, *kind, text.as_str())))
@@ -137,7 +138,7 @@ fn fill(
         match (field, kind) {
             (None, _) => {}
             (Some(field), Kind::Number) => members.put_number(record, field, text),
-            // A label alone does not make a row.
+            // A point that has only labels does not count as a row.
             (Some(field), Kind::Tag) if !members.values.contains(&field) => {
                 record.set(field, text.as_bytes());
             }

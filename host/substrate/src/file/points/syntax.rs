@@ -12,11 +12,11 @@ use crate::file::limits::MAX_COLUMNS;
 use crate::file::members::Members;
 use crate::file::record::decoded;
 
-/// The column for the name at the start of a point.
+/// The name of the column for the measurement, which is the name at the start of a point.
 pub(in crate::file) const MEASUREMENT: &str = "measurement";
 /// The bytes that a backslash escapes in a name or in the value of a tag. Before any other byte, a backslash stands for itself.
 const ESCAPED_IN_NAMES: &[u8] = b", =\\";
-/// The same for a quoted string.
+/// The bytes that a backslash escapes in a quoted string.
 const ESCAPED_IN_STRINGS: &[u8] = b"\"\\";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,21 +32,22 @@ pub(super) enum Kind {
 /// One point, as far as it could be parsed.
 #[derive(Debug, Default)]
 pub(super) struct Point<'a> {
-    /// The point as it was sent. It has several lines if a quoted string does.
+    /// The raw text of the point. It spans several lines if a quoted string contains line breaks.
     pub(super) text: &'a [u8],
-    /// The measurement, tags and fields that may be columns. A field whose value breaks the syntax is empty.
+    /// The measurement, tags and fields that may be columns. A field with a syntactically invalid value is
+    /// stored as empty.
     pub(super) members: BTreeMap<Cow<'a, str>, (Kind, Cow<'a, str>)>,
     /// Whether the parser reached the `=` of any field, even of a field that is not kept.
     pub(super) has_field: bool,
     pub(super) time: Option<i64>,
-    /// How the point breaks the syntax.
+    /// The point's syntax error, if any.
     pub(super) fault: Option<PointProblem>,
     /// The rest of the point, from the position where parsing failed.
     pub(super) unparsed: Option<&'a [u8]>,
 }
 
 impl<'a> Point<'a> {
-    /// The point with which `text` begins.
+    /// Parses the point at the start of `text`.
     pub(super) fn parse(text: &'a [u8], columns: &Members) -> Self {
         let mut parser =
             Parser { scanner: Scanner { text, at: 0 }, columns, understood: 0, point: Self::default() };
@@ -63,7 +64,7 @@ impl<'a> Point<'a> {
     }
 }
 
-/// Whether a line is a point without a fault.
+/// Whether a line is a syntactically valid point.
 pub(in crate::file) fn is_point(line: &[u8]) -> bool {
     Point::parse(line, &Members::default()).fault.is_none()
 }
@@ -71,7 +72,7 @@ pub(in crate::file) fn is_point(line: &[u8]) -> bool {
 struct Parser<'a, 'm> {
     scanner: Scanner<'a>,
     columns: &'m Members,
-    /// The position up to which the point is understood.
+    /// The byte offset up to which the point has been parsed successfully.
     understood: usize,
     point: Point<'a>,
 }
@@ -93,14 +94,15 @@ impl<'a> Parser<'a, '_> {
         Ok(())
     }
 
-    /// Keeps a member that may be a column. Returns whether it replaces another one.
+    /// Stores a measurement, tag or field if it may be a column. Returns whether it replaced an earlier value
+    /// with the same name.
     fn keep(&mut self, name: Cow<'a, str>, kind: Kind, value: Cow<'a, str>) -> bool {
         let has_room = self.columns.is_open && self.point.members.len() < MAX_COLUMNS;
         (has_room || self.columns.position(&name).is_some())
             && self.point.members.insert(name, (kind, value)).is_some()
     }
 
-    /// The measurement and the tags.
+    /// Parses the measurement and the tags.
     fn series(&mut self) -> Result<(), PointProblem> {
         let measurement = self.scanner.name(b", ");
         if measurement.is_empty() {
@@ -161,7 +163,7 @@ impl<'a> Scanner<'a> {
         self.text.get(self.at).copied()
     }
 
-    /// Skips the next byte if it is this one.
+    /// Consumes the next byte if it equals `byte`, and returns whether it did.
     fn eat(&mut self, byte: u8) -> bool {
         let is_next = self.peek() == Some(byte);
         self.at += usize::from(is_next);
@@ -176,7 +178,7 @@ impl<'a> Scanner<'a> {
         &self.text[start..self.at]
     }
 
-    /// The bytes before the first one that `is_end` accepts and no backslash escapes.
+    /// Consumes and returns the bytes before the first unescaped byte for which `is_end` is true.
     fn take_until(&mut self, is_end: impl Fn(u8) -> bool, escaped: &[u8]) -> &'a [u8] {
         let start = self.at;
         while let Some(byte) = self.peek().filter(|byte| !is_end(*byte)) {
@@ -187,7 +189,7 @@ impl<'a> Scanner<'a> {
         &self.text[start..self.at]
     }
 
-    /// A name that ends before one of `ends`, or with its line.
+    /// Consumes a name, up to a byte in `ends` or the end of the line.
     fn name(&mut self, ends: &[u8]) -> Cow<'a, str> {
         let name = self.take_until(|byte| byte == b'\n' || ends.contains(&byte), ESCAPED_IN_NAMES);
         unescaped(name, ESCAPED_IN_NAMES)
@@ -209,7 +211,7 @@ fn ends_value(byte: u8) -> bool {
     matches!(byte, b',' | b' ' | b'\r' | b'\n')
 }
 
-/// The value of a field that has no quotes.
+/// Parses the unquoted value of a field.
 fn scalar(text: &[u8]) -> Option<(Kind, Cow<'_, str>)> {
     let digits = match text {
         b"t" | b"T" | b"true" | b"True" | b"TRUE" => return Some((Kind::Field, "true".into())),
@@ -250,7 +252,7 @@ pub(super) fn possible_names(text: &[u8]) -> impl Iterator<Item = Cow<'_, str>> 
     with_escapes.chain(text.split(|byte| b",;| =\":\\\t\r".contains(byte)).map(decoded))
 }
 
-/// The names in unparsed text that are followed by `="`.
+/// Returns the names of string fields in unparsed text. These are the names that are followed by `="`.
 pub(super) fn names_of_strings(text: &[u8]) -> impl Iterator<Item = Cow<'_, str>> {
     let before_quotes = text.split(|byte| *byte == b'"').filter_map(|part| part.strip_suffix(b"="));
     before_quotes.filter_map(|part| part.rsplit(|byte| b", ".contains(byte)).next()).map(decoded)

@@ -27,7 +27,7 @@ pub(super) const COUNTS: [(&str, i64); 7] = [
     ("days", DAY),
 ];
 
-/// Seconds from 1970 to 2001 and to 2100.
+/// The range of plausible Unix times, in seconds: from 2001 to about 2100.
 const EPOCHS: Range<f64> = 1e9..4.1e9;
 
 /// Returns the entry of [`COUNTS`] whose unit makes `number` a Unix time in this century. No number fits two
@@ -36,7 +36,7 @@ pub(super) fn epoch(number: f64) -> Option<(&'static str, i64)> {
     COUNTS[..4].iter().copied().find(|(_, unit)| EPOCHS.contains(&(number * *unit as f64 / SECOND as f64)))
 }
 
-/// A moment in UTC as RFC 3339 writes it.
+/// Formats a time in UTC as RFC 3339.
 pub(super) fn rfc3339(moment: i64) -> String {
     Timestamp::from_nanosecond(moment.into()).unwrap_or_default().to_string()
 }
@@ -44,9 +44,9 @@ pub(super) fn rfc3339(moment: i64) -> String {
 /// How times are written.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Format {
-    /// In any of the usual ways; see [`Written`].
+    /// Any of the common date and time formats. See [`Written`].
     Written,
-    /// By a pattern of `strftime`.
+    /// A format given by a `strftime` pattern.
     Pattern { pattern: String, has_offset: bool },
     /// A number of units since 1970 or since a given start. The field is the length of the unit in
     /// nanoseconds.
@@ -75,28 +75,29 @@ impl Format {
     }
 }
 
-/// Everything that it takes to read the times of a file.
+/// All settings that are needed to parse the times of a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Clock {
     pub(super) format: Format,
     pub(super) order: Option<DateOrder>,
-    /// The zone of times without an offset. If there is none, they are refused.
+    /// The time zone for times that have no offset. If this is `None`, such times are rejected.
     pub(super) zone: Option<NamedZone>,
     /// The moment from which times are counted.
     pub(super) since: i64,
 }
 
-/// What one reader remembers of a column's earlier rows.
+/// The state that one reader keeps about the earlier times in a column.
 #[derive(Debug, Clone, Default)]
 pub(super) struct History(Placer);
 
 static PARSER: DateTimeParser = DateTimeParser::new();
 
 impl Clock {
-    /// Nanoseconds since the Unix epoch. `is_joined` is as in [`Written::scan_parts`].
+    /// Parses a time into nanoseconds since the Unix epoch. `is_joined` has the same meaning as in
+    /// [`Written::scan_parts`].
     ///
     /// # Errors
-    /// What is wrong with the text.
+    /// Returns the problem with the text.
     pub(super) fn read(
         &self,
         text: &[u8],
@@ -160,7 +161,8 @@ impl Clock {
         })
     }
 
-    /// Unix times, and the forms of ISO 8601 and RFC 9557 that [`Written`] leaves out.
+    /// Parses the less common formats: Unix times, and the forms of ISO 8601 and RFC 9557 that [`Written`]
+    /// does not handle.
     fn rare(&self, text: &[u8]) -> Result<i64, CellProblem> {
         match (PARSER.parse_timestamp(text), &self.format) {
             (Ok(time), _) => nanoseconds(time),

@@ -25,7 +25,7 @@ pub(super) fn offset_of(text: &[u8]) -> Option<i32> {
         [b'-', rest @ ..] => (-1, rest),
         _ => return None,
     };
-    // Go writes `+0100 CET`.
+    // Ignore a zone name after the digits, as in Go's `+0100 CET`.
     let rest = &rest[..rest.iter().rposition(u8::is_ascii_digit)? + 1];
     let (hours, minutes) = match rest {
         [_] | [_, _] => (rest, &b"0"[..]),

@@ -1,4 +1,4 @@
-//! Dates and times of day as people and programs write them, read in one pass and without a pattern.
+//! Parses common formats of dates and times of day, in one pass and without a pattern.
 
 use super::offset::offset_of;
 
@@ -42,7 +42,8 @@ impl Date {
         self.has_dots && self.ends_with_year
     }
 
-    /// Days since 1970; `None` if there is no such day. `order` counts only if the date does not show its own.
+    /// Returns the number of days since 1970, or `None` if the date is invalid. `order` is used only if the
+    /// date's own form does not determine the order.
     #[inline]
     pub(in crate::file) fn days(self, order: Option<DateOrder>) -> Option<i64> {
         let [first, second, third] = self.numbers.map(i64::from);
@@ -51,7 +52,7 @@ impl Date {
             DateOrder::Mdy => (third, first, second),
             DateOrder::Ymd => (first, second, third),
         };
-        // Two digits are read as POSIX says for `%y`.
+        // A two-digit year is interpreted as POSIX specifies for `%y`.
         let year = match year {
             0..=68 => year + 2000,
             69..=99 => year + 1900,
@@ -91,7 +92,8 @@ impl Written {
         Self::scan_parts(text, false)
     }
 
-    /// If `is_joined`, the text was made of several columns, so that spaces may separate all its numbers.
+    /// Parses a date, a time of day, or both. `is_joined` means that the text was joined from several
+    /// columns, so a space may separate any of its numbers.
     pub(in crate::file) fn scan_parts(text: &[u8], is_joined: bool) -> Option<Self> {
         const LONGEST: usize = 80;
         if let Some(usual) = Self::scan_usual(text) {
@@ -128,7 +130,7 @@ impl Written {
         Some(Self { date, clock, offset })
     }
 
-    /// The quick way for the most common form: `2026-03-02 08:00:00`, or the same with `T` and `Z`.
+    /// A fast path for the most common form: `2026-03-02 08:00:00` or `2026-03-02T08:00:00Z`.
     #[inline]
     pub(super) fn scan_usual(text: &[u8]) -> Option<Self> {
         let (text, rest) = text.split_first_chunk::<19>()?;
@@ -171,7 +173,7 @@ pub(in crate::file) fn is_bare_clock(text: &[u8]) -> bool {
         && parts[1..].iter().all(|part| matches!(part, [b'0'..=b'5', b'0'..=b'9']))
 }
 
-/// How the names of months begin in English, German, French, Spanish, Italian, Portuguese and Dutch.
+/// The prefixes of the month names in English, German, French, Spanish, Italian, Portuguese and Dutch.
 const MONTHS: [&[&str]; 12] = [
     &["jan", "jän", "ene", "gen"],
     &["feb", "fév", "fev"],
@@ -233,7 +235,7 @@ impl<'a> Cursor<'a> {
         Some(found)
     }
 
-    /// A number of at most `most` digits, and how many it has.
+    /// Parses a number of at most `most` digits. Returns the number and its count of digits.
     #[inline]
     fn digits(&mut self, most: usize) -> Option<(u32, usize)> {
         let (start, mut number) = (self.at, 0);
@@ -326,7 +328,7 @@ impl<'a> Cursor<'a> {
         self.clock(true)
     }
 
-    /// A time of day. After a date it may have other separators than colons, or none.
+    /// Parses a time of day. After a date, the time may use separators other than colons, or no separators.
     #[inline]
     fn clock(&mut self, follows_date: bool) -> Option<i64> {
         let (mut hour, length) = self.digits(2)?;
@@ -362,12 +364,12 @@ impl<'a> Cursor<'a> {
             hour = hour % 12 + if is_afternoon { 12 } else { 0 };
         }
         let second = second.unwrap_or(0);
-        // A leap second counts as the one before it.
+        // A leap second is treated as second 59.
         let clock = i64::from((hour * 60 + minute) * 60 + second.min(59)) * SECOND + fraction;
         (minute < 60 && second <= 60 && clock <= DAY).then_some(clock)
     }
 
-    /// `AM`, `pm` or `p. m.`: whether it is the afternoon.
+    /// Parses a suffix such as `AM`, `pm` or `p. m.`, and returns whether it means the afternoon.
     fn half_of_day(&mut self) -> Option<bool> {
         let _ = self.take(b' ') || self.take_text("\u{202f}") || self.take_text("\u{a0}");
         let is_afternoon = match self.peek().to_ascii_lowercase() {

@@ -18,7 +18,7 @@ impl NamedZone {
         Self { name: "UTC".to_owned(), zone: TimeZone::UTC }
     }
 
-    /// A name of the IANA database, or an offset.
+    /// Parses an IANA time zone name or a UTC offset.
     pub(in crate::file) fn parse(name: &str) -> Option<Self> {
         let named = TimeZone::get(name).ok().map(|zone| Self { name: name.to_owned(), zone });
         named.or_else(|| Self::fixed(offset_of(name.trim().as_bytes())?))
@@ -44,26 +44,28 @@ impl NamedZone {
         named.or_else(|| {
             let mut offsets = words().flat_map(|word| word.split(['_', '/'])).filter_map(|word| {
                 let upper = word.to_ascii_uppercase();
-                // Other abbreviations count only in capitals: `west` and `wet` are words.
+                // Abbreviations other than UTC and GMT are recognized only in capitals, because `west` and
+                // `wet` are also ordinary words.
                 let word = upper.find("UTC").or_else(|| upper.find("GMT")).map_or(word, |at| &upper[at..]);
                 let word = word.trim_end_matches(':');
                 let is_bare_number = word.starts_with(['+', '-']) && word.len() < "+0200".len();
                 offset_of(word.as_bytes()).filter(|_| !is_bare_number)
             });
-            // In `UTC offset: +02:00` the offset counts.
+            // In `UTC offset: +02:00`, use `+02:00` and not the zero offset of the word `UTC`.
             let first = offsets.next()?;
             Self::fixed(if first == 0 { offsets.next().unwrap_or(0) } else { first })
         })
     }
 
-    /// The offset that a name such as `Etc/GMT+2` really has: its sign is the reverse of the usual one.
+    /// Returns the actual offset of a zone such as `Etc/GMT+2`. The sign in such a name is the reverse of the
+    /// usual sign.
     pub(in crate::file) fn reversed_offset(&self) -> Option<String> {
         let offset = offset_of(self.name.to_ascii_uppercase().strip_prefix("ETC/")?.as_bytes())?;
         Self::fixed(-offset).filter(|_| offset != 0).map(|zone| zone.name)
     }
 }
 
-/// The zone that this value of the parameter `time_zone` stands for.
+/// Parses a value of the `time_zone` parameter.
 pub fn time_zone(name: &str) -> Option<TimeZone> {
     NamedZone::parse(name).map(|named| named.zone)
 }
@@ -80,10 +82,11 @@ pub(super) enum Unplaced {
 /// preceding rows decide which moment is meant.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Placer {
-    /// A local day in which the clock does not change, and its offset in nanoseconds. It saves a look-up for each row.
+    /// A cached local day on which the UTC offset does not change, with that offset in nanoseconds. The cache
+    /// avoids a time zone lookup for each row.
     plain_day: Option<(i64, i64)>,
     previous: Option<i64>,
-    /// The last step between two rows that was not zero.
+    /// The most recent non-zero time difference between two consecutive rows.
     step: Option<i64>,
 }
 

@@ -1,4 +1,4 @@
-//! What the tests of this crate share.
+//! Helpers that this crate's tests share.
 #![allow(dead_code, clippy::unwrap_used)]
 
 mod text;
@@ -22,7 +22,8 @@ pub(crate) fn file(path: &Path, parameters: &Value) -> Substrate {
     }
 }
 
-/// A temporary file with its source; the file lives as long as the folder.
+/// Writes `text` to a temporary file and opens it as a source. The file exists until the returned folder is
+/// dropped.
 pub(crate) fn open_text(
     name: &str,
     text: impl AsRef<[u8]>,
@@ -37,7 +38,7 @@ pub(crate) fn open_text(
 /// One column of an export, as an instrument reads it.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Log {
-    /// Each row as `time value`, with the time in UTC; `-` where one is absent.
+    /// Each row as `time value`, with the time in UTC. An absent time or value is shown as `-`.
     pub(crate) rows: Vec<String>,
     pub(crate) unit: Option<String>,
 }
@@ -58,8 +59,9 @@ pub(crate) fn log_of(source: &dyn Source, column: &str, selection: Selection) ->
     Ok(Log { rows, unit: info.unit.clone() })
 }
 
-/// Reads a column of a file without an extension. Also checks that the detected parameters read it in the same way.
-/// The error is why the file was refused, or why its first unreadable row was lost.
+/// Reads one column from a file that has no extension. Also checks that reading the file with the detected
+/// parameters gives the same result. The error explains why the file was rejected, or why its first
+/// unreadable row was lost.
 pub(crate) fn export(
     text: impl AsRef<[u8]>,
     column: &str,

@@ -145,7 +145,7 @@ fn what_is_held_is_drift_and_not_submitted() {
     assert_eq!(plan.drift, 1);
 }
 
-/// A host that carries out plans. Inquiries end when they are asked to.
+/// A simulated host that carries out plans. Its inquiries end when they are asked to.
 #[derive(Default)]
 struct World {
     files: BTreeMap<String, Option<Wanted>>,
@@ -155,7 +155,7 @@ struct World {
     next: usize,
 }
 
-/// What may happen to the host.
+/// An event in the simulation.
 #[derive(Debug, Clone)]
 enum Happening {
     Write {

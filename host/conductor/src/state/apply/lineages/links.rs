@@ -1,4 +1,4 @@
-//! Adds inquiries to a lineage, and removes what a lineage no longer keeps.
+//! Adds inquiries to a lineage, and removes data that a lineage no longer keeps.
 
 use inquisitor_journal::lineage::{Link, Takeover};
 use inquisitor_values::{InquiryId, Timestamp};

@@ -1,5 +1,9 @@
-//! Changes of lineages: `alarms` has alarms and pauses, `periods` the archive and closed periods, `series` the readings
-//! outside periods, and `links` takeovers and removals.
+//! Applies changes to lineages.
+//!
+//! - `alarms`: alarms and pauses.
+//! - `periods`: the archive and closed periods.
+//! - `series`: readings outside periods.
+//! - `links`: takeovers and removals.
 
 mod alarms;
 mod links;
