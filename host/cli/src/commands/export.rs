@@ -37,7 +37,7 @@ pub(crate) async fn run(settings: &Settings, remote: &Remote, args: &Export) -> 
 
 pub(super) async fn from_host(
     client: &Client,
-    id: &InquiryId,
+    id: &str,
     period: Option<&str>,
     stamping: &Stamping,
     file: NewFile,
