@@ -34,20 +34,20 @@ pub struct Alarm {
     pub quantity: String,
     /// UCUM code of the values.
     pub unit: String,
-    /// The limit that was crossed; `null` for a silence.
+    /// The limit that was crossed; `null` if the alarm's cause is `no_data`.
     pub limit: Option<f64>,
-    /// The reading that raised the alarm, or the last one before a silence.
+    /// The reading that raised the alarm. For a `no_data` alarm, the last reading before the data stopped.
     pub value: Option<f64>,
-    /// The present value; `null` for a silence, and once the alarm has closed.
+    /// The present value; `null` for a `no_data` alarm, and once the alarm has closed.
     #[serde(default)]
     pub latest: Option<f64>,
-    /// The reading that was farthest beyond the limit; `null` for a silence.
+    /// The reading that was farthest beyond the limit; `null` for a `no_data` alarm.
     #[serde(default)]
     pub peak: Option<f64>,
-    /// When the excursion or the silence began.
+    /// When the readings went beyond the limit or, for a `no_data` alarm, when the data stopped.
     #[schema(value_type = String)]
     pub since: Rfc3339,
-    /// When the alarm's delay had passed, so that the alarm was due.
+    /// When the alarm became due, which is the end of its delay.
     #[schema(value_type = String)]
     pub raised: Rfc3339,
     /// When the host opened the alarm. That is later than `raised` if the readings arrived late.
@@ -68,8 +68,8 @@ pub struct Alarm {
     /// The receivers that have not accepted a notice of this alarm. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub undelivered: Vec<FailingReceiver>,
-    /// If an outage of the host caused this silence, the time when the outage ended. Absent for any other
-    /// alarm.
+    /// For a `no_data` alarm that an outage of the host caused, the time when the outage ended. Absent for
+    /// any other alarm.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub outage: Option<Rfc3339>,
@@ -140,7 +140,7 @@ impl From<StoredAlarm> for Alarm {
     }
 }
 
-/// The parameters of the list.
+/// The query parameters for listing alarms.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -152,7 +152,7 @@ pub struct ListQuery {
     pub tenant: Option<String>,
     /// Also list the alarms that are both closed and acknowledged.
     pub all: Option<bool>,
-    /// Items on the page.
+    /// Maximum number of items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
     /// The `next` value of the previous page.

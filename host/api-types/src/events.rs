@@ -5,8 +5,9 @@ use utoipa::ToSchema;
 
 use crate::inquiries::{InquirySummary, LogItem};
 
-/// Data of a durable event: the fields of its ledger entry, with the names of step and instrument. Fields that this kind of
-/// entry lacks are left out. The whole entry is at `GET /v1/ledger/entries?from=INDEX&limit=1`.
+/// Data of a durable event, which is an event that the ledger records. It has the fields of its ledger entry,
+/// and the names of the step and the instrument. Fields that this kind of entry lacks are left out. The whole
+/// entry is at `GET /v1/ledger/entries?from=INDEX&limit=1`.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, ToSchema)]
 pub struct DurableEvent {
     /// Index of the entry in the ledger. Absent for later rounds of a continuous inquiry, because several of

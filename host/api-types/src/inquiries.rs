@@ -298,7 +298,8 @@ pub struct StepDetails {
 }
 
 impl InquiryDetails {
-    /// The outcome of each step, for a summary. The last phases of a continuous inquiry are left out until it ends.
+    /// Returns the outcome of each step, for a summary. Until the inquiry ends, steps that have not run are
+    /// left out, such as the last phases of a continuous inquiry.
     pub fn step_outcomes(&self) -> Vec<StepOutcome> {
         let steps =
             self.step_details.iter().filter(|step| self.inquiry.ended.is_some() || step.outcome != "not run");
@@ -323,11 +324,11 @@ pub struct StepUsage {
     pub wall_seconds: f64,
     /// Fuel consumed, if the manifest limits fuel.
     pub fuel: Option<u64>,
-    /// Largest linear memory, bytes.
+    /// Peak size of the plugin's linear memory, in bytes.
     pub peak_memory: u64,
     /// Calls to the host.
     pub host_calls: u64,
-    /// Rows pulled from the substrate.
+    /// Number of rows read from the data source.
     pub rows: u64,
     /// Number of log lines that were dropped because they exceeded the limit.
     pub dropped_log_lines: u64,
@@ -338,7 +339,7 @@ pub struct StepUsage {
 pub struct FindingDocument {
     /// Id of the inquiry.
     pub inquiry: String,
-    /// Whether the inquiry goes on and the finding will be replaced.
+    /// Whether the inquiry is still running, so that a later finding will replace this one.
     pub interim: bool,
     /// When the finding was computed (RFC 3339).
     #[schema(value_type = String)]
@@ -410,7 +411,7 @@ pub struct AttemptLogs {
 /// The reports of an inquiry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Artifacts {
-    /// All of them, in the manifest's order.
+    /// All reports, in the manifest's order.
     pub items: Vec<Artifact>,
 }
 
@@ -452,7 +453,7 @@ impl From<SubjectState> for RequirementState {
     }
 }
 
-/// The parameters of the list.
+/// The query parameters for listing inquiries.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -472,7 +473,7 @@ pub struct ListQuery {
     pub manifest: Option<String>,
     /// Lists only inquiries of this type.
     pub kind: Option<String>,
-    /// Items on the page.
+    /// Maximum number of items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
     /// The `next` value of the previous page.

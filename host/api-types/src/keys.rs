@@ -33,7 +33,7 @@ pub struct Key {
     pub works: bool,
 }
 
-/// The parameters of the list.
+/// The query parameters for listing keys.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -41,7 +41,7 @@ pub struct ListQuery {
     /// Only keys of this tenant.
     #[param(max_length = 63)]
     pub tenant: Option<String>,
-    /// Keys on a page.
+    /// Maximum number of keys on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
     /// The `next` value of the previous page.

@@ -73,7 +73,7 @@ pub struct EntriesQuery {
     /// Position of the first entry.
     #[param(default = 0)]
     pub from: Option<u64>,
-    /// Items on the page.
+    /// Maximum number of items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
     /// The `next` value of the previous page. It has the same meaning as `from`.

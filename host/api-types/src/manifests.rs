@@ -1,4 +1,4 @@
-//! The directory of declared manifests.
+//! The directory of declared manifests: manifest files for which the host itself starts and ends inquiries.
 
 use inquisitor_manifest::Diagnostic;
 use serde::{Deserialize, Serialize};
@@ -72,14 +72,14 @@ pub struct DeclaredManifests {
     pub problem: Option<String>,
 }
 
-/// The parameters of the list.
+/// The query parameters for listing declared manifests.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
     /// Lists only files in this state.
     pub state: Option<State>,
-    /// Items on the page.
+    /// Maximum number of items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
     /// The `next` value of the previous page.

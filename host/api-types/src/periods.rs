@@ -10,7 +10,8 @@ use crate::time::Rfc3339;
 /// A period of a continuous inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Period {
-    /// Its date, such as `2026-03-29`, `2026-W13` or `2026-03`. Later parts of the same period are `2026-03-29.2` and so on.
+    /// The period's date, such as `2026-03-29`, `2026-W13` or `2026-03`. If a period is split into parts, the
+    /// later parts are named `2026-03-29.2` and so on.
     #[schema(example = "2026-03-29")]
     pub name: String,
     /// Id of the inquiry whose requirements were applied.
@@ -62,19 +63,20 @@ pub struct PeriodDetails {
     pub finding: Finding,
 }
 
-/// The parameters of the list.
+/// The query parameters for listing periods.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// Items on the page.
+    /// Maximum number of items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
     /// The `next` value of the previous page.
     pub cursor: Option<String>,
 }
 
-/// Builds the name of a range. An empty `from` or `until` leaves that end open.
+/// Builds the name of a time range: `from..until`, followed by `@instrument` unless `instrument` is empty. An
+/// empty `from` or `until` leaves that end open.
 pub fn range_name(from: &str, until: &str, instrument: &str) -> String {
     // Avoid the name `..`, which cannot be used as a path segment of a URL.
     let until = if from.is_empty() && until.is_empty() { "0s" } else { until };

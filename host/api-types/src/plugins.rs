@@ -40,7 +40,7 @@ pub struct Plugin {
     pub source: PluginSource,
     /// The only tenant that can use the plugin; `null` if all tenants can use it.
     pub tenant: Option<String>,
-    /// Bytes of the component; `null` if its file cannot be read.
+    /// Size of the component in bytes; `null` if its file cannot be read.
     pub size: Option<u64>,
     /// When it was uploaded (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -69,7 +69,7 @@ pub struct Outdated {
     pub name: String,
     /// The version that it uses.
     pub version: String,
-    /// After a rollout: the inquiry that has taken over.
+    /// After a rollout, the id of the inquiry that has taken over from this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub successor: Option<String>,
     /// After a rollout, the reason why the inquiry keeps its old version.
@@ -137,7 +137,7 @@ pub struct Upload {
     pub status: UploadStatus,
     /// SHA-256 of the component, lower-case hex.
     pub digest: String,
-    /// Bytes of the component.
+    /// Size of the component in bytes.
     pub size: u64,
     /// The installed plugin, once the upload is done.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -147,7 +147,7 @@ pub struct Upload {
     pub problem: Option<Problem>,
 }
 
-/// The result of a rollout.
+/// The result of a rollout, which moves running inquiries to a newer version of a plugin.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Rollout {
     /// The inquiries that used an older version.
@@ -166,7 +166,7 @@ pub struct PluginPage {
     pub loading: Vec<String>,
 }
 
-/// The parameters of the list.
+/// The query parameters for listing plugins.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -177,7 +177,7 @@ pub struct ListQuery {
     /// Lists only the plugins that this tenant can see. Meant for keys that are not limited to one tenant.
     #[param(max_length = 63)]
     pub tenant: Option<String>,
-    /// Items on the page.
+    /// Maximum number of items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
     /// The `next` value of the previous page.

@@ -37,8 +37,8 @@ pub struct Policy {
     /// is sent only to that address. A plain `NAME` may be sent to any host that `capabilities` lists by
     /// name.
     pub secrets: BTreeSet<String>,
-    /// Names of secrets that manifests may give to a plugin, by plugin (named as in `plugins`). The plugin can do anything
-    /// with them.
+    /// For each plugin, the names of the secrets that manifests may give to it. Plugins are named as in
+    /// `plugins`. A plugin can do anything with a secret that it is given.
     pub plugin_secrets: BTreeMap<String, BTreeSet<String>>,
     /// The resource limits of one plugin call.
     pub limits: Limits,
@@ -89,7 +89,7 @@ pub struct Retention {
 pub struct Capabilities {
     /// Authorities `host:port` for outgoing HTTP; a host of `*` is any host, a port of `*` any port.
     pub http: Vec<String>,
-    /// Addresses `host:port` for outgoing TCP; `*` as for HTTP.
+    /// Addresses `host:port` for outgoing TCP; a host of `*` is any host, a port of `*` any port.
     pub tcp: Vec<String>,
     /// Names of serial ports, as the operator gave them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -117,12 +117,12 @@ fn yes() -> bool {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Limits {
-    /// Linear memory, as `64MiB`.
+    /// Maximum linear memory, such as `64MiB`.
     #[schema(example = "64MiB")]
     pub memory: Option<String>,
     /// Fuel, which is roughly the number of instructions.
     pub fuel: Option<u64>,
-    /// Wall time, as `10s`.
+    /// Maximum wall-clock time, such as `10s`.
     #[schema(example = "10s")]
     pub wall: Option<String>,
 }

@@ -71,11 +71,11 @@ pub enum ProblemKind {
     TooLarge,
     /// 415: the content type is not supported.
     UnsupportedMediaType,
-    /// 422: a manifest with mistakes; `errors` has them.
+    /// 422: the manifest is invalid. `errors` lists the mistakes.
     InvalidManifest,
     /// 422: the component cannot be installed. `errors` gives the reasons.
     InvalidPlugin,
-    /// 422: an idempotency key that was used for something else.
+    /// 422: the idempotency key was already used for a different request.
     IdempotencyKeyReused,
     /// 429: a rate limit or a concurrency limit was exceeded.
     TooManyRequests,

@@ -118,7 +118,8 @@ pub struct ReadingsQuery {
     pub format: Option<Format>,
 }
 
-// Comments here would become part of `openapi.json`, where the parameter has its own description.
+// This enum has no doc comments, because they would be published in `openapi.json`. The `format` parameter
+// already has a description there.
 #[allow(missing_docs)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]

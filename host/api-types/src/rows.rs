@@ -11,7 +11,8 @@ pub struct Pushed {
     /// Number of rows that were dropped because they have none of the manifest's declared columns, apart from
     /// a time.
     pub ignored: usize,
-    /// Rows that could not be read, in whole or in part. Each is a loss. Absent if there are none.
+    /// Number of rows that could not be read, in whole or in part. Each such row counts as lost data. Absent
+    /// if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub unreadable: usize,
     /// The line and the reason for each of the first ten unreadable rows.

@@ -29,7 +29,7 @@ pub struct Ready {
 }
 
 impl Ready {
-    /// Returns "ready" if `reasons` is empty, and "not-ready" otherwise.
+    /// Returns the status `ready` if `reasons` is empty, and `not-ready` otherwise.
     pub fn unless(reasons: Vec<String>) -> Self {
         let status = if reasons.is_empty() { "ready" } else { "not-ready" };
         Self { status: status.to_owned(), reasons, waits_for_peers: None }
@@ -113,6 +113,6 @@ pub struct StoreBytes {
     pub log: u64,
     /// Size of the state that is built from the Raft log.
     pub state: u64,
-    /// Components, manifests, readings, transcripts and reports.
+    /// Total size of the components, manifests, readings, transcripts and reports.
     pub blobs: u64,
 }

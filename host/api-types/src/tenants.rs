@@ -24,12 +24,12 @@ pub struct Tenant {
     pub stored: Stored,
 }
 
-/// The parameters of the list.
+/// The query parameters for listing tenants.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// Tenants on a page.
+    /// Maximum number of tenants on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
     /// The `next` value of the previous page.

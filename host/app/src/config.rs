@@ -51,7 +51,8 @@ pub struct ServerConfig {
     pub max_plugin_bytes: u64,
     /// The maximum size of any other request body, in bytes.
     pub max_body_bytes: u64,
-    /// The maximum number of open connections. Beyond this limit, only probes are answered.
+    /// The maximum number of open connections. Beyond this limit, only health and readiness probes are
+    /// answered.
     pub max_connections: usize,
     /// The maximum number of concurrent requests of all tenants together. Further requests get 429.
     pub max_requests: usize,

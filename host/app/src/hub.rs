@@ -40,9 +40,9 @@ const KEPT_LIVE: usize = 256;
 /// The maximum number of bytes of text in a live event. Longer text is truncated, because instruments control
 /// its length.
 const MAX_LIVE_TEXT: usize = 8 << 10;
-/// Entries read from the ledger at once.
+/// The maximum number of entries that are read from the ledger at once.
 const SLICE: usize = 500;
-/// How long the task waits after the ledger could not be read.
+/// How long [`Hub::follow`] waits before retrying after the ledger could not be read.
 const RETRY: Duration = Duration::from_secs(1);
 
 /// How long a client should wait before retrying if no event stream was available.
@@ -169,8 +169,8 @@ impl Hub {
             self.registry.send_if_modified(|known| std::mem::replace(known, registry) != registry);
             let size = *applied.borrow_and_update();
             next = if self.channels().is_empty() {
-                // Skipping these entries is safe: a new watcher registers before it reads the history, so it
-                // finds them in the history.
+                // Nobody is watching, so skip the entries up to `size`. This is safe: a new watcher registers
+                // before it reads the history, so it finds the skipped entries in the history.
                 size
             } else {
                 match self.hand_out(&conductor, next, size).await {

@@ -7,7 +7,7 @@ use inquisitor_engine::FileProblem;
 use inquisitor_folder::confine::AllowedBy;
 use inquisitor_report::shell_word;
 
-/// A violated rule, and the way to allow the request.
+/// A rule that a request violates, and the setting that would make the request allowed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Obstacle {
     pub(crate) rule: String,

@@ -22,13 +22,13 @@ pub(crate) const EVERY: Duration = Duration::from_secs(60);
 /// quota and the measurement is older, storage is measured again first.
 const FRESH: Duration = Duration::from_secs(5);
 
-/// The names of the policy fields that a tenant violates when it reaches its quota.
+/// The rule names in a violation of the quota. They are the names of the policy's fields.
 const INQUIRIES_RULE: &str = "quota.inquiries";
 const BYTES_RULE: &str = "quota.bytes";
 
 const MIB: u64 = 1 << 20;
-/// An amount of free space, and a time in which a disk with that much space cannot fill up. During that time,
-/// the free space need not be checked again for each reading.
+/// If the disk had at least this many free bytes, its free space is not checked again for this duration. The
+/// disk cannot fill up that fast, and this avoids a check for each reading.
 const PLENTY: (u64, Duration) = (1 << 30, Duration::from_millis(100));
 
 /// The storage use of each tenant: the last measurement, plus the data that this host has accepted since.

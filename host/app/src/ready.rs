@@ -26,7 +26,8 @@ enum HostState {
 pub(crate) struct Readiness {
     pub(crate) started: Instant,
     stage: Mutex<HostState>,
-    /// Plugins that ship with the host and failed to load. The plugins themselves may be fine.
+    /// Names of the plugins that ship with the host and failed to load. The cause may lie in the host rather
+    /// than in the plugin.
     lacks: Mutex<Vec<String>>,
     /// When the cluster last answered. The lock is held during the round trip, so that concurrent probes
     /// share one round trip.

@@ -25,7 +25,8 @@ pub struct Invitation {
 pub struct SensorDraft {
     /// The id and the name of the watch's manifest.
     pub watch: (String, String),
-    /// The entry for `instruments`, still without a name and without the chosen value.
+    /// The sensor's entry for the manifest's `instruments` list. It does not yet have a name, or the value
+    /// that the user will choose.
     pub instrument: serde_json::Value,
     /// The sensor that this one replaces.
     pub replaces: Option<String>,
@@ -33,7 +34,8 @@ pub struct SensorDraft {
     pub origin: String,
     /// The time until which incoming messages are saved as samples.
     pub listens_until: Timestamp,
-    /// The prefix of the names of its samples. Drafts that listen to the same messages share this prefix.
+    /// Identifies the stream of messages that the draft listens to. The names of the draft's samples begin
+    /// with this text, so drafts that listen to the same messages share their samples.
     pub channel: String,
 }
 

@@ -1,4 +1,5 @@
-//! Connects the workers of a cluster to the parts of this member.
+//! Accepts connections from workers, and gives the workers access to this member's conductor, quotas and
+//! other state.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -18,7 +19,7 @@ use crate::metrics::Metrics;
 use crate::quota::Quotas;
 use crate::ready::{Checked, Readiness};
 
-/// The time within which every worker polls this member's status.
+/// Every worker polls this member's status at least once within this time.
 const ALL_ASK_WITHIN: Duration = STATUS_EVERY.saturating_mul(2);
 
 /// The workers of a member. The value is `None` if the member accepts no workers.

@@ -16,9 +16,8 @@ use crate::options::{Options, selects};
 use crate::question::{Choice, Question};
 use crate::survey::Survey;
 
-/// A threshold for the distance between a column's values and a limit. An unknown column counts as another
-/// quantity if all its values are further from the limit than both this threshold and the limit's absolute
-/// value.
+/// A column whose quantity is unknown is taken to hold another quantity if all its values are far from the
+/// limit. Far means that the distance exceeds both this constant and the limit's absolute value.
 const FAR: f64 = 100.0;
 
 /// The columns of one logger export, except the columns that the user ignores.
@@ -67,8 +66,8 @@ impl<'e> Columns<'e> {
         self.used.iter().copied().filter(|column| named.contains(column)).collect()
     }
 
-    /// Rates how well a column fits the quantity. If the column's own name and unit do not decide this, the
-    /// columns with its extremes do.
+    /// Rates how well a column fits the quantity. If the column's own name and unit are inconclusive, uses
+    /// the best rating among the columns that hold the same sensor's minima, maxima and means.
     fn fit(&self, column: &ColumnInfo, asked: &Asked<'_>) -> Fit {
         let own = |column: &ColumnInfo| fit(&column.name, asked.compare(unit_of(column)), asked.quantity);
         match own(column) {
@@ -95,8 +94,8 @@ impl<'e> Columns<'e> {
                 ..Question::new(format!("the column \"{}\" {text}", column.name))
             })
         };
-        // Temperature and humidity are monitored over time. For other quantities, such as weights, dates
-        // usually identify batches.
+        // Ask about repeated dates only for temperature and humidity, which are monitored over time. For
+        // other quantities, such as weights, dates usually identify batches.
         let is_watched = matches!(asked.quantity, Some("temperature" | HUMIDITY));
         if let Some(dates) = self.used.iter().find(|column| is_watched && *self.role(column) == Role::Time) {
             return question(
@@ -135,7 +134,7 @@ impl<'e> Columns<'e> {
             has_readings(column) && !has_main(column) && self.fit(column, asked) != Fit::No
         };
         let mut candidates: Vec<&ColumnInfo> = self.used.iter().copied().filter(is_candidate).collect();
-        // Without a unit, the limits may be for any quantity.
+        // If the limits name no quantity, a column of any other quantity is a likely candidate too.
         let is_likely = |column: &&ColumnInfo| match self.role(column) {
             _ if self.fit(column, asked) == Fit::Stated => true,
             Role::Other => asked.quantity.is_none(),
@@ -149,7 +148,8 @@ impl<'e> Columns<'e> {
         if asked.is_beside && !fits.contains(&Fit::Stated) {
             return Ok(Vec::new());
         }
-        // A second probe often has neither a unit nor the quantity in its name.
+        // Also choose numeric columns that look like probes. The name of a second probe often contains
+        // neither a unit nor the quantity.
         let is_probe = |column: &ColumnInfo| {
             column.kind == ColumnType::Number
                 && !asked.is_beside
@@ -228,7 +228,8 @@ impl<'e> Columns<'e> {
             let Some((code, _)) = survey.range.filter(|(least, _)| ERROR_CODES.contains(least)) else {
                 continue;
             };
-            // A lower limit of twice the (negative) code accepts the code with any guard band.
+            // Offer a lower limit for the answer that the code is a true reading. The code is negative, so
+            // twice the code lies far enough below it for any guard band.
             let min = converted(2.0 * code, column.unit.as_deref(), asked.unit).floor();
             let answers = vec![
                 Choice::new("null-value", [&code.to_string()]),

@@ -96,8 +96,8 @@ impl Export {
         })
     }
 
-    /// Finds the records of each quantity. The file needs records of only one of the quantities. `is_alone`
-    /// is true if there is no other export.
+    /// Finds the file's records for each quantity in `all`. It is enough if the file has records for one of
+    /// the quantities. `is_alone` is true if there is no other export.
     pub(crate) fn find_records(
         &mut self,
         all: &[Asked<'_>],
@@ -113,7 +113,8 @@ impl Export {
             columns.check_codes(&chosen, asked).map_err(|question| self.question(question))?;
             let is_named = !chosen.is_empty();
             if !is_named {
-                // In a file in long form, a single column holds the values of all quantities.
+                // A file in long form has one row per sensor and time, so a single column holds the values of
+                // all quantities.
                 let is_long = |column: &&ColumnInfo| {
                     records.iter().any(|one| one.column == column.name && !one.sensor.is_empty())
                 };
@@ -259,10 +260,11 @@ impl Export {
         Question { text: format!("{}: {text}", self.shown), first_lines, answers }
     }
 
-    /// Reads the chosen columns to their end, so that the description has the number of rows and the period. This blocks.
+    /// Reads the chosen columns to their end, and returns the file's description with the number of rows and
+    /// the time span filled in. This function blocks.
     ///
     /// # Errors
-    /// If a row cannot be read.
+    /// Fails if a row cannot be read.
     pub fn read_through(&self) -> Result<Description, Question> {
         if let Some(whole) = self.whole.get() {
             return Ok(whole.clone());

@@ -1,4 +1,4 @@
-//! Decides which of the given files are exports. Every other file is listed as not read.
+//! Decides which of the given files are logger exports. Every other file is listed as not read.
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};

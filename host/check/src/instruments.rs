@@ -1,4 +1,4 @@
-//! The instruments of a check: one `table` for each sensor of each logger.
+//! Builds the instruments of a check: one instrument of the `table` plugin for each sensor of each logger.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Not;
@@ -144,7 +144,8 @@ impl<'e> Named<'e> {
                 parameters.insert(name.clone(), value.clone());
             }
         }
-        // The reader needs the unit to know which values are impossible.
+        // Pass on the units that the file does not state. The reader needs a column's unit to recognize
+        // impossible values.
         for (column, unit) in
             self.logger.0.iter().flat_map(|(_, record)| &record.unstated).zip(own_unit.into_iter().cycle())
         {

@@ -1,5 +1,5 @@
-//! Groups files by logger. The records of one logger become one instrument, so gaps between its files count,
-//! and overlaps count once.
+//! Groups files by logger. The records of one logger become one instrument. A gap between two of its files
+//! therefore counts as a gap, and readings that appear in several files count once.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use crate::export::{Export, Record};
 use crate::options::{Loggers, Options};
 use crate::question::{Choice, Question};
 
-/// The records of one sensor, each with its file. There is at least one.
+/// The records of one sensor, each paired with the file that it comes from. The list is never empty.
 pub(crate) struct Logger<'e>(pub(crate) Vec<(&'e Export, &'e Record)>);
 
 /// The key by which the files of one logger are grouped.
@@ -68,7 +68,8 @@ pub(crate) fn check(exports: &[Export], asked: &[Asked<'_>], options: &Options) 
         }));
     }
     spans.sort_by_key(|(from, until, ..)| (*from, *until));
-    // With these options, one joined record can give a different result than its files judged separately.
+    // Whether the result can depend on joining the files. With these options, one joined record can get a
+    // different verdict than the same files judged separately.
     let joins_files = !asked[0].allowances.is_empty()
         || asked[0].max_mkt.is_some()
         || options.from.is_some()

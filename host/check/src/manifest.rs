@@ -83,8 +83,8 @@ pub struct Written {
     pub text: String,
     /// The assumptions that were made when interpreting the options.
     pub assumptions: Vec<String>,
-    /// Notes that the report shows beside the finding: the source of named limits, and the inputs that were
-    /// not read.
+    /// Notes that the report shows beside the finding: the standard that named limits come from, and the
+    /// inputs that were not read.
     pub notes: Vec<String>,
 }
 
@@ -173,8 +173,8 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
     Ok(Written { text: serde_saphyr::to_string(&manifest)?, assumptions, notes })
 }
 
-/// Builds the manifest's entry for the report. If all times carry their own offsets, the report would show
-/// them in UTC, so `--time-zone` sets the zone for display.
+/// Builds the manifest's entry for the report. If every time in the files has its own UTC offset,
+/// `--time-zone` sets the zone in which the report shows times. The report would otherwise show them in UTC.
 fn artifact(format: &str, options: &Options, exports: &[Export], not_read: &[String]) -> Value {
     let has_offsets = exports.iter().all(|export| export.description.zone == Zone::InEachTime);
     let is_zone = |name: &String| has_offsets && DateTimeParser::new().parse_time_zone(name).is_ok();

@@ -36,7 +36,8 @@ pub(crate) fn moment(
         bail!("{option} {text}: write the time as 2026-03-02, '2026-03-02 08:00' or 2026-03-02T08:00+01:00");
     };
     let zones: BTreeSet<&str> = match &args.time_zone {
-        // Prefer the zone name from a file that uses this zone, because that name is in canonical form.
+        // Prefer the zone's name as reported for a file that was read in this zone, because that name is in
+        // canonical form.
         Some(zone) => BTreeSet::from([exports.iter().find_map(zone_of).unwrap_or(zone)]),
         None => exports.iter().map(|export| zone_of(export).unwrap_or("UTC")).collect(),
     };

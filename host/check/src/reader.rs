@@ -49,8 +49,9 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
         given.insert("null_values".to_owned(), options.null_value.clone().into());
     }
     let mut source = with_types(input, &mut given, options.time_column.as_slice(), "timestamp").await;
-    // Declare ignored columns as text only if one was detected as the time column, or if the file failed to
-    // open. Otherwise they keep their types, so that their roles are detected correctly.
+    // Reopen the file with the ignored columns declared as text, but only if one of them was detected as the
+    // time column, or if the file failed to open. Otherwise the ignored columns keep their types, so that
+    // their roles are detected correctly.
     let is_ignored =
         |name: &str| options.ignore_column.iter().any(|ignored| ignored.trim().eq_ignore_ascii_case(name));
     let time =

@@ -1,9 +1,11 @@
 //! Finds the sensors of a file in long form, where a column says which sensor each row is from.
 //!
-//! A column of labels names sensors if every reading has a label, and if either
-//! - its name says so (`sensor`, `device`, `channel`), and the records of its labels overlap in time; or
-//! - several rows have the same time, and its labels tell them apart; or
-//! - its labels name different quantities.
+//! A column of labels identifies sensors if every reading has a label, and at least one of these conditions
+//! holds:
+//! - The column has a name such as `sensor`, `device` or `channel`, and the records of its labels overlap in
+//!   time.
+//! - Several rows have the same time, and the column's labels tell them apart.
+//! - The column's labels name different quantities.
 //!
 //! A column whose label changes along one record, such as a status or a shipment's location, meets none of
 //! these conditions.
@@ -37,9 +39,9 @@ struct Row {
     labels: Vec<String>,
 }
 
-/// Returns the sensors in one column of readings, each with its unit. Sensors that measure another quantity
-/// are left out. If `is_chosen` is false, the column was chosen for another quantity, so a sensor is included
-/// only if its label or unit identifies this quantity.
+/// Returns the sensors in the column of readings `value`, each with its unit. Sensors that measure a quantity
+/// other than `asked` are left out. `is_chosen` is false if the column was chosen for another quantity. In
+/// that case, a sensor is included only if its label or unit identifies the quantity `asked`.
 pub(crate) fn of(
     source: &dyn Source,
     columns: &[ColumnInfo],
@@ -55,8 +57,8 @@ pub(crate) fn of(
             None if !sensor.is_empty() => unit_of(source, &value.name, &sensor)?,
             unit => unit.clone(),
         };
-        // Only the quantity that a label mentions is used for the fit. Other words are ignored, because a
-        // label such as `Probe No. 2` or `Alarm cabinet` still names a sensor.
+        // To rate how well the sensor fits, use only the quantity that its label mentions. Ignore the other
+        // words, because a label such as `Probe No. 2` or `Alarm cabinet` still names a sensor.
         let mentioned = sensor.values().find_map(|label| quantity_in(label));
         let fit = fit(mentioned.unwrap_or_default(), asked.compare(unit.as_deref()), asked.quantity);
         found.extend((fit > if is_chosen { Fit::No } else { Fit::Possible }).then_some((sensor, unit, fit)));
@@ -83,7 +85,8 @@ struct Table<'a> {
 }
 
 impl Table<'_> {
-    /// Returns all sensors of the file. A file in wide form has a single sensor, which has no labels.
+    /// Returns all sensors of the file. For a file in wide form, which has one column for each sensor,
+    /// returns a single sensor without labels.
     fn sensors(&self, columns: &[ColumnInfo]) -> Result<Vec<Sensor>, SourceError> {
         let mut names = self.label_columns(columns)?;
         while !names.is_empty() {

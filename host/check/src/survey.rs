@@ -1,5 +1,5 @@
-//! Summaries of the values in columns. They show whether an unexplained column or an error code could change
-//! the verdict.
+//! Summaries of the values in columns. The check uses them to decide whether a column of unknown meaning, or
+//! an error code, could change the verdict.
 
 use inquisitor_findings::INTERVALS_SEEN;
 use inquisitor_substrate::batch::{ColumnValues, MAX_BATCH_ROWS, Selection, Source, SourceError};

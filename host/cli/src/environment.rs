@@ -19,7 +19,7 @@ use crate::args::serve::{OwnSecret, Serve};
 use crate::secret::Secret;
 use crate::settings::Settings;
 
-/// The environment variable that is set when the restarted program must read its secrets from standard input.
+/// The environment variable that tells the re-executed program to read its secrets from standard input.
 const TAKEN: &str = "INQUISITOR_SECRETS_TAKEN";
 
 /// The variable with a client's API key. The host does not use this key, but the shell that starts the host
@@ -80,8 +80,8 @@ pub(crate) fn hide_secrets(args: &mut Serve, settings: &Settings) -> anyhow::Res
     Err(start_again(&found).context("the host's secrets cannot be hidden from plugins"))
 }
 
-/// Returns the command-line options, except options that hold a secret and key file options that were read
-/// from standard input.
+/// Returns the command-line options without those that hold a secret. Options that name standard input as a
+/// key file are removed too, because that input has already been read.
 fn without_secrets(mut options: impl Iterator<Item = OsString>) -> Vec<OsString> {
     let mut kept = Vec::new();
     while let Some(option) = options.next() {

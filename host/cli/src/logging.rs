@@ -1,5 +1,5 @@
 //! Sets up the program's own log, which goes to standard error, and its traces. The log lines of instruments
-//! count as results, and are not written to this log.
+//! are part of an inquiry's results, so they are not written to this log.
 //!
 //! [`json`] writes machine-readable log lines. [`traces`] sends spans to a collector.
 
@@ -133,7 +133,7 @@ fn spans() -> FilterFn<impl Fn(&tracing::Metadata<'_>) -> bool> {
         .with_max_level_hint(LevelFilter::INFO)
 }
 
-/// Parses a level or a list of directives.
+/// Parses a log level such as `info`, or a comma-separated list of `EnvFilter` directives.
 fn filter(text: &str) -> anyhow::Result<EnvFilter> {
     let text = text.to_ascii_lowercase();
     // `EnvFilter` treats an unknown word as a target name, so a misspelt level would silently turn off the
@@ -148,8 +148,9 @@ fn filter(text: &str) -> anyhow::Result<EnvFilter> {
         );
     }
     // At `info`, dependencies log only warnings. openraft is switched off, because it warns about undelivered
-    // messages many times a second while a member is down. The conductor reports that once. Database clients
-    // are limited to warnings, because they log the server's responses, which may contain secrets.
+    // messages many times a second while a member is down. The conductor reports such an outage once instead.
+    // Database clients are limited to warnings, because they log the server's responses, which may contain
+    // secrets.
     let own = |part: &str| match part.trim() {
         "info" => "warn,inquisitor=info,openraft=off".to_owned(),
         "warn" => "warn,openraft=off".to_owned(),
@@ -180,7 +181,8 @@ fn with_related_crates(directive: &str, filter: &str) -> String {
             directives.push_str(&format!(",{name}={level}"));
         }
     }
-    // Released filters may name a module of the server that is now in another crate.
+    // A filter that was written for an earlier release may name a module of `inquisitor_server` that is now
+    // in another crate. Add a directive for the module's current path.
     if let Some(rest) = directive.strip_prefix("inquisitor_server::") {
         let moved = match rest.split([':', '=', '[']).next() {
             Some("notices" | "pages") => format!("inquisitor_{rest}"),

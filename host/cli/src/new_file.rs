@@ -35,8 +35,8 @@ impl NewFile {
         Ok(Self { draft, path: path.to_owned() })
     }
 
-    /// Starts a bundle file. Only an earlier bundle or report may be overwritten, because a slip such as
-    /// `--bundle *.csv` would name a logger's export.
+    /// Starts a bundle file. An existing file with content is overwritten only if it is a bundle or a report.
+    /// Otherwise a mistake such as `--bundle *.csv` would destroy a logger's export.
     pub(crate) fn bundle(path: &Path) -> anyhow::Result<Self> {
         let new = Self::begin(path)?;
         let is_own = || {

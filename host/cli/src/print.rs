@@ -117,7 +117,7 @@ fn of_strangers(bytes: &[u8], on_terminal: bool) -> Cow<'_, [u8]> {
     Cow::Owned(shown.into_bytes())
 }
 
-/// Print a finding for people.
+/// Prints a human-readable summary of a finding.
 ///
 /// # Errors
 /// If standard output is closed.
@@ -197,7 +197,7 @@ fn color(global: &Global, terminal: bool) -> bool {
     }
 }
 
-/// Columns of the terminal, limited to a comfortable width for reading.
+/// Returns the terminal's width in columns, clamped to a range that is comfortable to read.
 pub(crate) fn width() -> usize {
     usize::from(console::Term::stdout().size().1).clamp(60, 110)
 }
@@ -206,7 +206,7 @@ pub(crate) fn terminal_width() -> u16 {
     console::Term::stdout().size().1.max(20)
 }
 
-/// The name of an enum's variant in the API.
+/// Returns the serialized name of an enum variant, as it appears in the API.
 pub(crate) fn word<T: Serialize>(value: &T) -> String {
     match serde_json::to_value(value) {
         Ok(serde_json::Value::String(word)) => word,

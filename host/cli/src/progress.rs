@@ -18,7 +18,8 @@ use crate::print;
 /// Progress of an inquiry that is worth showing, whether it runs in this process or on a host.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Progress {
-    /// Work starts or is resumed.
+    /// The inquiry starts or resumes. `steps` is the total number of steps, and `recorded` is the number that
+    /// have already finished.
     Started { steps: usize, recorded: usize },
     /// An attempt at a step starts.
     StepStarted { step: String },
@@ -28,8 +29,8 @@ pub(crate) enum Progress {
     StepLog { step: String, line: String, is_warning: bool },
     /// An attempt failed and another follows.
     StepRetried { step: String, attempt: u32, failure: String, wait_ms: Option<u64> },
-    /// A step is recorded. In a continuous inquiry, only the first round advances the count of finished
-    /// steps.
+    /// A step has finished, and its result is recorded. In a continuous inquiry, only the first round
+    /// advances the count of finished steps.
     StepRecorded { step: String, round: u32, readings: usize, failure: Option<String>, took_ms: Option<u64> },
     /// A message about the whole inquiry.
     Note(String),
@@ -48,7 +49,7 @@ enum Kind {
     Bars(Bars),
 }
 
-/// The display for an inquiry. Shows nothing if `quiet`.
+/// Creates the progress display for an inquiry. If `quiet` is set, the display shows nothing.
 pub(crate) fn display(quiet: bool) -> Display {
     Display(Arc::new(if quiet {
         Kind::Silent
@@ -260,7 +261,7 @@ fn line(progress: &Progress) -> Option<String> {
     Some(printable(&line).into_owned())
 }
 
-/// A log line of an instrument in one line of text.
+/// Formats an instrument's log line as text, with its level, message and attributes.
 pub(crate) fn log_line(line: &LogLine) -> String {
     let attributes: String = line.attributes.iter().map(|(name, value)| format!(" {name}={value}")).collect();
     format!("{}: {}{attributes}", line.level, line.message)

@@ -1,4 +1,5 @@
-//! Sizes, lengths of time and networks as written in options and the configuration: `64MiB`, `10s`, `10.20.0.0/16`.
+//! Parses the sizes, durations and networks in options and in the configuration file, such as `64MiB`, `10s`
+//! and `10.20.0.0/16`.
 
 use std::fmt;
 use std::net::IpAddr;

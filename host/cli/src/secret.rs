@@ -1,4 +1,4 @@
-//! Keys from options and files, in a wrapper that prevents printing them by accident.
+//! Secret keys from options and files, in a wrapper that prevents printing them by accident.
 
 use std::convert::Infallible;
 use std::fmt;
@@ -14,7 +14,7 @@ const STRUCK_OUT: &str = "[secret]";
 /// The maximum number of bytes to read from a key file.
 const MAX_BYTES: u64 = 4096;
 
-/// A key. Only [`Secret::expose`] gives its text.
+/// A secret key. Its text is available only through [`Secret::expose`].
 #[derive(Clone, PartialEq, Eq, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Secret(String);

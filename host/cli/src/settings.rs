@@ -83,7 +83,7 @@ pub(crate) struct Settings {
     pub(crate) header_timeout: Option<Period>,
     pub(crate) body_timeout: Option<Period>,
     pub(crate) shutdown_timeout: Option<Period>,
-    /// The context in use: `--context`.
+    /// The name of the entry of `contexts` that commands use, as with `--context`.
     pub(crate) context: Option<String>,
     /// The saved contexts, by name. Each context is a server with its key.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -142,7 +142,7 @@ impl Settings {
             || self.contexts.values().any(|context| context.key.is_some())
     }
 
-    /// The context of this name.
+    /// Returns the saved context called `name`.
     ///
     /// # Errors
     /// If there is no such context.

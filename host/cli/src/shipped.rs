@@ -53,7 +53,7 @@ pub(crate) fn folder_to_install_in() -> Option<PathBuf> {
     folder().or_else(|| beside_binary(INSTALLED))
 }
 
-/// A path relative to this binary's folder.
+/// Resolves `path` relative to the folder that contains this binary.
 pub(crate) fn beside_binary(path: &str) -> Option<PathBuf> {
     let binary = std::env::current_exe().ok()?;
     let folder = binary.parent()?;

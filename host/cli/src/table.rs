@@ -8,7 +8,7 @@ use inquisitor_report::printable;
 
 use crate::print;
 
-/// Rows under a line of headings.
+/// A text table with a header row.
 pub(crate) struct Table {
     table: comfy_table::Table,
 }
@@ -45,7 +45,7 @@ impl Table {
         self.table.add_row(cells.into_iter().map(shown).collect::<Vec<_>>());
     }
 
-    /// Returns the table as text, or the text `none` if the table has no rows.
+    /// Returns the table as text. If the table has no rows, returns the argument `none` instead.
     pub(crate) fn text(&self, none: &str) -> String {
         if self.table.is_empty() {
             return none.to_owned();

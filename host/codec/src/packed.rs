@@ -33,7 +33,8 @@ pub(crate) fn from_decimals(places: u8, integers: Vec<i64>) -> Vec<f64> {
     integers.into_iter().map(|integer| integer as f64 / scale).collect()
 }
 
-/// Packs any list of values.
+/// Packs a list of values without loss. The values are stored as scaled integers if possible, and as raw
+/// `f64` otherwise.
 pub fn pack_values(values: &[f64]) -> Vec<u8> {
     match decimals(values) {
         Some((places, integers)) => [vec![places], pack_integers(integers.into_iter())].concat(),
@@ -50,7 +51,7 @@ pub fn unpack_values(packed: &[u8]) -> Vec<f64> {
     }
 }
 
-/// Packs any list of times.
+/// Packs a list of times without loss. The times need not be sorted or evenly spaced.
 pub fn pack_times(times: &[Timestamp]) -> Vec<u8> {
     pack_integers(times.iter().map(|time| time.as_nanos()))
 }
@@ -73,7 +74,7 @@ fn pack_integers(integers: impl ExactSizeIterator<Item = i64>) -> Vec<u8> {
     packed
 }
 
-/// The number of values in these bytes.
+/// Counts the values in the output of [`pack_values`], without unpacking them.
 pub(crate) fn count_values(packed: &[u8]) -> usize {
     match packed {
         [..=MAX_PLACES, integers @ ..] => count_times(integers),
@@ -81,12 +82,13 @@ pub(crate) fn count_values(packed: &[u8]) -> usize {
     }
 }
 
-/// The number of times in these bytes.
+/// Counts the times in the output of [`pack_times`], without unpacking them.
 pub(crate) fn count_times(packed: &[u8]) -> usize {
     packed.iter().filter(|byte| **byte < 0x80).count()
 }
 
-/// The inverse of [`pack_times`]. Bytes from elsewhere cause no error, but decode to arbitrary times.
+/// The inverse of [`pack_times`]. Bytes that [`pack_times`] did not produce cause no error, but decode to
+/// arbitrary times.
 pub fn unpack_times(packed: &[u8]) -> Vec<Timestamp> {
     unpack_integers(packed).into_iter().map(Timestamp::from_nanos).collect()
 }

@@ -24,8 +24,8 @@ use crate::packed;
 /// a blob.
 pub const MAX_INLINE_READINGS_BYTES: usize = 16 << 10;
 
-/// The maximum number of readings that are stored as JSON. Versions that cannot read columns never recorded
-/// more.
+/// The maximum number of readings that are stored as JSON. Releases that cannot read the column encoding
+/// never recorded more readings than this.
 pub const MAX_JSON_READINGS: usize = 1_000_000;
 
 const MAGIC: &[u8; 8] = b"INQCOLS1";
@@ -56,7 +56,7 @@ impl Encoding {
     }
 }
 
-/// The blob of an observation; `None` if it would be larger than [`MAX_BLOB_BYTES`].
+/// Encodes an observation as a blob. Returns `None` if the blob would be larger than [`MAX_BLOB_BYTES`].
 pub fn encode_readings(observation: &Observation, encoding: Encoding) -> Option<Vec<u8>> {
     match encoding {
         Encoding::Json => json(observation),
@@ -73,7 +73,7 @@ pub enum DecodeError {
     /// The blob is too short.
     #[error("a column is cut off")]
     Truncated,
-    /// The blob is too long.
+    /// The blob has extra bytes after its last column.
     #[error("there are bytes after the last column")]
     Trailing,
     /// The unpacked data would exceed the maximum size of a blob.
@@ -188,7 +188,8 @@ mod tests {
 
     const JSON: &str = r#"{"readings":[{"quantity":"door","value":{"text":"open"},"unit":"1","confidence":1.0}],"series":[{"quantity":"level","unit":"m","times":[-1,2],"values":[0.5,-2.0],"uncertainties":[0.25],"confidence":0.5,"attributes":{"tank":{"integer":3}}}]}"#;
 
-    /// Existing stored data has these bytes, so every future version must be able to read them.
+    /// Returns a blob in the `INQCOLS1` encoding. Existing stored data looks like this, so every future
+    /// version must be able to read these bytes.
     fn stored_columns() -> Vec<u8> {
         let head = r#"{"readings":[{"quantity":"door","value":{"text":"open"},"unit":"1","confidence":1.0}],"series":[{"quantity":"level","unit":"m","values":[],"confidence":0.5,"attributes":{"tank":{"integer":3}}}]}"#;
         let words = [2, u64::MAX, 2, 2, 0x3fe0 << 48, 0xc000 << 48, 1, 0x3fd0 << 48].map(u64::to_le_bytes);

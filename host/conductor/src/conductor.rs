@@ -63,16 +63,17 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(60);
 /// The time that shutdown waits for accepted commands to be answered.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long a sweep waits until the log is applied.
+/// How long a sweep of unused blobs waits for this member to apply its log.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A plan with more steps than this, or a finding with more moments, is encoded on a blocking thread.
-/// Encoding a value of this size takes about a millisecond.
+/// The size above which a value is encoded on a blocking thread: the number of steps for a plan, or the
+/// number of moments for a finding. Encoding a value of this size takes about a millisecond.
 const LARGE: usize = 250;
 
-/// A member of the cluster, and the journal of the engine in the same process.
+/// A member of the cluster. It also implements the journal for the engine that runs in the same process.
 ///
-/// Dropping it stops the member at once, as a crash would; [`Conductor::shutdown`] stops it cleanly.
+/// Dropping a `Conductor` stops the member at once, as a crash would. [`Conductor::shutdown`] stops it
+/// cleanly.
 pub struct Conductor {
     node: Arc<Node>,
     log: Arc<Shared>,
@@ -94,7 +95,8 @@ struct Opened {
 }
 
 impl Conductor {
-    /// Opens a data directory on which a host of this version has run. Neither creates nor upgrades one.
+    /// Opens an existing data directory. Unlike [`Self::open`], this neither creates a directory nor upgrades
+    /// one from data format 1.
     ///
     /// # Errors
     /// As for [`Self::open`], and if there is no such directory.
@@ -190,7 +192,7 @@ impl Conductor {
                 state.and(log)
             });
             if let Err(error) = closed.await {
-                // No acknowledged command is lost, because the log was already durable.
+                // A warning is enough. No acknowledged command is lost, because the log was already durable.
                 tracing::warn!(
                     error = chain(&error),
                     "the data files were not closed cleanly; they are checked at the next start"
@@ -276,9 +278,9 @@ impl Conductor {
         })
     }
 
-    /// Waits until consensus ends by itself, and returns the reason: a file could not be written or is
-    /// damaged, or the member must rejoin the cluster. The member does nothing after that. If it is reopened,
-    /// it continues, provided that the disk allows it.
+    /// Waits until this member stops working by itself, and returns the reason: a file could not be written
+    /// or is damaged, or the member must rejoin the cluster. The member does nothing after that. Reopening
+    /// the conductor lets the member continue, provided that its disk is usable.
     pub fn failed(&self) -> BoxFuture<'_, String> {
         Box::pin(async move {
             tokio::select! {
@@ -333,8 +335,9 @@ fn open_disk(data_dir: &Path, node_name: &str) -> Result<Opened> {
     Ok(Opened { log_store, state, machine, identity, blobs, files: layout })
 }
 
-/// Fails if only one of the log and the state was lost. With a new state, the member would get a new id that
-/// is not among the voters, and wait for ever. With a new log, it would forget its votes.
+/// Checks that the log file and the state file belong together, and fails if only one of them was lost. With
+/// a new state file, the member would get a new id that is not among the voters, and would wait for ever.
+/// With a new log, it would forget its votes.
 fn check_together(layout: &Layout, log: &RaftLog, state: &StateStore) -> Result<()> {
     let has_identity = Identity::read(state.file())?.is_some();
     if !log.is_new() && !has_identity {

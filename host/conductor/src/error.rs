@@ -84,7 +84,7 @@ pub enum ConductorError {
     /// A command cannot be encoded or stored.
     #[error("the command cannot be stored: {0}")]
     Command(String),
-    /// A sweep was asked to delete blobs that may still be in use.
+    /// A sweep of unused blobs was refused, because it might delete blobs that are still in use.
     #[error("blobs cannot be swept: {0}")]
     Sweep(String),
     /// The list of members cannot be used.
@@ -132,7 +132,7 @@ impl ConductorError {
     }
 }
 
-/// The error with all its causes in one line, for places that take only text.
+/// Formats the error and all its causes as one line, for callers that can pass on only text.
 pub(crate) fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();

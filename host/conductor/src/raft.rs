@@ -12,14 +12,15 @@ use crate::storage::format::LOG_ENTRY;
 /// The format number of log entries that carry commands. It is the same in every data format. An entry with a
 /// higher number switches the cluster to a later data format ([`crate::cluster::switch`]).
 pub(crate) const COMMAND_FORMAT: u16 = LOG_ENTRY.number(DataFormat::V2);
-/// From this format on, a change is refused if the key that allowed it was revoked earlier in the log.
+/// The first log entry format in which a change is refused if the key that allowed it was revoked earlier in
+/// the log.
 pub(crate) const CHECKS_REVOCATION: u16 = 3;
-/// From this format on, the later rounds of a continuous inquiry share a ledger entry.
+/// The first log entry format in which the later rounds of a continuous inquiry share a ledger entry.
 pub(crate) const GATHERS_ROUNDS: u16 = 6;
-/// From this format on, a submission records how much memory its plan needs.
+/// The first log entry format in which a submission records how much memory its plan needs.
 pub(crate) const WEIGHS_PLANS: u16 = 7;
-/// From this format on, every pushed row is either read or reported. Pushes are refused after a cancellation,
-/// and failed rounds are recorded.
+/// The first log entry format in which every pushed row is either read or reported as unread. From this
+/// format on, pushes are refused after a cancellation, and failed rounds are recorded.
 pub(crate) const TRACKS_UNREAD_ROWS: u16 = 7;
 
 /// Commands that are committed together, as one log entry. openraft 0.9 makes each entry durable before it takes the next,

@@ -39,7 +39,7 @@ pub struct PeriodBasis {
     pub from: Timestamp,
     /// The end of the period, exclusive.
     pub until: Timestamp,
-    /// The earlier periods that supplied the lead-in readings, newest first.
+    /// The earlier periods that supplied readings from just before this period's start, newest first.
     pub earlier: Vec<EarlierPeriod>,
     pub(crate) unread: Summary,
     /// The host's remarks about the bounds of the period.
@@ -79,7 +79,7 @@ pub struct Edit {
 pub struct EarlierPeriod {
     /// The end of the earlier period.
     pub until: Timestamp,
-    /// SHA-256 of its stored readings.
+    /// The SHA-256 digest of the earlier period's stored readings.
     pub readings: Digest,
 }
 

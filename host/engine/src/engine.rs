@@ -74,8 +74,8 @@ impl Engine {
     }
 
     /// Checks the files that a plan names, so that the plan's author learns of problems at submission. A file
-    /// that does not exist yet is not a problem. A path that contains a secret is checked only when it is
-    /// used.
+    /// that does not exist yet is not a problem. A path that contains a secret is skipped here, and is
+    /// checked when the file is opened.
     pub fn check_files(
         &self,
         plan: &Plan,

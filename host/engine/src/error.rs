@@ -56,7 +56,7 @@ pub enum EngineError {
         /// The panic message.
         message: String,
     },
-    /// The readings or the finding of a period cannot be read or made.
+    /// The readings of a period cannot be read, or its finding cannot be computed.
     #[error("a period: {message}")]
     Period {
         /// A description of the problem.

@@ -1,5 +1,5 @@
-//! Recomputes a finding from stored data, with the same code that first computed it. Pure, but it may take
-//! minutes.
+//! Recomputes a finding from stored data, with the same code that first computed it. This does no I/O, but
+//! may take minutes.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -67,8 +67,8 @@ pub struct Redrawn {
     pub edits: Edits,
     /// The readings that were judged.
     pub observed: Vec<Observed>,
-    /// Whether the finding depends on the host's summary, because rounds were forgotten or because the kept
-    /// rounds alone give a different verdict.
+    /// Whether the finding depends on the host's summary of older rounds. This is the case if the history
+    /// dropped rounds, or if the kept rounds alone give a different verdict.
     pub needs_summary: bool,
 }
 

@@ -17,8 +17,9 @@ use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use crate::commit::commit;
 use crate::error::EngineError;
 
-/// The largest manifest, in bytes, whose text is included in the command. A separate blob must reach the
-/// disks of a majority before the command may refer to it, which takes longer than the command itself.
+/// The largest manifest, in bytes, whose text is included in the submit command. A larger manifest is stored
+/// as a blob. That is slower, because the blob must reach the disks of a majority of members before the
+/// command may refer to it.
 const SMALL_MANIFEST: usize = 64 << 10;
 
 /// How long a submission waits for another submission to finish storing a component.
@@ -36,7 +37,7 @@ pub struct Submission {
     pub bounds: Bounds,
     /// The submitter.
     pub origin: Origin,
-    /// As in [`Command::Submit`].
+    /// The idempotency key of the submission. See [`Command::Submit`].
     pub idempotency_key: Option<String>,
     /// The running inquiry that this one takes over from.
     pub takeover: Option<Takeover>,
@@ -96,7 +97,8 @@ impl Intake {
             text if text.len() <= SMALL_MANIFEST => (Digest::of(&text), Some(text)),
             text => (self.journal.put_blob(text.into_bytes()).await?, None),
         };
-        // Series need this format. While a member cannot read it, the inquiry runs without them.
+        // Storing series requires data format 9. As long as some member does not support that format, the
+        // inquiry runs without series.
         if submission.plan.is_continuous()
             && submission.origin != Origin::Local
             && let Err(error) = self.journal.use_format(DataFormat::V9).await
@@ -133,7 +135,8 @@ impl Intake {
         }
     }
 
-    /// Store the component of an installed file as a blob, because the file may be replaced while the inquiry runs.
+    /// Stores the component of an installed plugin file as a blob, because the file may be replaced while the
+    /// inquiry runs.
     async fn keep_component(&self, digest: &Digest) -> Result<(), EngineError> {
         if self.stored.has(digest) {
             return Ok(());

@@ -38,8 +38,8 @@ pub(crate) struct PluginUse {
 }
 
 impl PluginUse {
-    /// Each script gets its own breaker, because a failing script implies nothing about other scripts that
-    /// the same plugin runs.
+    /// Creates the breaker key for a tenant's instrument. Each script gets its own key, because a failing
+    /// script implies nothing about other scripts that the same plugin runs.
     pub(crate) fn new(tenant: &str, instrument: &PlannedInstrument) -> Self {
         let mut digest = instrument.digest.to_string();
         if instrument.script_line.is_some() {
@@ -50,15 +50,15 @@ impl PluginUse {
     }
 }
 
-/// One breaker for each use of a plugin. Breakers are local to this process: they protect the host and are
-/// not recorded.
+/// The circuit breakers, one for each [`PluginUse`]. Breakers are local to this process: they protect the
+/// host and are not stored in the journal.
 #[derive(Debug)]
 pub(crate) struct Breakers {
     policy: BreakerPolicy,
     states: Mutex<HashMap<PluginUse, State>>,
 }
 
-/// The number of tracked plugin uses at which the entries of closed breakers are dropped.
+/// When this many breakers are tracked, the entries of those that are not open are dropped.
 const MAX_REMEMBERED: usize = 4096;
 
 #[derive(Debug, Clone, Copy)]

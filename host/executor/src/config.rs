@@ -16,7 +16,7 @@ use crate::secrets::AllowedSecrets;
 
 /// The settings of an executor. They do not change while it runs.
 pub struct ExecutorConfig {
-    /// The executor's name in leases.
+    /// The name that identifies this executor in leases.
     pub name: String,
     /// The limits of a call. A manifest can lower any limit. It can raise only the time limit, to at most ten
     /// minutes.
@@ -29,8 +29,8 @@ pub struct ExecutorConfig {
     pub breaker: BreakerPolicy,
     /// Where secrets are looked up.
     pub secrets: Arc<dyn Secrets>,
-    /// The folder for the files of inquiries that were submitted with a key. `None` means the folder that was recorded with the
-    /// inquiry.
+    /// The folder for the files of inquiries that were submitted with an API key. `None` means the folder
+    /// that was recorded with the inquiry.
     pub substrate_root: Option<PathBuf>,
     /// The only folders that may be granted to instruments, including everything inside them. This does not
     /// limit inquiries from the local command line.
@@ -43,9 +43,10 @@ pub struct ExecutorConfig {
     pub traces: Arc<dyn Propagation>,
     /// The folder of the [`CrashGuard`](crate::CrashGuard). `None` if nothing restarts this host after a crash.
     pub running_dir: Option<PathBuf>,
-    /// Decides whether results may be stored. `None` means no limit.
+    /// Decides whether there is room to store results. `None` means no limit.
     pub storage: Option<Arc<dyn Storage>>,
-    /// The runtime for instruments, sources and findings. `None` means the caller's runtime.
+    /// The Tokio runtime for low-priority work: instruments, sources and findings. `None` means the caller's
+    /// runtime.
     pub low_priority: Option<tokio::runtime::Handle>,
 }
 

@@ -28,8 +28,8 @@ enum Device {
 }
 
 impl Device {
-    /// Normalizes the address, so that different ways to write it are the same device. A host name and the IP
-    /// address that it resolves to remain different devices.
+    /// Creates a TCP device with a normalized address, so that different ways to write an address give the
+    /// same device. A host name and the IP address that it resolves to remain different devices.
     fn tcp(authority: &str) -> Self {
         if let Ok(address) = authority.parse::<SocketAddr>() {
             return Self::Tcp(SocketAddr::new(address.ip().to_canonical(), address.port()).to_string());

@@ -40,10 +40,10 @@ use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
 use crate::sandbox::{Running, Sandbox};
 
-/// The instruments' memory divided by this number is the budget for data that continuous inquiries keep
-/// between rounds. Brokers' messages get a second budget of the same size. Both are in addition to the
-/// instruments' memory, because they are held for months and instruments would otherwise have to wait for
-/// them.
+/// The memory for instruments, divided by this number, gives the budget for data that continuous inquiries
+/// keep between rounds. Buffered broker messages get a second budget of the same size. Both budgets are in
+/// addition to the memory for instruments, because they may stay in use for months and would otherwise make
+/// instruments wait.
 const RETAINED_DIVISOR: usize = 8;
 
 /// The number of concurrent calls that each tenant is guaranteed, because other tenants may hold all slots
@@ -140,7 +140,7 @@ impl LocalExecutor {
         }
     }
 
-    /// The executor's name in leases.
+    /// Returns the name that identifies this executor in leases.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -371,7 +371,8 @@ impl LocalExecutor {
             );
         }
         let _turn = self.sandbox.turn(attempt, timeout).await?;
-        // The leader does not count attempts that need a turn at a serial port or an exclusive device.
+        // Count the call against its tenant's share here, unless the leader has already done so. The leader
+        // never counts attempts that need a serial port or an exclusive device.
         let is_counted = attempt.is_counted && {
             let granted = inquiry.plan.capabilities_of_step(attempt.step);
             granted.serial.is_empty() && granted.exclusive.is_empty()

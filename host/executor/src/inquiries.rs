@@ -85,7 +85,7 @@ mod tests {
         let first = cache.get(&journal, &InquiryId::new("0")).await.unwrap();
         assert!(Arc::ptr_eq(&first, &cache.get(&journal, &InquiryId::new("0")).await.unwrap()));
         for number in 1..=MAX_INQUIRIES {
-            cache.get(&journal, &InquiryId::new(&number.to_string())).await.unwrap();
+            cache.get(&journal, &InquiryId::new(number.to_string())).await.unwrap();
         }
         assert_eq!(kept(&cache), MAX_INQUIRIES);
         assert!(

@@ -1,5 +1,5 @@
-//! Finds all secrets of an inquiry, for redaction. One instrument's secrets are not enough, because a device
-//! or a file may reveal them to another instrument.
+//! Finds all secrets of an inquiry, for redaction. Redacting only an instrument's own secrets is not enough,
+//! because a device or a file may reveal one instrument's secret to another.
 
 use std::collections::BTreeSet;
 use std::num::NonZero;

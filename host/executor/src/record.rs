@@ -72,7 +72,8 @@ pub(crate) async fn record(
             StepResult::Inline(observation)
         }
         Ok(observation) => {
-            // Readings in JSON may be evaluated by an earlier version of the host, which needs more memory.
+            // Use the larger memory estimate for JSON readings, because an older version of the host may
+            // evaluate them, and it needs more memory.
             let memory = match encoding {
                 Encoding::Columns | Encoding::Packed => observation.memory_under(&inquiry.plan),
                 Encoding::Json => observation.memory(),

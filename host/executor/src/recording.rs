@@ -1,4 +1,5 @@
-//! Turns the tape of a call into a recording, or into the reason why the call has no recording.
+//! Turns the tape of a call (the log of everything that the instrument read) into a recording, or into the
+//! reason why the call has no recording.
 
 use std::cell::RefCell;
 
@@ -20,8 +21,8 @@ use crate::request::Prepared;
 /// 0.2 ms.
 const SMALL_TAPE: usize = 64 << 10;
 
-/// A tape of up to this size gets only minimal compression. It then still resembles the tapes of other
-/// rounds, which are stored together with it.
+/// A tape of up to this size gets only minimal compression. This preserves its similarity to the tapes of
+/// other rounds, which are stored together with it.
 const SHORT_TAPE: usize = 1 << 10;
 
 /// The tape of a call, and how the call used its session.
@@ -112,8 +113,8 @@ impl Captured {
             Self::Whole { compressed, session, files } => (compressed, session, files),
             Self::Missing { why, digest } => return Ok(Recording::Missing { why, digest }),
         };
-        // Store a small tape inline. A blob must first reach the disks of a majority, which takes longer than
-        // a small observation.
+        // Store a small tape inline in the record. A blob must first reach the disks of a majority of
+        // members, which takes longer than a small observation itself.
         let tape = match compressed.len() {
             ..=MAX_INLINE_READINGS_BYTES => StoredTape::inline(&compressed),
             _ => StoredTape::Blob(store.put_blob(compressed).await?),

@@ -1,4 +1,5 @@
-//! Runs a recorded attempt again. The instrument gets every answer from the tape, and is granted nothing.
+//! Runs a recorded attempt again. The instrument gets no capabilities, and all its requests are answered from
+//! the tape that was recorded during the attempt.
 
 use std::sync::Arc;
 
@@ -38,9 +39,10 @@ pub struct Replay<'a> {
     pub tape: Vec<u8>,
     /// How the attempt used its session.
     pub session: SessionUse,
-    /// Whether the tape has the rows.
+    /// Whether the rows of the data source are recorded on the tape.
     pub tapes_rows: bool,
-    /// The rows read from the files. They are used instead of the rows on the tape.
+    /// A source that reads the rows from the recorded files. If set, it is used instead of the rows on the
+    /// tape.
     pub rows: Option<Arc<dyn Source>>,
 }
 

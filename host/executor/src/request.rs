@@ -144,7 +144,8 @@ impl RequestBuilder {
                 substrate: data.as_ref().map(|data| data.rows.clone()),
                 state,
                 seed: Some(seed),
-                // Each run of the call gets a tape of its own.
+                // This is only a placeholder. The call may run more than once, and each run gets its own
+                // tape.
                 tape: Tape::default(),
                 tapes_rows: !keeps_files,
                 cancel: attempt.cancel.clone(),

@@ -8,8 +8,8 @@
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Parameters;
 
-/// The prefix of an instrument's state when its URL contains a secret, in the form for the plugin and in the
-/// form that is stored.
+/// The start of an instrument's state, which holds a URL with a secret. `for_plugin` has the real URL, and
+/// `for_store` has the URL as written in the manifest.
 pub(crate) struct SecretUrl {
     for_plugin: String,
     for_store: String,

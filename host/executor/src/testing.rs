@@ -13,7 +13,7 @@ fn compile_child() {
 
 pub(crate) fn runtime(cache: &Path) -> Runtime {
     let mut config = RuntimeConfig::new(cache);
-    // The name of a test is its path without the crate.
+    // The test harness names a test by its module path without the crate, so strip the crate name.
     let (_, test) = concat!(module_path!(), "::compile_child").split_once("::").unwrap();
     let arguments = [test, "--exact", "--nocapture", "--test-threads=1"];
     config.compiler = CompilerCommand { program: None, arguments: arguments.map(Into::into).into() };

@@ -24,7 +24,8 @@ use crate::inquiries::InquiryCache;
 pub struct LeaseWorker {
     executor: Arc<LocalExecutor>,
     inquiries: InquiryCache,
-    /// Receives the events that belong to this member, because calls are counted on the host that makes them.
+    /// Receives the events that this member handles itself and does not send to the leader. Calls, for
+    /// example, are counted on the host that makes them.
     observer: Arc<dyn Observer>,
     stage: Mutex<WorkerState>,
     running: AtomicUsize,
@@ -167,8 +168,8 @@ impl Worker for LeaseWorker {
             return Err(Declined::DiskFull);
         }
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
-        // Exclude the attempts that the leader leased to us. The leader counts those itself, and our count
-        // would be stale when it arrives.
+        // Leave the attempts that the leader leased to this host out of the busy count. The leader counts
+        // those itself, and this host's count would be stale by the time it arrives.
         let busy = self.executor.call_slots().taken().saturating_sub(self.running());
         Ok(Offer { slots: count(self.executor.offered_slots()), busy: count(busy) })
     }

@@ -109,14 +109,14 @@ pub enum Transition {
 }
 
 impl Transition {
-    /// What the alarm is about.
+    /// Returns the topic of the alarm that changes.
     pub fn topic(&self) -> &Topic {
         let (Self::Open(Incident { topic, .. }) | Self::Close(topic, _) | Self::GoOn(topic, ..)) = self;
         topic
     }
 }
 
-/// The API key that performed an action, with the time and the reason.
+/// A record of who performed an action (by API key), when, and why.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Signature {
     /// Id of the API key.
@@ -212,8 +212,8 @@ pub fn mark_pauses(finding: &mut Finding, pauses: &[Pause]) {
     }
 }
 
-/// The latest transition of a topic. Earlier readings cannot open or close an alarm, so evaluating them again
-/// is harmless.
+/// The alarm status of a topic after its latest transition. Readings from before that transition cannot open
+/// or close an alarm, so evaluating them again is harmless.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standing {
     /// Whether the topic has an open alarm.

@@ -18,7 +18,7 @@ impl Sum {
         Self::default()
     }
 
-    /// Add a term.
+    /// Adds a term to the sum.
     pub fn add(&mut self, term: f64) {
         let total = self.total + term;
         self.lost += if self.total.abs() >= term.abs() {
@@ -57,13 +57,13 @@ pub fn count(n: usize) -> f64 {
     n as f64
 }
 
-/// Returns the arithmetic mean, or `None` without values. A second pass adds the mean deviation from the
-/// first result, which makes the mean exact to about the last digit.
+/// Returns the arithmetic mean, or `None` if there are no values. A second pass adds the values' mean
+/// deviation from the first pass's result, which makes the mean exact to about the last digit.
 pub fn mean(values: &[f64]) -> Option<f64> {
     mean_of(values.iter().copied())
 }
 
-/// As [`mean`], for values that are not in a slice.
+/// Like [`mean`], but for values that are not in a slice.
 pub(crate) fn mean_of(values: impl ExactSizeIterator<Item = f64> + Clone) -> Option<f64> {
     if values.len() == 0 {
         return None;

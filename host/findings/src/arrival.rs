@@ -12,9 +12,11 @@ use crate::reading::Observed;
 /// How far a clock may run ahead and still count as correct.
 pub const CLOCK_TOLERANCE: TimeSpan = TimeSpan::from_secs(5);
 
-/// Returns the rounds of a running inquiry, with readings from the future redated to their arrival. Returns
-/// `None` if there are no such readings. Adds an instrument to `clocks` if its latest reading is from the
-/// future, and removes it once its clock is right again.
+/// Returns the rounds of a running inquiry, with future timestamps replaced by the readings' arrival time.
+/// Returns `None` if no reading has a future timestamp.
+///
+/// Also updates `clocks`, which maps each instrument whose clock is ahead to its offset. An instrument is
+/// added if its latest reading is from the future, and removed once its clock is right again.
 pub(crate) fn redated(
     plan: &Plan,
     observed: &[Observed],
@@ -46,9 +48,9 @@ pub(crate) fn redated(
     redated
 }
 
-/// Moves the readings that are dated after `ended` to the round's arrival time. They keep their order, one
-/// nanosecond apart. If the source returns its old rows again, only the last row is moved, because only that
-/// row has just arrived.
+/// Changes timestamps later than `ended` to the round's arrival time. The changed readings keep their order,
+/// one nanosecond apart. If the source returns its old rows in every round (`is_read_again`), only the last
+/// row is changed, because only that row has just arrived.
 fn redate(one: &mut Observed, ended: Timestamp, is_read_again: bool) {
     let mut ahead: Vec<Timestamp> = one.times().filter(|time| *time > ended).collect();
     ahead.sort_unstable();

@@ -47,20 +47,21 @@ pub const MAX_STATES: usize = 16;
 /// The maximum number of departures from the asserted state that a finding lists.
 pub const MAX_DEPARTURES: usize = 1000;
 
-/// The maximum number of moments that the model is run over. A longer course is divided into equal parts, and
-/// only the extremes of each part are kept.
+/// The maximum number of moments that the model is run over. A longer sequence of estimates is divided into
+/// equal parts, and only the extremes of each part are kept.
 const MAX_MOMENTS: usize = 2000;
 
 /// The number of systematic error values for which the model is run. With this many, a probability is
 /// accurate to a quarter of a percent.
 const ERRORS: usize = 200;
 
-/// The result of the belief model, and the number of departures that it does not list.
+/// The result of the belief model.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Believed {
     /// The belief as the finding shows it.
     pub finding: BeliefFinding,
-    /// The reason why no state is decided, regardless of the probabilities.
+    /// The reason why no state may be decided whatever the probabilities are, or `None` if there is no such
+    /// reason.
     pub withheld: Option<Withheld>,
     /// The number of departures that are not listed, because there were more than [`MAX_DEPARTURES`].
     pub unlisted_departures: usize,
@@ -193,13 +194,14 @@ impl Model {
                 return Err(InvalidBelief::LeavingAboveOne { state: state.clone(), sum: leaving });
             }
             if leaving < MIN_LEAVING {
-                // Give every state a small probability of being left. Otherwise the state of the majority of
-                // moments would be assigned to all moments.
+                // Give every state a small probability of being left. Without any transitions, the model
+                // would assign the most common state to all moments.
                 let each = MIN_LEAVING / count((k - 1).max(1));
                 probabilities = (0..k).map(|to| if to == from { 0.0 } else { each }).collect();
             }
             let leaving = leaving.max(MIN_LEAVING);
-            // If leaving is certain, the rate is very large, but finite.
+            // A leaving probability of 1 would give an infinite rate, so cap the rate at a large finite
+            // value.
             let rate = -libm::log((1.0 - leaving).max(MIN_EMISSION)) / per;
             rates.push(probabilities.iter().map(|p| rate * p / leaving).collect());
         }
@@ -294,7 +296,7 @@ fn in_unit(state: &str, range: &StateRange, unit: &str) -> Result<(f64, f64), In
             unit: unit.to_owned(),
         });
     }
-    // Some scales run backwards, as pH does.
+    // Sort the bounds, because the conversion may reverse them. Some scales, such as pH, run backwards.
     Ok((min.min(max), min.max(max)))
 }
 

@@ -1,5 +1,5 @@
-//! Computes a finding's belief from an estimate. This module chooses the course that the model gets, and
-//! decides when the model's decision is withheld.
+//! Computes a finding's belief from an estimate. This module chooses the sequence of estimates that the model
+//! gets, and decides when the model's decision is withheld.
 
 use std::collections::BTreeSet;
 
@@ -36,8 +36,8 @@ pub(crate) fn believe(
     };
     let unit = &one.estimate.unit;
     let mut seen = traces(estimator.table, judged, number);
-    // In a running inquiry, the probe interval determines when a reading is due. Only an instrument that
-    // reads a record has its own sampling interval.
+    // In a running inquiry, the probe interval determines when a reading is due, and so the longest allowed
+    // gap. The exception is an instrument that reads recorded data with a sampling interval of their own.
     for trace in seen.iter_mut().filter(|_| clock.is_some()) {
         let rank = trace.instrument as usize;
         let planned = plan.instruments.get(estimator.table.instruments[rank]);
@@ -94,10 +94,12 @@ pub(crate) fn believe(
             .or_else(|| possibly_true(plan, estimator.table, judged, &seen, number, range, unit))
     };
     let finding = &mut believed.finding;
-    // The systematic error is the same for the whole record, so the part with the lowest probability decides.
+    // Take the lower of the earlier and the current probability, and not their product, because both parts of
+    // the record share the same systematic error.
     finding.held_throughout = carryover.held.map_or(1.0, |(_, held)| held).min(finding.held_throughout);
     if is_asserted && believed.withheld.is_none() {
-        // Record only up to the last moment, because readings for the time after it may still arrive.
+        // Record that the state held only up to the last estimate, because readings for later times may still
+        // arrive.
         let last = moments.iter().rfind(|(_, moment)| moment.is_some()).map(|(time, _)| *time);
         next.held = last.min(next.settled()).map(|until| (until, finding.held_throughout));
         next.outvoted = dissenters;
@@ -109,8 +111,8 @@ pub(crate) fn believe(
     (Some(believed), None)
 }
 
-/// Returns the course of an estimate, or its single value. The uncertainty accounts for the rounding of the
-/// instruments' displays.
+/// Returns an estimate's values over time, or its single value if it has no time course. The uncertainty
+/// accounts for the rounding of the instruments' displays.
 fn believed_course(one: &Estimated, rounding: f64) -> Vec<Moment> {
     let estimate = &one.estimate;
     let mut course = match one.uncertainty.filter(|_| one.course.is_empty()) {
@@ -147,7 +149,7 @@ fn lost(
     })
 }
 
-/// The instruments without a usable reading.
+/// Returns the instruments in `ids` that have no usable reading.
 fn silent_witnesses(table: &Table<'_>, ids: &BTreeSet<&str>, seen: &[Trace<'_>]) -> Vec<String> {
     let has_readings = |id: &&&str| {
         seen.iter().any(|one| table.instruments[one.instrument as usize] == **id && !one.points().is_empty())

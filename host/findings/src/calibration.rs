@@ -139,7 +139,7 @@ impl<'p> Calibrations<'p> {
         BudgetLine::with_shares(lines)
     }
 
-    /// Correct a reading; `None` if the instrument has no calibration for the quantity.
+    /// Returns the corrected reading, or `None` if the instrument has no calibration for the quantity.
     pub(crate) fn correct(
         &self,
         instrument: u32,
@@ -157,8 +157,8 @@ impl<'p> Calibrations<'p> {
     }
 }
 
-/// Returns the calibration for `quantity`. If there is none, returns a calibration that specifies no
-/// quantity.
+/// Returns the calibration for `quantity`, or else the first one in `all` that names no quantity. Returns
+/// `None` if neither exists.
 pub fn of_quantity<'p>(all: &'p [Calibration], quantity: &str) -> Option<&'p Calibration> {
     [Some(quantity), None]
         .into_iter()
@@ -171,8 +171,8 @@ fn is_unspecific(calibration: &Calibration) -> bool {
     calibration.quantity.is_none() && calibration.unit.is_none()
 }
 
-/// Applies the same calibration correction as a finding does to the readings of one quantity, but without
-/// converting their unit.
+/// Corrects the readings of one quantity with their calibration, in the same way as a finding does, but
+/// without converting their unit.
 #[derive(Debug)]
 pub struct Correction<'p>(Option<Prepared<'p>>);
 

@@ -35,7 +35,7 @@ impl Cell for f64 {
 
 #[derive(Debug, Clone)]
 pub(crate) struct Column<'a, T: Cell> {
-    /// No block is empty.
+    /// The blocks of cells. Each block stores at least one cell.
     blocks: Vec<Cow<'a, [T]>>,
     len: usize,
 }
@@ -87,7 +87,7 @@ impl<'a, T: Cell> Column<'a, T> {
         Column { blocks: blocks.collect(), len: cells.len() }
     }
 
-    /// Returns the value of all cells, if the column stores just that one value. `None` does not prove that
+    /// Returns the value of all cells if every block stores only that one value. `None` does not prove that
     /// the cells differ.
     pub(crate) fn constant(&self) -> Option<T> {
         let first = self.blocks.first()?[0];

@@ -128,8 +128,8 @@ pub fn advance(
     })
 }
 
-/// Computes the finding of a running inquiry. While an instrument's clock is ahead, alarms and states come
-/// from a second pass that dates its readings at their arrival.
+/// Computes the finding of a running inquiry. While an instrument's clock runs ahead, a second pass computes
+/// the alarms and states. That pass uses the arrival times of the instrument's readings as their timestamps.
 fn running(
     plan: &Plan,
     observed: &[Observed],
@@ -166,8 +166,8 @@ fn running(
 /// A stop flag that is never set, for callers that never cancel the computation of a finding.
 static NEVER: AtomicBool = AtomicBool::new(false);
 
-/// Computes a finding and the next carryover. If `answered` is given, it replaces the answers to the
-/// requirements.
+/// Computes a finding and the next carryover. If `answered` is given, the finding uses it as the results of
+/// the requirements.
 fn draw(
     plan: &Plan,
     observed: &[Observed],
@@ -186,7 +186,8 @@ fn draw(
     })
 }
 
-/// Converts and corrects the readings, applies the axioms, and calls `take` with the result and the listed exclusions.
+/// Converts and corrects the readings and applies the axioms. Then calls `take` with the resulting evidence
+/// and the exclusions that the finding lists.
 fn with_evidence<T>(
     plan: &Plan,
     observed: &[Observed],
@@ -324,8 +325,9 @@ fn both<A: Send, B>(in_parallel: bool, first: impl Fn() -> A + Sync, second: imp
     })
 }
 
-/// Returns `Falsified` if any answer is negative, and otherwise `Inconclusive` if any answer is undecided. If
-/// the manifest has nothing to verify, any result gives `Measured`.
+/// Returns the verdict: `Falsified` if a requirement or the belief does not conform, and otherwise
+/// `Inconclusive` if any of them is undecided. If the manifest has nothing to verify, the verdict is
+/// `Measured`, or `Inconclusive` if there is no result at all.
 fn verdict(finding: &Finding, is_determined: bool, belief_is_refused: bool) -> Verdict {
     let requirements = finding.requirements.iter().map(|requirement| requirement.decision);
     let belief = finding.belief.as_ref().map(|belief| match &belief.decision {
@@ -343,7 +345,8 @@ fn verdict(finding: &Finding, is_determined: bool, belief_is_refused: bool) -> V
     }
 }
 
-/// The maximum total number of moments that a finding lists across the courses of all quantities.
+/// The maximum number of points that a finding lists in the time series (`course`) of all its estimates
+/// together.
 const MAX_MOMENTS: usize = 10 * MAX_COURSE;
 
 /// Returns the name, the unit and a typical value of each quantity that was ever measured. Formulas need the
@@ -363,8 +366,8 @@ fn typical_values<'a>(
     measured.chain(carryover.units().map(|(name, unit)| (name, unit, 1.0))).collect()
 }
 
-/// Estimates all quantities. `required` is the meaning to use for the quantities that a requirement refers
-/// to.
+/// Estimates all quantities. `required` selects the [`Meaning`] of the estimate for each quantity that a
+/// requirement refers to.
 fn estimate_all(
     plan: &Plan,
     estimator: &Estimator<'_, '_>,
@@ -415,7 +418,7 @@ fn estimate_all(
         };
         undetermined.push(Undetermined::new(name, cause));
     }
-    // A finding has to fit into one entry of the log.
+    // Thin the time series, because a finding has to fit into one log entry.
     let most = (MAX_MOMENTS / estimated.len().max(1)).min(MAX_COURSE);
     for one in estimated.iter_mut().filter(|one| one.estimate.course.len() > most) {
         one.estimate.course = thin(&one.estimate.course, most);

@@ -22,7 +22,7 @@ pub(crate) struct Course<'t> {
 }
 
 impl<'t> Course<'t> {
-    /// An empty course. [`Self::push`] adds a moment for each of these times.
+    /// Creates an empty course. The caller then calls [`Self::push`] once for each of `times`.
     pub(crate) fn at(times: &'t Column<'_, Timestamp>) -> Self {
         Self { times: times.slice(0..times.len()), ..Self::default() }
     }

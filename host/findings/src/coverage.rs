@@ -12,8 +12,8 @@ use crate::distributions::{normal, student};
 /// Level of confidence of every expanded uncertainty.
 pub const LEVEL: f64 = 0.95;
 
-/// The degrees of freedom from which the quantiles of Student's t match those of the normal distribution to
-/// six digits.
+/// At or above this many degrees of freedom, the quantiles of Student's t match those of the normal
+/// distribution to six digits.
 const NORMAL_FROM: f64 = 1e7;
 
 /// Coverage factors for 0 to 128 degrees of freedom. They are cached, because the estimates of a time series
@@ -85,7 +85,7 @@ impl Uncertainty {
     pub fn combined(components: impl IntoIterator<Item = Self>) -> Self {
         let components: Vec<Self> =
             components.into_iter().filter(|component| component.standard > 0.0).collect();
-        // Relative to the largest component, so that squares neither overflow nor underflow.
+        // Divide by the largest component, so that the squares neither overflow nor underflow.
         let largest = components.iter().map(|component| component.standard).fold(0.0, f64::max);
         if largest == 0.0 || !largest.is_finite() {
             return Self { standard: largest, degrees_of_freedom: f64::INFINITY };
@@ -107,7 +107,8 @@ impl Uncertainty {
         Self::combined([self, other])
     }
 
-    /// Half the width of the interval of [`LEVEL`].
+    /// Returns the expanded uncertainty, which is half the width of the interval at the confidence level
+    /// [`LEVEL`].
     pub fn expanded(self) -> f64 {
         if self.standard == 0.0 { 0.0 } else { factor(self.degrees_of_freedom) * self.standard }
     }

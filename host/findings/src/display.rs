@@ -11,7 +11,7 @@
 
 use crate::arithmetic;
 
-/// The minimum number of readings for detecting any step.
+/// With fewer readings than this, no step is detected at all.
 const MIN_READINGS: usize = 5;
 /// The minimum number of readings for detecting a step that is not round.
 const MIN_LONG: usize = 20;
@@ -19,7 +19,7 @@ const MIN_LONG: usize = 20;
 const MIN_VALUES: usize = 4;
 /// For detecting a step that is not round, each value must occur at least this often on average.
 const COMES_AGAIN: usize = 4;
-/// At most one in this many readings may lie between the steps.
+/// At most one in this many readings may be a stray value that lies between two display steps.
 const READINGS_PER_STRAY: usize = 100;
 /// The leading digits of display steps below 1 that count as round. They are the decimal steps, and the
 /// halved steps that digital sensors use.

@@ -16,7 +16,8 @@ use crate::points::Point;
 use crate::trace::{SAME_MOMENT, Trace};
 use crate::units::Converter;
 
-/// Largest probability that an instrument's error makes a reading look like dissent.
+/// The maximum probability that an instrument's measurement error alone makes a reading seem to contradict
+/// the consensus.
 const RISK: f64 = 0.05;
 
 /// A reading outside of the asserted range at a time when the consensus lies within it.

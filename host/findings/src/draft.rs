@@ -1,11 +1,11 @@
-//! A finding before its sentences are written.
+//! A finding whose human-readable text has not been written yet.
 
 use std::ops::Deref;
 
 use crate::finding::{Finding, Reason, Remark};
 
-/// A finding with all its figures and details, and with empty sentences. It cannot be stored or sent. `inquisitor_report::word`
-/// turns it into a [`Finding`].
+/// A finding that has all its figures and details, but whose text fields are still empty. A draft cannot be
+/// stored or sent. `inquisitor_report::word` writes the text and so turns the draft into a [`Finding`].
 #[derive(Debug, Clone, PartialEq)]
 pub struct Draft(pub(crate) Finding);
 

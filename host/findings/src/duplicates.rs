@@ -120,8 +120,8 @@ pub(crate) fn find<'a>(plan: &'a Plan, observed: &'a [Observed]) -> StandIns<'a>
     for ((quantity, id), one) in &given {
         let groups = groups.entry(quantity).or_default();
         let firsts = || one.sketch.iter().take(MIN_VALUES).map(|hash| (*quantity, *hash));
-        // Equal readings indicate a copy only if they contain noise. Independent instruments read exactly the
-        // same price or counter.
+        // Equal readings indicate a copy only if they contain noise. For a value without noise, such as a
+        // price or a counter, independent instruments also read exactly the same.
         let shows_noise = !plan.is_required(quantity) && one.shows_noise(claimed(plan, quantity, id, one).1);
         let is_alike = |group: &usize| {
             shows_noise

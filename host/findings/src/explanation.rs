@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::legacy::losses::sentence;
 use crate::loss::cause::Cause;
 
-/// A description of an error or an assumption of the file reader. `Display` words it for the author of a
-/// manifest. `report` words it for other audiences.
+/// A message from the file reader that describes an error or an assumption. `Display` formats it for the
+/// author of a manifest. The `report` crate formats it for other audiences.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Explanation(Vec<Piece>);
@@ -31,7 +31,7 @@ pub enum Piece {
 }
 
 impl Explanation {
-    /// This explanation, followed by more.
+    /// Returns this explanation with `more` appended.
     #[must_use]
     pub fn then(mut self, more: impl Into<Self>) -> Self {
         for piece in more.into().0 {
@@ -45,7 +45,7 @@ impl Explanation {
         self
     }
 
-    /// This explanation, preceded by a text such as the name of a file.
+    /// Returns this explanation with `text`, such as a file name, prepended.
     #[must_use]
     pub fn after(self, text: impl Into<String>) -> Self {
         Self::from(text.into()).then(self)

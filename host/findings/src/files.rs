@@ -18,7 +18,7 @@ pub struct FileRead {
     pub sha256: Option<String>,
     /// The numeric columns that the instrument read.
     pub columns: Vec<ColumnRead>,
-    /// Data rows of the file, whether the instrument selected them or not.
+    /// The number of data rows in the file, including those that the instrument did not select.
     pub rows: u64,
     /// First and last time of the selected rows, in nanoseconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -73,8 +73,8 @@ pub struct ColumnRole {
     pub role: Role,
 }
 
-/// The role that a column was given. If two steps give a column different roles, the earlier variant takes
-/// precedence.
+/// How a step used a column. If two steps give a column different roles, the variant that is declared first
+/// takes precedence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
@@ -96,7 +96,7 @@ pub enum Role {
     Unknown,
 }
 
-/// One numeric column, counted over the selected rows.
+/// Counts of the cells in one numeric column. Only the rows that the instrument selected are counted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ColumnRead {
     /// Its name.
@@ -109,11 +109,11 @@ pub struct ColumnRead {
     /// Whether `unit` comes from the manifest because the file states no unit.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_unit_given: bool,
-    /// Cells with a value.
+    /// The number of cells with a value.
     pub values: u64,
-    /// Empty cells, such as those of event rows.
+    /// The number of empty cells, such as those in rows that log an event.
     pub empty: u64,
-    /// Cells with a placeholder such as `---`. They are missing readings.
+    /// The number of cells with a placeholder such as `---`. These cells count as missing readings.
     pub missing: u64,
     /// The line numbers of the first few placeholders.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -138,7 +138,8 @@ pub enum Zone {
     Given(String),
 }
 
-/// One value in a label column, with the number of rows that have this value.
+/// One value in a label column (a column by which rows are selected), with the number of rows that have this
+/// value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Label {
     /// Name of the column.

@@ -40,8 +40,8 @@ pub fn with_uncertainty(value: f64, uncertainty: f64) -> (String, String) {
     (rounded(value, places), rounded(uncertainty, places))
 }
 
-/// An estimate in words, as `5.021 ± 0.059 °C (95 %, k = 1.96)`. `expanded` is the expanded uncertainty for the coverage
-/// factor `k`; the unit `1` is left out.
+/// Formats an estimate, such as `5.021 ± 0.059 °C (95 %, k = 1.96)`. `expanded` is the expanded uncertainty
+/// for the coverage factor `k`. The unit `1` is left out.
 pub fn estimate(value: f64, expanded: f64, k: f64, code: &str) -> String {
     let (value, uncertainty) = with_uncertainty(value, expanded);
     format!("{} (95 %, k = {})", with_unit(&format!("{value} ± {uncertainty}"), code), significant(k, 3))
@@ -136,7 +136,7 @@ pub fn whole_second(time: Timestamp) -> Timestamp {
     time.round_down(TimeSpan::SECOND)
 }
 
-/// RFC 3339 in UTC, to the millisecond.
+/// Formats a time in RFC 3339, in UTC and to the millisecond.
 pub fn time(time: Timestamp) -> String {
     jiff::Timestamp::from_millisecond(time.as_millis())
         .map_or_else(|_| time.to_jiff().to_string(), |time| time.to_string())
@@ -162,7 +162,8 @@ pub fn unit(code: &str) -> String {
     }
 }
 
-/// A value with its expanded uncertainty, as `7.85 ± 0.34 °C`, or the value alone if there is none.
+/// Formats a value with its expanded uncertainty, such as `7.85 ± 0.34 °C`. Without an uncertainty, formats
+/// only the value and its unit.
 pub fn plus_minus(value: f64, expanded_uncertainty: Option<f64>, code: &str) -> String {
     match expanded_uncertainty {
         Some(expanded) => {
@@ -173,8 +174,9 @@ pub fn plus_minus(value: f64, expanded_uncertainty: Option<f64>, code: &str) -> 
     }
 }
 
-/// Formats a value that lies between `least` and `greatest`. It gets enough digits to distinguish those two,
-/// plus one, and at least four. A value that is short enough to be a reading keeps all its digits.
+/// Formats a value that lies between `least` and `greatest`. Uses one more digit than is needed to tell
+/// `least` from `greatest`, and at least four digits. A value with at most seven significant digits may be an
+/// actual reading, so it is not rounded.
 pub fn between(value: f64, least: f64, greatest: f64) -> String {
     if significant(value, 7) == significant(value, 12) {
         return significant(value, 7);
@@ -231,7 +233,7 @@ pub fn probability_in_words(p: f64) -> String {
     probability(p).replace("> ", "more than ").replace("< ", "less than ")
 }
 
-/// `p = 0.0123` or `p < 0.000001`.
+/// Formats a p-value, such as `p = 0.0123` or `p < 0.000001`.
 pub fn p_value(p: f64) -> String {
     // A p-value is never exactly zero. Zero only means that it was too small to represent.
     let p = if p == 0.0 { f64::MIN_POSITIVE } else { p };

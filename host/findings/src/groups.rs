@@ -1,5 +1,5 @@
-//! Groups readings in two ways: those of one instrument and one quantity in time order, and those of several
-//! instruments at the same moment.
+//! Groups readings in two ways. A [`Group`] holds one instrument's readings of one quantity, in time order. A
+//! moment holds the readings that several instruments took at about the same time.
 //!
 //! # What is a moment
 //! Going forward in time, a moment begins at the first reading that belongs to no moment yet. It includes all
@@ -20,9 +20,9 @@ use crate::table::{Row, Table};
 /// then by row.
 #[derive(Debug, Clone)]
 pub(crate) struct Group {
-    /// Number of the quantity.
+    /// The index of the quantity in the table's list of quantities.
     pub(crate) quantity: u32,
-    /// Rank of the instrument.
+    /// The index of the instrument in the table's list of instruments.
     pub(crate) instrument: u32,
     pub(crate) rows: Vec<Row>,
 }

@@ -10,7 +10,8 @@ use crate::requirements::{Carryover, Clock};
 use crate::table::Table;
 use crate::trace::INTERVALS_SEEN;
 
-/// Instruments that are observed at an interval, and gave no reading for more than [`INTERVALS_SEEN`] intervals.
+/// Returns the instruments that are probed at a regular interval and have given no reading for more than
+/// [`INTERVALS_SEEN`] intervals.
 pub(crate) fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, carryover: &Carryover) -> Vec<Silence> {
     let latest = table.latest();
     let mut silent = Vec::new();

@@ -1,7 +1,8 @@
 //! From readings to a finding: falsification, arbitration, belief and statistical tests.
 //!
-//! [`conclude`] takes a compiled plan and what its steps observed, and returns the [`Draft`] of a [`finding::Finding`]: the
-//! answer, how sure it is, and why, down to each excluded reading. Its reasons are types, which the crate `report` puts into sentences.
+//! [`conclude`] takes a compiled plan and what its steps observed, and returns the [`Draft`] of a
+//! [`finding::Finding`]: the answer, its uncertainty and its reasons, down to each excluded reading. The
+//! reasons are typed values, which the `report` crate turns into sentences.
 //!
 //! This crate does no I/O, reads no clock and keeps no state between calls. Its only random numbers are seeded by the
 //! manifest. So the same input gives the same finding, bit for bit, in whatever order the steps finished. It does not

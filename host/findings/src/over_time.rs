@@ -10,9 +10,9 @@ pub(crate) fn timed(times: &[Timestamp], values: &[f64]) -> impl Iterator<Item =
     times.iter().copied().zip(values.iter().copied())
 }
 
-/// Returns the mean of a course, with each value weighted by the time around it. On each side of a value,
-/// that time is at most half of `max_gap`, or half an hour if that is longer. The half hour allows for a
-/// logger that reads less often while little happens. See [`weights_over_time`].
+/// Returns the time-weighted mean of a series: each value is weighted by the time around it. On each side of
+/// a value, that time is limited to half of `max_gap` or half an hour, whichever is longer. The half hour
+/// allows for a logger that reads less often while little happens. See [`weights_over_time`].
 pub(crate) fn mean_over_time(
     course: impl Iterator<Item = (Timestamp, f64)> + Clone,
     max_gap: TimeSpan,
@@ -43,9 +43,9 @@ pub(crate) fn widening(course: impl Iterator<Item = (Timestamp, f64)> + Clone, m
     if widening.is_finite() { widening.max(1.0) } else { 1.0 }
 }
 
-/// Returns the weight of each value, which is the time that it represents. Unobserved time is assigned to no
-/// value: next to a longer gap, a value gets only the usual interval. So a single reading with a wrong date
-/// weighs no more than any other.
+/// Returns the weight of each value, which is the time that the value represents. The time in a long gap is
+/// assigned to no value: a value next to such a gap gets only the usual interval. So a single reading with a
+/// wrong date weighs no more than any other.
 pub(crate) fn weights_over_time(
     course: impl Iterator<Item = (Timestamp, f64)> + Clone,
     max_gap: TimeSpan,

@@ -9,7 +9,7 @@
 //! If instruments have sources of their own, the units of their readings are arbitrary, so the unit that the
 //! manifest names is used.
 //!
-//! A running inquiry keeps the unit that it remembers.
+//! A running inquiry keeps the unit that it chose for an earlier finding.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -74,7 +74,7 @@ fn choose_one<'a>(units: &[(&'a str, BTreeSet<u32>)], declared: Option<&str>) ->
         let comparable = fitting.iter().filter(|(other, _)| is_comparable(unit, other));
         comparable.flat_map(|(_, instruments)| instruments).collect::<BTreeSet<_>>().len()
     };
-    // If several units have equal support, the first one wins.
+    // Choose the unit that the most instruments use. In a tie, the first unit wins.
     let mut best: Option<(&'a str, usize)> = None;
     for (unit, _) in &fitting {
         let support = support(unit);

@@ -124,8 +124,8 @@ impl Observation {
         READING * self.len() + readings.chain(series).sum::<usize>()
     }
 
-    /// Returns the bytes that the readings take between findings. A row of a series then takes at most three
-    /// numbers.
+    /// Returns the bytes that the readings take while no finding is being computed. A row of a series then
+    /// takes at most three numbers (time, value and uncertainty).
     pub fn memory_at_rest(&self) -> usize {
         self.memory()
             - self.series.iter().map(|one| one.values.len().saturating_sub(1) * (READING - 24)).sum::<usize>()
@@ -150,7 +150,8 @@ impl Observation {
     }
 }
 
-/// An observation and its origin. Findings are computed from these.
+/// An observation, together with the instrument, step and time that it comes from. These values are the input
+/// for computing a finding.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Observed {
     /// Id of the instrument in the manifest.

@@ -75,8 +75,8 @@ pub(crate) fn all(input: &ReasonInput<'_, '_>) -> Vec<Reason> {
     reasons
 }
 
-/// Adds a sentence for each silent instrument of a running inquiry. These come first, so that a reader sees
-/// at once which data are missing.
+/// Adds a reason for each silent instrument of a running inquiry. These reasons come first, so that a reader
+/// sees at once which data are missing.
 fn silence(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
     let Some(now) = input.now else { return };
     for one in input.finding.silent.iter().take(MAX_OF_ONE_KIND) {
@@ -154,7 +154,7 @@ fn estimates(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
     count_the_rest(input.estimated.len(), ShortenedList::Estimates, reasons);
 }
 
-/// How many instruments gave readings of each quantity, before falsification.
+/// Returns how many instruments gave readings of each quantity, including readings that were later excluded.
 fn instruments_by_quantity<'a>(table: &Table<'a>) -> BTreeMap<&'a str, usize> {
     let pairs: BTreeSet<_> =
         table.firsts().map(|row| (table.quantity[row as usize], table.instrument(row))).collect();

@@ -1,7 +1,7 @@
 //! Combines the revisions of a manifest into one plan, for a record during which the manifest was edited. An
 //! edit affects only the parts that it changes, and only from the time of the edit.
 //!
-//! A requirement whose terms changed is split into two parts, each covering its own time. An instrument whose
+//! A requirement that was changed is split into two parts, each covering its own time. An instrument whose
 //! calibration or interval changed is split in the same way. The second part starts with the allowance time
 //! that the first part has already used. Everything else continues across the edit.
 
@@ -15,7 +15,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 /// For each requirement and instrument, the time during which the requirement applied to the instrument.
 pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
 
-/// The text that follows the id in the name of a part from before an edit.
+/// The start of the suffix that is appended to the id of a requirement or an instrument to name its version
+/// from before an edit.
 const EARLIER: &str = " (before edit ";
 
 /// Returns the manifest id of a requirement or an instrument, without the suffix that marks a part from an
@@ -53,8 +54,9 @@ impl Edits {
 pub struct Combined {
     /// The newest plan, with the instruments and requirements of the earlier ones.
     pub plan: Plan,
-    /// The instruments whose earlier readings belong to another id, as (instrument id, time until which this
-    /// applies, other id). Oldest first.
+    /// Redirections for the earlier readings of edited instruments, oldest first. An entry
+    /// `(id, until, other)` means that the readings of `id` before the time `until` belong to the instrument
+    /// `other`.
     pub renamed: Vec<(String, Timestamp, String)>,
     /// The edits between the revisions.
     pub edits: Edits,
@@ -174,8 +176,8 @@ impl Combined {
     fn add_instrument(&mut self, plan: &Plan, id: &str, name: &str, until: Timestamp) {
         let mut instrument =
             PlannedInstrument { source: plan.source_of_id(id).cloned(), ..plan.instruments[id].clone() };
-        // Add a parameter. With identical parameters, this instrument would count as a duplicate of the one
-        // that replaced it.
+        // Add an `until` parameter only to make the parameters differ. Otherwise this instrument would count
+        // as a duplicate of the instrument that replaced it.
         instrument.parameters.insert("until".to_owned(), crate::format::time(until).into());
         self.plan.instruments.insert(name.to_owned(), instrument);
         for mut step in plan.steps.iter().filter(|step| step.action.instrument() == Some(id)).cloned() {
@@ -219,9 +221,10 @@ impl Combined {
         whole.from = asked.from.max(Some(time.start));
     }
 
-    /// Returns plans that together answer each requirement once, under the rules that applied in its time.
-    /// After edits there is one plan for each requirement. They go from the last requirement to the first, so
-    /// that earlier parts come before later ones.
+    /// Returns the plans to evaluate. Together they contain each requirement once, with the axioms,
+    /// arbitration and formulas that applied in its time. If there were edits, each requirement gets its own
+    /// plan. The plans are in reverse order of the requirements, so that the earlier part of an edited
+    /// requirement comes before the later part.
     pub(crate) fn parts(&self) -> impl Iterator<Item = Plan> {
         self.plan.requirements.rchunks(if self.edits.stints.is_empty() { usize::MAX } else { 1 }).map(
             |asked| {

@@ -18,8 +18,8 @@ use crate::arithmetic::{self, Spread, Squared, count};
 use crate::coverage::Uncertainty;
 use crate::distributions::fisher_tail;
 
-/// The largest scatter of readings of a constant value, in standard uncertainties of the instrument. If the
-/// readings vary more, the measured value itself is changing.
+/// The largest scatter that is expected of readings of a constant value, in standard uncertainties of the
+/// instrument. If the readings vary more, the measured value itself is changing.
 pub(crate) const MOST_SCATTER: f64 = 2.0;
 
 /// The minimum number of effectively independent readings in a correlated record.
@@ -28,8 +28,8 @@ pub const MIN_INDEPENDENT: f64 = 8.0;
 pub const MIN_SPECTRUM: usize = 20;
 /// The minimum number of readings for detecting a correlation between neighbouring readings.
 const MIN_CORRELATION: usize = 5;
-/// The correlation between neighboring readings that is attributed to chance in a record shorter than
-/// [`MIN_SPECTRUM`].
+/// In a record with fewer than [`MIN_SPECTRUM`] readings, a correlation between neighboring readings up to
+/// this value is attributed to chance.
 const SHORT_CORRELATION: f64 = 0.1;
 /// The candidates for q, the number of cosine transforms.
 const TRANSFORMS: [usize; 6] = [2, 4, 8, 16, 32, 64];
@@ -140,8 +140,8 @@ fn lowest_frequencies(values: &[f64], spread: &Spread) -> Option<LongRun> {
             fisher_tail(ratio, count(*lower), count(q - lower)) > CAUTION
         })
     };
-    // The search always succeeds: the smallest candidate is flat, because there is no lower one to compare it
-    // with.
+    // The search always succeeds. The smallest candidate always passes `is_flat`, because there is no smaller
+    // candidate to compare it with.
     let (q, total) = candidates.iter().rev().copied().find(is_flat)?;
     (q < n - 1).then(|| LongRun { variance: total / count(q), degrees_of_freedom: count(q) })
 }

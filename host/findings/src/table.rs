@@ -46,12 +46,12 @@ pub(crate) struct Table<'a> {
     /// The observations that the finding uses, in plan order. Each comes with the index of its instrument in
     /// `instruments`.
     pub(crate) sources: Vec<(&'a Observed, u32)>,
-    /// For each observation, the position of the first row of each of its series.
+    /// For each observation, the position within that observation at which each of its series begins.
     series_starts: Vec<Vec<u32>>,
     /// For each row, the index of its observation in `sources`.
     pub(crate) source: Column<'a, u32>,
-    /// Row → its position in the observation minus its row number, with wrapping arithmetic. Unlike the
-    /// position, this is the same for a whole series.
+    /// For each row, its position in the observation minus its row number, with wrapping arithmetic. This
+    /// difference is stored because, unlike the position, it is the same for all rows of a series.
     offset: Column<'a, u32>,
     /// For each row, the index of its quantity in `quantities`.
     pub(crate) quantity: Column<'a, u32>,
@@ -230,8 +230,8 @@ impl<'a> Table<'a> {
         let is_well_formed = (series.times.is_empty() || series.times.len() == n)
             && (series.uncertainties.len() <= 1 || series.uncertainties.len() == n);
         match series.uncertainties.as_slice() {
-            // If the lists have unequal lengths, uncertainties cannot be matched to values. An infinite
-            // uncertainty makes the intake exclude the whole series.
+            // If the lists have unequal lengths, uncertainties cannot be matched to values. Store an infinite
+            // uncertainty, so that the whole series is excluded when the readings are checked.
             _ if !is_well_formed => self.raw_uncertainty.repeat(f64::INFINITY, n),
             [] => self.raw_uncertainty.repeat(f64::NAN, n),
             [all] => self.raw_uncertainty.repeat(stated(*all), n),
@@ -310,8 +310,9 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// Returns the time of a reading for detecting silence: its own time, but no later than the call that
-    /// returned it. So a clock that is ahead cannot hide a silence.
+    /// Returns the time that counts for a reading when silent instruments are detected. It is the reading's
+    /// own time, but no later than the call that returned it, so that a clock that is ahead cannot hide a
+    /// silence.
     pub(crate) fn heard(&self, row: Row) -> Timestamp {
         self.time[row as usize].min(self.observed(row).time)
     }

@@ -4,7 +4,7 @@
 //! single excluded reading is treated as a spike, and bridged. Two or more in a row are a gap. A single
 //! excluded reading is also a gap in these cases, where its cause is probably real:
 //! - The previous excluded reading is within `max_gap`.
-//! - Another instrument began to lose readings within `max_gap`.
+//! - A run of excluded readings of another instrument began within `max_gap`.
 //! - The record has many single excluded readings.
 //!
 //! These rules apply to estimates and the belief. Requirements use only the points, and have a simpler rule
@@ -31,19 +31,20 @@ pub(crate) const LONGEST_GAP: TimeSpan = TimeSpan::HOUR;
 pub const INTERVALS_SEEN: u64 = 3;
 /// Readings belong to one moment if they are at most one twentieth of a sampling interval apart.
 pub(crate) const SAME_MOMENT: u64 = 20;
-/// A call that takes at most 10 s counts as one sample.
+/// If the readings of one call to an instrument span at most this time, they count as one sample when the
+/// sampling interval is determined.
 const LONGEST_SAMPLE: TimeSpan = TimeSpan::from_secs(10);
-/// If more than one reading in this many was lost and bridged, the losses are treated as gaps and not as
-/// spikes.
+/// Single excluded readings are normally bridged as spikes. If more than one reading in this many would be
+/// bridged, they are all treated as gaps instead.
 const SPIKES: usize = 100;
-/// The limit on the number of moments times the number of instruments. Above it, readings within half an
-/// interval are merged into one moment.
+/// The limit on the number of moments times the number of instruments. Above it, readings within half a
+/// sampling interval are merged into one moment, to reduce the number of moments.
 const MAX_CELLS: usize = 20_000_000;
 
 /// One instrument's readings of one quantity.
 #[derive(Debug, Clone)]
 pub(crate) struct Trace<'t> {
-    /// Rank of the instrument.
+    /// The index of the instrument in the table's list of instruments.
     pub(crate) instrument: u32,
     pub(crate) list: PointList<'t>,
     /// The rows whose gap to the previous point must not be bridged, however short the gap is.
@@ -57,8 +58,8 @@ pub(crate) struct Trace<'t> {
     /// The median interval between successive distinct times, including those of excluded readings. `None` if
     /// there is only one time.
     pub(crate) between_readings: Option<TimeSpan>,
-    /// The median distance between samples, where a short call counts as one sample. `None` if there is only
-    /// one sample.
+    /// The median time between samples. All readings of a short call (see [`LONGEST_SAMPLE`]) count as one
+    /// sample. `None` if there is only one sample.
     pub(crate) sampling_interval: Option<TimeSpan>,
 }
 
@@ -77,7 +78,7 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
     let spacings: Vec<Option<TimeSpan>> =
         by_instrument().map(|rows| sampling_interval(table, rows)).collect();
     let densest = spacings.iter().flatten().min().copied();
-    // Clocks are not exact: an hourly logger may be a little late.
+    // Allow a margin, because clocks are not exact and an hourly logger may be a little late.
     let longest = LONGEST_GAP + LONGEST_GAP / SAME_MOMENT;
     let by_default = densest.map_or(LONGEST_GAP, |interval| (INTERVALS_SEEN * interval).min(longest));
     // The time and the instrument of the first reading in each run of excluded readings.
@@ -161,7 +162,8 @@ fn sampling_interval(table: &Table<'_>, rows: Points<'_>) -> Option<TimeSpan> {
     interval(sampled.map(|point| point.time))
 }
 
-/// Whether another instrument began to lose readings at most `together` before or after the time `at`.
+/// Returns whether a run of excluded readings of another instrument began at most `together` before or after
+/// the time `at`.
 fn another_lost(lost: &[(Timestamp, u32)], at: Timestamp, instrument: u32, together: TimeSpan) -> bool {
     let from = lost.partition_point(|(time, _)| *time < at - together);
     lost[from..].iter().take_while(|(time, _)| *time <= at + together).any(|(_, other)| *other != instrument)
@@ -208,8 +210,8 @@ impl<'t> Aligned<'t> {
         Self::at(traces, moments(traces, false))
     }
 
-    /// Like [`Self::of`], but also includes the moments of excluded readings. If all instruments lost a
-    /// moment, its value is unknown.
+    /// Like [`Self::of`], but also includes the times of excluded readings as moments. If the readings of all
+    /// instruments at a moment were excluded, the value at that moment is unknown.
     pub(crate) fn with_lost(traces: &[Trace<'_>]) -> Self {
         Self::at(traces, moments(traces, true))
     }
@@ -218,7 +220,8 @@ impl<'t> Aligned<'t> {
     pub(crate) fn is_connected(&self) -> bool {
         let mut reached = vec![false; self.values.len()];
         reached.iter_mut().take(1).for_each(|first| *first = true);
-        // Each iteration reaches at least one more instrument, unless no more can be reached.
+        // Each pass either reaches a new instrument or ends the search, so n instruments need at most n - 1
+        // passes.
         for _ in 1..self.values.len() {
             let before = reached.clone();
             for i in 0..self.times.len() {
@@ -290,9 +293,9 @@ impl Trace<'_> {
         self.list.all()
     }
 
-    /// Returns the interpolated `figure` at each of `times`, which must be in order. The result is NaN in a
-    /// gap. Up to `max_gap` before the first point and after the last one, the figure of the nearest point is
-    /// used.
+    /// Extracts a number from each point with `figure`, and returns these numbers interpolated at each of
+    /// `times`, which must be in order. The result is NaN in a gap. Up to `max_gap` before the first point
+    /// and after the last one, the number of the nearest point is used.
     pub(crate) fn at(
         &self,
         times: &Column<'_, Timestamp>,
@@ -330,8 +333,8 @@ impl Trace<'_> {
             .collect()
     }
 
-    /// Whether readings were excluded before `end` if it is the first point, or after `end` if it is the last
-    /// point.
+    /// Returns whether readings were excluded beyond this end of the trace: before `end` if it is the first
+    /// point, or after `end` if it is the last point.
     fn lost_beyond(&self, end: Point) -> bool {
         let is_first = self.points().first().is_some_and(|first| first.time == end.time);
         let is_last = self.points().last().is_some_and(|last| last.time == end.time);
@@ -365,7 +368,8 @@ impl Trace<'_> {
         if rounding == 0.0 {
             return 0.0;
         }
-        // Winsorize the outer tenths, so that a few spikes do not count as scatter.
+        // Clamp the lowest and the highest tenth of the values (winsorizing), so that a few spikes do not
+        // count as scatter.
         let mut values: Vec<f64> = self.points().iter().map(|point| point.value).collect();
         values.sort_unstable_by(f64::total_cmp);
         let low = values[values.len() / 10];
@@ -391,9 +395,9 @@ pub(crate) fn rounding_of_all(table: &Table<'_>, traces: &[Trace<'_>]) -> f64 {
     traces.iter().map(|trace| trace.rounding(table)).reduce(f64::min).unwrap_or(0.0)
 }
 
-/// Returns the part of [`rounding_of_all`] that remains in a mean over the record. No step can be detected
-/// for an instrument whose value never changes. Its display is assumed to be as coarse as another
-/// instrument's if its value is a multiple of that instrument's step.
+/// Returns the part of [`rounding_of_all`] that remains in a mean over the record. If an instrument's value
+/// never changes, its display step cannot be detected. If that value is a multiple of another instrument's
+/// step, the instrument is assumed to have the same step.
 pub(crate) fn rounding_of_means(table: &Table<'_>, traces: &[Trace<'_>]) -> f64 {
     let (steady, changing): (Vec<&Trace<'_>>, Vec<&Trace<'_>>) = traces.iter().partition(|trace| {
         let first = trace.points().first().map(|point| point.value);

@@ -14,7 +14,7 @@ use thiserror::Error;
 use crate::curves::{Scale, is_curved};
 
 /// The maximum length of a UCUM code in bytes. The longest codes in use have about forty bytes. The limit
-/// keeps a malicious code from costing more than a lookup.
+/// keeps a maliciously long code from being expensive to parse.
 pub const MAX_UNIT_BYTES: usize = 128;
 
 /// Why a code is not a valid unit, or why a value cannot be converted to another unit.
@@ -56,7 +56,7 @@ pub enum UnitError {
     },
 }
 
-/// Whether values in one unit can be expressed in another.
+/// Checks that values in the unit `from` can be converted to the unit `to`.
 ///
 /// # Errors
 /// If `from` or `to` is not a unit, or if they measure different things.
@@ -65,7 +65,7 @@ pub fn check_conversion(from: &str, to: &str) -> Result<(), UnitError> {
     Ok(())
 }
 
-/// Whether `code` is a UCUM code.
+/// Checks that `code` is a valid UCUM code.
 ///
 /// # Errors
 /// When the code is empty, longer than [`MAX_UNIT_BYTES`] or unknown to UCUM.
@@ -88,7 +88,8 @@ pub fn check_unit(code: &str) -> Result<(), UnitError> {
 const SIGNS: [(&str, &str); 10] = [
     ("°C", "Cel"),
     ("\u{2103}", "Cel"),
-    // Omega and ohm, mu and micro.
+    // The Greek omega and the ohm sign look alike but are different characters. So are the Greek mu and the
+    // micro sign.
     ("\u{3a9}", "Ohm"),
     ("\u{2126}", "Ohm"),
     ("\u{3bc}", "u"),

@@ -3,7 +3,8 @@
 use std::io;
 use std::os::fd::AsFd;
 
-/// By default one tenth of a disk is kept free, but at most [`MOST_KEPT`] bytes.
+/// By default, the reserve of free space is the disk's size divided by this number, but at most [`MOST_KEPT`]
+/// bytes.
 const KEPT_PART: u64 = 10;
 const MOST_KEPT: u64 = 1 << 30;
 
@@ -17,8 +18,8 @@ pub fn has_room(file: impl AsFd, kept: Option<u64>) -> io::Result<bool> {
     Ok(free >= kept.unwrap_or(default_reserve))
 }
 
-/// Returns whether the disk has room for large data, which requires more than twice the default reserve to be
-/// free. That space is left for small data that matters more, such as the log.
+/// Returns whether the disk has room for large data. It does if the free space is more than twice the default
+/// reserve. This margin is kept for small data that matters more, such as the log.
 ///
 /// # Errors
 /// Fails if the operating system does not report the free space.

@@ -34,7 +34,7 @@ pub struct Transcript {
 pub struct Usage {
     /// The wall-clock time spent in calls.
     pub wall: TimeSpan,
-    /// Fuel consumed; `None` without a limit on fuel.
+    /// The fuel consumed, or `None` if the session has no fuel limit.
     pub fuel: Option<u64>,
     /// The peak size of the linear memory, in bytes.
     pub peak_memory: u64,

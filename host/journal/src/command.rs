@@ -35,8 +35,8 @@ pub enum Command {
         bounds: Box<Bounds>,
         /// The submitter of the inquiry.
         origin: Origin,
-        /// If the same tenant submits the same manifest with the same key again, no second inquiry is
-        /// created.
+        /// A key that makes the submission safe to retry. If the same tenant submits the same manifest with
+        /// the same key again, no second inquiry is created.
         idempotency_key: Option<String>,
         /// The running inquiry that this submission replaces, if any. That inquiry ends, and the new one
         /// continues its lineage.
@@ -50,9 +50,9 @@ pub enum Command {
         inquiry: InquiryId,
         /// Position of the step in the plan.
         step: usize,
-        /// The number of the step's observation, starting at 0. Only the observing steps of a continuous
-        /// inquiry have more than one round. A later round may be leased once the last round is recorded. Any
-        /// rounds in between count as missed.
+        /// The round to lease, starting at 0. Only the observing steps of a continuous inquiry have more than
+        /// one round. Once the step's last round is recorded, any later round may be leased. Rounds that are
+        /// skipped in this way count as missed.
         round: u32,
         /// The attempt number, starting at 1 and counted across all rounds. It must be one more than the
         /// previous number.
@@ -70,7 +70,7 @@ pub enum Command {
         step: usize,
         /// The round that was leased.
         round: u32,
-        /// The fencing token that the lease gave.
+        /// The fencing token that was issued with the lease.
         token: Token,
         /// How the attempt ended.
         record: Box<StepRecord>,
@@ -103,8 +103,8 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
-    /// Write one ledger entry that covers all later rounds of a continuous inquiry since the previous such
-    /// entry. Ending the inquiry also writes this entry.
+    /// Write one ledger entry that covers the rounds that a continuous inquiry has recorded since the
+    /// previous such entry. Ending the inquiry also writes this entry.
     CloseRounds {
         /// The inquiry.
         inquiry: InquiryId,
@@ -161,7 +161,8 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
-    /// Replace a tenant's description and policy. Inquiries that were submitted before keep their bounds.
+    /// Replace a tenant's description and policy. Inquiries that were submitted before keep the limits that
+    /// applied at their submission.
     UpdateTenant {
         /// The tenant.
         tenant: Box<Tenant>,
@@ -235,7 +236,8 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
-    /// Change the alarms, pauses or periods of an inquiry's lineage.
+    /// Change the alarms, pauses or periods of an inquiry's lineage, which is the chain of inquiries that
+    /// took over from one another.
     #[serde(rename = "thread")]
     Lineage {
         /// The inquiry.
@@ -329,7 +331,7 @@ impl Command {
 pub enum Applied {
     /// The change was made.
     Done,
-    /// The change was made; this is the lease's token.
+    /// The step was leased. Holds the lease's fencing token.
     Leased(Token),
     /// The change had been made before; nothing changed.
     AlreadyDone,
@@ -365,7 +367,7 @@ pub enum Refusal {
         /// The inquiry that was created with this key.
         inquiry: InquiryId,
     },
-    /// Another manifest of the same id is running for this tenant.
+    /// This tenant already has a running inquiry whose manifest has the same id.
     #[error(
         "another manifest with the id `{id}` is running as inquiry {inquiry}; cancel it first, choose another id, or take over from it with `inquisitor submit --replace`"
     )]

@@ -141,7 +141,7 @@ pub enum Ending {
         /// Its verdict.
         verdict: Verdict,
     },
-    /// Without a finding.
+    /// The inquiry ended without a finding.
     Aborted {
         /// Why the inquiry was aborted.
         reason: Abort,

@@ -87,7 +87,7 @@ impl Lost {
         Self { may_have_run: false, ..Self::new(reason) }
     }
 
-    /// Lost because the executor stopped responding.
+    /// Creates the error for an attempt that was lost because its executor stopped responding.
     pub fn silently(reason: impl Into<String>) -> Self {
         Self { reason: reason.into(), is_silent: true, may_have_run: true }
     }
@@ -136,10 +136,12 @@ pub enum Declined {
     Stopping,
 }
 
-/// The executors that a driver can choose from. The leader keeps this set up to date. A change does not
-/// affect running attempts, whose loss is detected through their own connections.
+/// The executors that a driver can choose from. The leader keeps this set up to date. Changing the set does
+/// not affect running attempts. The loss of a running attempt is detected through that attempt's own
+/// connection.
 pub trait Executors: Send + Sync {
-    /// Adds an executor, or replaces its previous offer.
+    /// Adds an executor with its [`Offer`] of slots. If the executor is already known, replaces its previous
+    /// offer.
     fn offer(&self, name: &str, executor: Arc<dyn Executor>, offer: Offer);
 
     /// Notes the names of an executor's serial ports. They are remembered while the executor is withdrawn.

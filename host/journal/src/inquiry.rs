@@ -47,7 +47,7 @@ pub struct Inquiry {
 }
 
 impl Inquiry {
-    /// The name of a step's session at its broker. It is the same on every member.
+    /// Returns the name of a step's session at its message broker. The name is the same on every member.
     pub fn subscription(&self, step: usize) -> String {
         self.inherited_subscription(step).unwrap_or_else(|| format!("{} {step}", self.id))
     }
@@ -203,7 +203,7 @@ pub struct StepState {
     pub missed: u64,
     /// Failed attempts of this round before the final one, oldest first.
     pub earlier: Vec<StepRecord>,
-    /// The one final record of this round.
+    /// The final record of this round, or `None` if the round has none yet.
     pub record: Option<StepRecord>,
     /// The final records of earlier rounds, oldest first. The plan's `execution.history` limits their number.
     pub history: Vec<(u32, StepRecord)>,

@@ -50,7 +50,7 @@ pub struct Lineage {
     pub newest: InquiryId,
     /// How many of its inquiries are stored.
     pub inquiries: u32,
-    /// The number of the next chunk.
+    /// The number that the lineage's next chunk of archived readings will get.
     pub next_chunk: u64,
     /// The number of readings in chunks that do not belong to a closed period yet.
     pub open_readings: u64,
@@ -60,12 +60,12 @@ pub struct Lineage {
     pub delivered: Timestamp,
 }
 
-/// Compressed readings; see [`inquisitor_codec::archive`].
+/// A batch of archived readings in compressed form. See [`inquisitor_codec::archive`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Chunk {
     /// How many readings it has.
     pub readings: u64,
-    /// Its size.
+    /// The size of the chunk, in bytes.
     pub bytes: u64,
     /// The chunk's bytes, or a reference to the blob that holds them.
     pub data: ChunkData,
@@ -120,7 +120,7 @@ impl Chunk {
     }
 }
 
-/// A chunk of an inquiry without periods.
+/// A chunk of archived readings from an inquiry that is not divided into periods.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeriesChunk {
     /// Its position among the chunks of its lineage.
@@ -183,7 +183,7 @@ pub struct Period {
     pub artifacts: Vec<(String, Digest)>,
 }
 
-/// The finding of a period, and its small reports.
+/// The finding of a period, together with the period's reports or references to them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PeriodFinding {
     /// The finding as JSON.
@@ -272,8 +272,8 @@ pub struct Receipt {
 /// A change of a lineage.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum LineageChange {
-    /// Open or close an alarm. A transition is ignored unless it is later than the last transition of its
-    /// topic.
+    /// Open or close an alarm. The transition is ignored unless it is later than the last transition with the
+    /// same alarm topic.
     Alarm(Transition),
     /// Acknowledge an alarm.
     Acknowledge {
@@ -329,7 +329,8 @@ pub enum LineageChange {
         /// The rule that caused the removal. This is written to the ledger.
         rule: String,
     },
-    /// Like `Archive`, for an inquiry without periods.
+    /// Archive the readings of finished rounds, like `Archive`, but for an inquiry that is not divided into
+    /// periods.
     Append {
         /// The expected value of [`Link::batches`] before this change, as in `Archive`.
         batch: u64,
@@ -346,8 +347,9 @@ pub enum LineageChange {
         /// The merged chunk, with the readings of all those chunks.
         chunk: Chunk,
     },
-    /// Remove the appended chunks that were archived before `before`. The command identifies the lineage by
-    /// its own id, because the lineage's inquiries may have ended.
+    /// Remove the chunks that were added with `Append` and archived before `before`. The enclosing command
+    /// holds the id of the lineage instead of the id of an inquiry, because the lineage's inquiries may have
+    /// ended.
     ExpireSeries {
         /// The cutoff time.
         before: Timestamp,
@@ -361,8 +363,8 @@ pub enum LineageChange {
         /// The receipt.
         receipt: Receipt,
     },
-    /// Like `Archive`, but also writes the ledger entry for the rounds that have none yet. That entry commits
-    /// to the readings.
+    /// Like `Archive`, but also writes the ledger entry for the rounds that have none yet. That entry holds
+    /// cryptographic commitments to the readings.
     Commit {
         /// The expected value of [`Link::batches`] before this change, as in `Archive`.
         batch: u64,

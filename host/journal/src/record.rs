@@ -157,7 +157,7 @@ pub enum Attached<T> {
 pub const MAX_ATTACHED_BYTES: usize = 4 << 10;
 
 impl<T: Serialize> Attached<T> {
-    /// SHA-256 of its JSON in lower-case hex, for both variants.
+    /// Returns the SHA-256 of the value's JSON, whether the value is inline or in a blob.
     pub fn digest(&self) -> Digest {
         match self {
             Self::Blob(digest) => digest.clone(),

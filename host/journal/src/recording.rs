@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 /// The maximum total size of the host's responses to one attempt, before compression.
 pub const MAX_TAPE_BYTES: usize = 32 << 20;
-/// The maximum size of a host file that is kept whole. For a larger file, the tape holds the rows that were
-/// read.
+/// The maximum size of a file on the host that a recording keeps as a complete copy. For a larger file, only
+/// the rows that were read are kept, on the tape (the log of the host's responses).
 pub const MAX_KEPT_FILE_BYTES: usize = 128 << 20;
 /// The Zstandard level for recordings. It is the fastest level that still halves the size of tables of
 /// readings.
@@ -48,7 +48,7 @@ impl Recording {
     }
 }
 
-/// A tape that is compressed with Zstandard.
+/// A tape, which is the log of the host's responses to an instrument, compressed with Zstandard.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StoredTape {
@@ -95,7 +95,7 @@ impl SessionUse {
     }
 }
 
-/// A copy of a file on the host, with the content that an attempt read.
+/// A copy of a file from the host's file system, with the content that the file had when an attempt read it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptFile {
     /// The file's path as written in the plan.

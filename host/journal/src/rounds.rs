@@ -42,7 +42,8 @@ impl Rounds {
         }
     }
 
-    /// When a round is due. Saturates in the year 2262.
+    /// Returns the time at which `round` is due. The result saturates at the latest possible timestamp, in
+    /// the year 2262.
     pub fn start(&self, round: u32) -> Timestamp {
         self.anchor + self.interval.max(TimeSpan::NANOSECOND) * u64::from(round)
     }

@@ -27,7 +27,7 @@ pub enum SavedKind {
     Failure,
     /// An interval during which no host was monitoring.
     Outage,
-    /// A sensor that somebody is adding.
+    /// The draft settings of a sensor that a user is still adding.
     Draft,
     /// A sample message from a sensor that is being added.
     Sample,

@@ -75,14 +75,14 @@ pub trait AttemptStore: Send + Sync {
         Ok(self.inquiry(id).await?.map(Outline::from))
     }
 
-    /// Store a blob; durable when this returns.
+    /// Stores a blob and returns its digest. The blob is durable when this method returns.
     async fn put_blob(&self, bytes: Vec<u8>) -> Result<Digest, JournalError>;
 
     /// Read a blob, checked against its digest.
     async fn blob(&self, digest: &Digest) -> Result<Vec<u8>, JournalError>;
 
-    /// Pushed rows that the current round of a step is to read: JSON lines, in the order in which they were committed. Empty
-    /// for a journal that does not support [`Command::Push`].
+    /// Returns the pushed rows that the current round of a step must read. They are JSON Lines, in the order
+    /// in which they were committed. The result is empty if the journal does not support [`Command::Push`].
     async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
         let _ = (inquiry, step);
         Ok(Vec::new())
@@ -100,7 +100,7 @@ pub trait Journal: AttemptStore {
     /// Ids of the inquiries that have not ended, oldest first.
     async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError>;
 
-    /// Position and root of the ledger.
+    /// Returns the current size and root hash of the ledger.
     async fn checkpoint(&self) -> Result<Checkpoint, JournalError>;
 
     /// Whether the cluster is known to have only one tenant.
@@ -141,7 +141,7 @@ pub trait LineageStore: Send + Sync {
     /// Returns the position of the inquiry in its lineage, and the state of that lineage.
     async fn lineage(&self, inquiry: &InquiryId) -> Result<(Link, Lineage), JournalError>;
 
-    /// The inquiry without its steps and its interim finding.
+    /// Returns the inquiry without the states of its steps and without its interim finding.
     async fn definition(&self, inquiry: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
 
     /// Returns the current alarm state of each topic, and the pauses that end after `since`.
@@ -163,7 +163,7 @@ pub trait LineageStore: Send + Sync {
         first: u32,
     ) -> Result<Vec<(u32, StepRecord)>, JournalError>;
 
-    /// Archived readings.
+    /// Returns the chunks of archived readings that `wanted` selects.
     async fn chunks(&self, inquiry: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError>;
 
     /// The appended chunks after the last sealed one, oldest first.

@@ -9,11 +9,11 @@ use serde::{Deserialize, Serialize};
 /// The path for requesting a [`MemberReport`]. Any member answers this request. Only the leader answers the
 /// other requests.
 pub(crate) const STATUS: &str = "/worker/status";
-/// The request is a [`Poll`]. The leader responds with a list of [`Order`]s as soon as it has an order, or
-/// after [`POLL_WAIT`].
+/// The path for polling for work. The request is a [`Poll`]. The leader responds with a list of [`Order`]s as
+/// soon as it has an order, or after [`POLL_WAIT`].
 pub(crate) const POLL: &str = "/worker/poll";
-/// The path ends with the ticket of an order. The request body is the stream of the attempt. The response
-/// stays open as long as the leader wants the attempt to run.
+/// The path for claiming an [`Order`]. The order's ticket number is appended to the path. The request body is
+/// the stream of the attempt. The response stays open as long as the leader wants the attempt to run.
 pub(crate) const CLAIM: &str = "/worker/claim/";
 /// The path for reading an inquiry. The request holds the inquiry's id, and the response holds the inquiry
 /// without the states of its steps.
@@ -27,7 +27,8 @@ pub(crate) const BLOB: &str = "/worker/blob";
 pub(crate) const PUSHED: &str = "/worker/pushed";
 /// The path for storing a blob. The request holds the blob's bytes, and the response holds its digest.
 pub(crate) const PUT: &str = "/worker/put";
-/// The request is the [`DataFormat`] that a result needs. The response is a [`FormatReply`].
+/// The path for switching the cluster's data format. The request is the [`DataFormat`] that a result needs.
+/// The response is a [`FormatReply`].
 pub(crate) const FORMAT: &str = "/worker/format";
 
 /// How often a worker asks each member for its status.

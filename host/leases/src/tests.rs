@@ -1,4 +1,4 @@
-//! A worker and a leader over a real connection.
+//! Tests in which a worker and a leader communicate over a real connection.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

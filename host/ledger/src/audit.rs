@@ -62,7 +62,7 @@ struct LastLine {
     checkpoint: Checkpoint,
 }
 
-/// The last line of an export, without its newline.
+/// Encodes the last line of an export, which holds `checkpoint`. The result has no newline.
 ///
 /// # Errors
 /// If the size is too large for a JSON number to represent exactly.

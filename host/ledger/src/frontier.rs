@@ -2,8 +2,8 @@
 
 use crate::{Checkpoint, Hash, LedgerError, empty_root, leaf_hash, node_hash};
 
-/// A complete subtree: the hash over the leaves `index · 2^level` to `(index + 1) · 2^level − 1`. Once complete it never
-/// changes, so it can be stored for ever.
+/// A complete subtree, with the hash over the leaves from `index · 2^level` to `(index + 1) · 2^level − 1`. A
+/// complete subtree never changes, so its hash can be stored permanently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Node {
     /// The height above the leaves. A leaf has level 0.
@@ -28,10 +28,10 @@ impl Frontier {
         Self::default()
     }
 
-    /// The tree from its stored parts.
+    /// Rebuilds a tree from its stored [`Frontier::size`] and [`Frontier::peaks`].
     ///
     /// # Errors
-    /// When the number of hashes is not the number of 1 bits in the size.
+    /// Fails if the number of hashes is not the number of 1 bits in the size.
     pub fn from_parts(size: u64, peaks: Vec<Hash>) -> Result<Self, LedgerError> {
         let expected = size.count_ones() as usize;
         if peaks.len() != expected {

@@ -10,9 +10,9 @@
 //!   JSON is used because the verifier may be written in any language. Members are sorted, and every number
 //!   and string has one encoding. So the bytes can be reproduced from the parsed value, and a person reads
 //!   exactly the text that was hashed.
-//! - JCS numbers are IEEE 754 doubles. An integer beyond ±(2^53 − 1) would be rounded by a verifier that parses numbers
-//!   as doubles, JavaScript for one, so such integers are refused: write them as decimal strings. Times are
-//!   nanosecond-exact and go in as RFC 3339 strings ([`rfc3339`]).
+//! - JCS numbers are IEEE 754 doubles. An integer beyond ±(2^53 − 1) would be rounded by a verifier that
+//!   parses numbers as doubles, such as JavaScript, so such integers are refused: write them as decimal
+//!   strings. Times are nanosecond-exact and go in as RFC 3339 strings ([`rfc3339`]).
 //! - Leaf hash `SHA-256(0x00 ‖ bytes)`, node hash `SHA-256(0x01 ‖ left ‖ right)`, empty tree `SHA-256("")`. The prefixes
 //!   keep a leaf from passing as a node.
 //! - A [`Checkpoint`] is the pair of size and root. It is all that a third party must note down to check the ledger

@@ -8,8 +8,8 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
 use sha2::{Digest as _, Sha256};
 
-/// The name of every key that this program signs with. The name is independent of the ledger's origin, so
-/// that one key can sign many ledgers.
+/// The name of every key that this program signs with. It does not depend on the name of the ledger (its
+/// origin), so that one key can sign many ledgers.
 const KEY_NAME: &str = "inquisitor";
 /// The byte that identifies Ed25519 as the signature algorithm.
 const ALGORITHM: u8 = 1;

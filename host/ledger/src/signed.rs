@@ -56,7 +56,7 @@ impl FromStr for SignedCheckpoint {
     type Err = NoteError;
 
     fn from_str(note: &str) -> Result<Self, NoteError> {
-        // Further lines are extensions, which a reader may ignore.
+        // Any lines after the origin, the size and the root are extensions, which a reader may ignore.
         let mut lines = unverified_text(note)?.lines();
         let mut parsed = || {
             let origin = lines.next().filter(|origin| !origin.is_empty())?.to_owned();

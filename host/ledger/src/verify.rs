@@ -27,7 +27,7 @@ pub fn verify_inclusion(
     for hash in proof {
         if node & 1 == 1 || node == last {
             root = node_hash(hash, &root);
-            // Levels on which the right edge has no sibling are skipped.
+            // Skip the levels on which the node is at the tree's right edge and has no sibling.
             while node & 1 == 0 && node != 0 {
                 node >>= 1;
                 last >>= 1;

@@ -47,7 +47,7 @@ fn proof(index: u64, size: u64) -> TlogProof {
     TlogProof { extra: Some(entry(index)), index, path, signed }
 }
 
-/// The checkpoint in a note, as the other libraries read it.
+/// Verifies and parses a signed note with the third-party libraries, and returns its checkpoint.
 fn opened(note: &str) -> Option<tlog_tiles::Checkpoint> {
     let verifier = StandardVerifier::new(&signer().verifier_keys().next()?.to_string()).ok()?;
     let note = Note::from_bytes(note.as_bytes()).ok()?;

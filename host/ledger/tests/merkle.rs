@@ -1,5 +1,5 @@
-//! The tree and its proofs against published vectors and against a naive implementation written from the RFC's
-//! definitions, which shares no code with the crate.
+//! Tests the tree and its proofs against published test vectors and against a naive implementation. That
+//! implementation follows the RFC's definitions and shares no code with the crate.
 
 use std::cell::Cell;
 use std::collections::HashMap;
@@ -23,7 +23,7 @@ fn mth(leaves: &[Vec<u8>]) -> [u8; 32] {
     }
 }
 
-/// RFC 6962, 2.1.1: PATH.
+/// A literal implementation of PATH, the audit path of RFC 6962, section 2.1.1.
 fn path(m: usize, leaves: &[Vec<u8>]) -> Vec<[u8; 32]> {
     let n = leaves.len();
     if n == 1 {
@@ -39,7 +39,7 @@ fn path(m: usize, leaves: &[Vec<u8>]) -> Vec<[u8; 32]> {
     rest
 }
 
-/// RFC 6962, 2.1.2: SUBPROOF.
+/// A literal implementation of SUBPROOF, from the consistency proof of RFC 6962, section 2.1.2.
 fn subproof(m: usize, leaves: &[Vec<u8>], known: bool) -> Vec<[u8; 32]> {
     let n = leaves.len();
     if m == n {
@@ -221,7 +221,8 @@ fn every_proof_up_to_40_is_the_naive_one_and_verifies() {
 fn proofs_read_a_logarithmic_number_of_hashes() {
     let leaves: Vec<Vec<u8>> = (0..10_007_u32).map(|leaf| leaf.to_be_bytes().to_vec()).collect();
     let (stored, checkpoints) = grow(&leaves);
-    // ⌈log2 10007⌉ = 14. One span of a proof may be an incomplete subtree, which takes up to 14 more reads.
+    // A proof has at most ⌈log2 10007⌉ = 14 hashes. One of them may cover an incomplete subtree, which takes
+    // up to 14 more reads, so the limit is 28 reads.
     for position in [0, 1, 4096, 8191, 8192, 9999, 10_006] {
         stored.reads.set(0);
         let proof = inclusion_proof(&stored, position, 10_007).unwrap();

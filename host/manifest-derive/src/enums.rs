@@ -1,4 +1,5 @@
-//! The three kinds of enums: words, objects with a tag, and objects that are recognized by their fields.
+//! Generates the code for the three kinds of enums. In a manifest, a variant is written as a plain word, as
+//! an object with a tag, or as an object that is recognized by its fields.
 
 use proc_macro2::TokenStream;
 use quote::quote;

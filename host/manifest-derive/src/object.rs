@@ -61,7 +61,7 @@ impl Object {
         })
     }
 
-    /// The fields with `#[field(sign)]`.
+    /// Returns the fields marked `#[field(sign)]`, whose presence identifies a variant of a `forms` enum.
     pub(crate) fn signs(&self) -> impl Iterator<Item = &Field> {
         self.fields.iter().filter(|field| field.named().is_some_and(|named| named.is_sign))
     }
@@ -114,7 +114,7 @@ fn in_listed_order(fields: Vec<Field>) -> Result<Vec<Field>> {
     Ok(listed)
 }
 
-/// The constants for the fields of a type. Variants that have the same field share its constant.
+/// Generates a constant for each named field of a type. Variants that have the same field share its constant.
 pub(crate) fn constants<'a>(
     owner: &Ident,
     objects: impl IntoIterator<Item = &'a Object>,

@@ -109,7 +109,7 @@ pub trait Catalogue {
 /// manifest's lists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ParameterOwner {
-    /// `substrate.source`.
+    /// The manifest's `substrate.source`.
     Substrate,
     /// The `source` of an item of `instruments`.
     Source(usize),
@@ -135,7 +135,7 @@ pub struct PluginReference {
 /// Selects one of several plugins with the same name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Selector {
-    /// The newest.
+    /// The newest version.
     Newest,
     /// Exactly this version.
     Version(String),
@@ -277,7 +277,7 @@ pub fn resolve_among(
     if named.is_empty() {
         return Err(ResolveError::not_installed(name, installed.iter().map(Arc::as_ref), []));
     }
-    // The newest first. A version that is not semantic counts as the oldest.
+    // Sort the newest version first. A version that is not a valid semantic version counts as the oldest.
     let version = |plugin: &PluginInfo| semver::Version::parse(&plugin.version).ok();
     named.sort_by(|a, b| version(b).cmp(&version(a)).then_with(|| a.digest.cmp(&b.digest)));
     let matching: Vec<&Arc<PluginInfo>> = match &reference.selector {

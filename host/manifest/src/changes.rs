@@ -14,8 +14,9 @@ const MAX_LINE: usize = 200;
 
 /// Returns a line for each difference, such as `requirements.storage.max: 8 → 7`.
 ///
-/// Values are quoted only for the numbers and instruments of requirements, for accuracies, for the period and
-/// for plugin versions. Other fields may hold a password, and nothing can be removed from the ledger.
+/// A line shows the old and new values only for the numbers and instruments of requirements, for accuracies,
+/// for the period and for plugin versions. The values of other fields are left out, because they may hold a
+/// password and nothing can be removed from the ledger.
 pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
     let mut lines = Vec::new();
     compare(&mut Vec::new(), &outline(before, after), &outline(after, before), &mut lines);

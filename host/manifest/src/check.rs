@@ -1,5 +1,6 @@
-//! Checks a tree against the description of the format. Finds every formal mistake: unknown and missing fields, wrong
-//! types, numbers out of range, unknown words. [`crate::rules`] checks whether values fit together.
+//! Checks a parsed document against the declared format of manifests. It finds every structural mistake:
+//! unknown and missing fields, wrong types, numbers out of range and unknown keywords. [`crate::rules`]
+//! checks whether values are consistent with each other.
 
 use inquisitor_values::TimeSpan;
 
@@ -267,7 +268,8 @@ impl Checker<'_> {
         self.push(at, Code::OutOfRange, at.span(), path, message, None);
     }
 
-    /// Any parameters are accepted, as long as they are JSON and their secret references are well formed.
+    /// Checks free-form parameters. Any parameters are accepted, as long as they are JSON and their secret
+    /// references are well formed.
     fn parameters(&mut self, at: At<'_>, path: &Path<'_>) {
         for entry in at.entries() {
             let key = entry.key_text();
@@ -381,7 +383,8 @@ impl Checker<'_> {
         let key = entry.key_text();
         let names = object.fields.iter().map(|field| field.key.name());
         let message = format!("unknown field {}", quote(key));
-        // Finding similar names is slow, and there may be hundreds of thousands of unknown fields.
+        // Stop suggesting similar names once there are many diagnostics. The search is slow, and there may be
+        // hundreds of thousands of unknown fields.
         let help = (!self.diagnostics.are_many()).then(|| suggest(key, names));
         self.push(entry, Code::UnknownField, entry.key_span(), path, message, help);
     }

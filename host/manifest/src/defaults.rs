@@ -100,7 +100,8 @@ fn name_from_instruments(instruments: &[Instrument]) -> String {
 fn fill_execution(manifest: &mut Manifest, body: At<'_>) {
     let concurrency = body.at(&[Manifest::EXECUTION, WrittenExecution::CONCURRENCY]);
     let max_workers = concurrency.and_then(Concurrency::read).and_then(|written| written.max_workers);
-    // A protocol that runs steps side by side implies more than one worker.
+    // If the protocol runs steps concurrently and the manifest sets no limit on workers, default to the
+    // maximum.
     if max_workers.is_none() && manifest.protocol.kind != ProtocolKind::Sequential {
         manifest.execution.max_workers = MAX_WORKERS;
     }

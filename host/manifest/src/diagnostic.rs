@@ -73,13 +73,13 @@ codes! {
     InvalidKey = "invalid-key", Error;
     /// The manifest uses the YAML merge key `<<`, which is not supported.
     MergeKey = "merge-key", Error;
-    /// A tag that the format does not have.
+    /// A YAML tag that the manifest format does not support.
     UnsupportedTag = "unsupported-tag", Error;
     /// A field that the format does not have.
     UnknownField = "unknown-field", Error;
     /// A required field is missing.
     MissingField = "missing-field", Error;
-    /// A value whose type the field does not take.
+    /// A value has the wrong type for its field.
     WrongType = "wrong-type", Error;
     /// A number, a length or a count beyond its bounds.
     OutOfRange = "out-of-range", Error;
@@ -101,13 +101,13 @@ codes! {
     DependencyCycle = "dependency-cycle", Error;
     /// The manifest refers to a state that is not in `belief.states`.
     UnknownState = "unknown-state", Error;
-    /// More than one state has no range, so nothing tells them apart.
+    /// More than one state of the belief has no range of values, so readings cannot tell those states apart.
     UnobservedState = "unobserved-state", Error;
-    /// The method needs more instruments to tolerate `max_faulty` faulty ones.
+    /// The arbitration method needs more instruments to tolerate `max_faulty` faulty ones.
     TooFewInstruments = "too-few-instruments", Error;
     /// `${` without a name and a closing brace.
     MalformedSecret = "malformed-secret", Error;
-    /// A secret reference in a place where none is resolved.
+    /// A secret reference in a field where secret references are not resolved.
     MisplacedSecret = "misplaced-secret", Warning;
     /// A type of step that the host does not know.
     UnknownStepType = "unknown-step-type", Warning;
@@ -139,18 +139,19 @@ codes! {
     CapabilityNotAsked = "capability-not-asked", Warning;
     /// No declared instrument measures the quantity.
     UnmeasuredQuantity = "unmeasured-quantity", Warning;
-    /// A requirement or a derived quantity that no reading could ever answer.
+    /// A requirement or a derived quantity needs readings that the instruments can never supply.
     ImpossibleRequirement = "impossible-requirement", Error;
     /// The history of a continuous inquiry is so short that readings are dropped before the axioms have
     /// judged them.
     HistoryTooShort = "history-too-short", Error;
-    /// It is unknown which instruments measure the quantity, and the manifest does not list them.
+    /// The manifest does not list the instruments that a requirement covers, and it is unknown which
+    /// instruments measure the quantity.
     UnlistedInstruments = "unlisted-instruments", Warning;
     /// No requirement covers a continuously observed instrument.
     UnwatchedInstrument = "unwatched-instrument", Warning;
     /// Two instruments read the very same data.
     DuplicateInstrument = "duplicate-instrument", Warning;
-    /// An axiom that looks like a requirement.
+    /// An axiom states a limit that was probably meant as a requirement.
     LimitAsAxiom = "limit-as-axiom", Warning;
     /// A unit that is not a UCUM code.
     InvalidUnit = "invalid-unit", Error;
@@ -276,12 +277,12 @@ impl Diagnostics {
         self.kept.iter()
     }
 
-    /// How many errors there are, kept or not.
+    /// Returns the total number of errors, including those that were not kept in the list.
     pub fn errors(&self) -> usize {
         self.errors
     }
 
-    /// How many warnings there are, kept or not.
+    /// Returns the total number of warnings, including those that were not kept in the list.
     pub fn warnings(&self) -> usize {
         self.warnings
     }
@@ -306,7 +307,7 @@ impl Diagnostics {
         self.errors + self.warnings - self.kept.len()
     }
 
-    /// The counts in words, as `2 errors, 1 warning`.
+    /// Returns the counts in words, such as `2 errors, 1 warning`.
     pub fn summary(&self) -> String {
         let counted = |count: usize, word: &str| match count {
             1 => format!("1 {word}"),

@@ -155,7 +155,7 @@ impl Layout {
     }
 }
 
-/// Which of the two forms a manifest uses.
+/// Whether a manifest is written as a plain manifest or as a Kubernetes resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Spelling {
     /// Below `manifest:`, or with the body's fields at the top.

@@ -139,8 +139,8 @@ impl Parsed {
         self
     }
 
-    /// The files that a path stands for: those that match it if it is a pattern, or else the path itself. `None` for a
-    /// pattern that was not looked up.
+    /// Returns the files that `path` matches if it is a pattern, or else the path itself. Returns `None` for
+    /// a pattern that [`Parsed::with_files`] has not looked up.
     pub(crate) fn files_of(&self, path: &str) -> Option<Vec<String>> {
         if pattern::is_pattern(path) { self.matches.get(path).cloned() } else { Some(vec![path.to_owned()]) }
     }

@@ -54,8 +54,8 @@ pub fn id_of(path: &str) -> Option<String> {
 /// returns it.
 pub fn unique(name: &str, taken: &mut BTreeSet<String>) -> String {
     let mut id = name.to_owned();
-    // A list with more than `MAX_INSTRUMENTS` instruments is rejected anyway. Trying every suffix from 1
-    // would take quadratic time for such a list.
+    // For a list with more than `MAX_INSTRUMENTS` instruments, start at a high suffix, because trying every
+    // suffix from 1 would take quadratic time. Such a list is rejected anyway.
     let mut count = if taken.len() > MAX_INSTRUMENTS { taken.len() } else { 1 };
     while !taken.insert(id.clone()) {
         count += 1;

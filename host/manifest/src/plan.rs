@@ -71,8 +71,8 @@ pub struct Plan {
 }
 
 /// Estimates the bytes of memory that a plan, or a part of one, takes when it is decoded from this JSON.
-/// Small objects cost the most, because each reserves room for eleven entries. Cluster members store the
-/// result, so changing this function changes their data format.
+/// Small JSON objects cost the most, because each decoded map reserves room for eleven entries. Cluster
+/// members store the result, so changing this function changes their data format.
 pub fn memory_of(json: &[u8]) -> usize {
     let of_pair = |pair: &[u8]| match pair {
         [b'{', b'"'] => 640,
@@ -90,7 +90,8 @@ impl Plan {
         serde_json::json!(self).as_object().map(crate::secret::names_in).unwrap_or_default()
     }
 
-    /// The source that an instrument reads: its own, or else the substrate.
+    /// Returns the source that an instrument reads. This is its own source, or else the plan's default source
+    /// (`substrate`).
     pub fn source_of<'a>(&'a self, instrument: &'a PlannedInstrument) -> Option<&'a Substrate> {
         instrument.source.as_ref().or(self.substrate.as_ref())
     }
@@ -208,8 +209,8 @@ impl Plan {
         self.instruments.values().filter_map(|planned| planned.probe_interval).max().unwrap_or(TimeSpan::ZERO)
     }
 
-    /// Returns the settling time. Once this time has passed, a reading has arrived and no axiom can still
-    /// exclude it.
+    /// Returns the settling time. This long after a reading was taken, the reading has arrived and no axiom
+    /// can exclude it any more.
     pub fn settling(&self) -> TimeSpan {
         let frozen = self.falsification.axioms.iter().filter_map(|axiom| match axiom {
             Axiom::Frozen { longest, .. } => Some(*longest),

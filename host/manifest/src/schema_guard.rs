@@ -2,8 +2,8 @@
 //! to hang or crash the host.
 //!
 //! A reference counts towards the limits each time it is used, and references must not form a cycle.
-//! Compiling and validating therefore cannot recurse endlessly or grow exponentially. Patterns are limited in
-//! number and size, and run in linear time. External references are never fetched.
+//! Compiling and validating therefore cannot recurse endlessly or grow exponentially. Regular expressions are
+//! limited in number and size, and run in linear time. External references are never fetched.
 
 use std::io;
 use std::num::NonZeroUsize;
@@ -22,8 +22,8 @@ const MAX_SCHEMA_NODES: usize = 20_000;
 /// The maximum number of `unevaluatedProperties` and `unevaluatedItems` keywords in a schema. Each may
 /// evaluate its neighbouring keywords once more, so each level of nesting doubles the cost.
 const MAX_UNEVALUATED: usize = 8;
-/// The maximum number of patterns in a schema, and the maximum size of one pattern before and after
-/// compiling. Compiling is the expensive part.
+/// The maximum number of regular expressions in a schema, and the maximum size of one before and after it is
+/// compiled. Compiling is the expensive part.
 const MAX_PATTERNS: usize = 256;
 const MAX_PATTERN_BYTES: usize = 1024;
 const MAX_COMPILED_PATTERN_BYTES: usize = 256 << 10;
@@ -35,8 +35,8 @@ pub(crate) struct Guarded {
     pub(crate) validator: Validator,
     /// The number of JSON values in the schema. This is roughly the cost of validating one parameter value.
     pub(crate) nodes: NonZeroUsize,
-    /// The total number of automaton states of all patterns. This is an upper bound on the cost per byte of
-    /// text.
+    /// The total number of automaton states of all regular expressions in the schema. This is an upper bound
+    /// on the cost of matching one byte of text.
     pub(crate) pattern_states: usize,
 }
 

@@ -98,8 +98,9 @@ impl Parsed {
         let lines: Vec<&str> = at.text()?.lines().map(str::trim).collect();
         let blank = lines.iter().take_while(|line| line.is_empty()).count();
         let (begins, _) = self.source().line(at.span().start);
-        // If a block begins with blank lines, the start that the parser reports is unreliable. So compare the
-        // script's lines with the manifest's text.
+        // If a YAML block scalar begins with blank lines, the start position that the parser reports is
+        // unreliable. So try the likely first lines, and compare the script's lines with the manifest's text
+        // at each.
         let is_here = |first: &usize| {
             lines.iter().enumerate().all(|(line, text)| {
                 let span = self.source().text_of_line(first + line);
@@ -119,7 +120,7 @@ impl Parsed {
     }
 }
 
-/// Splits a message that begins with `line N: `.
+/// Splits a message that begins with `line N: ` into the line number N and the rest of the message.
 pub fn line_and_rest(message: &str) -> Option<(usize, &str)> {
     let (line, rest) = message.strip_prefix("line ")?.split_once(": ")?;
     let line = line.parse().ok().filter(|line| *line > 0)?;

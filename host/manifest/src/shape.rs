@@ -19,9 +19,9 @@ pub(crate) enum Shape {
     Number { min: f64, max: f64, above: bool },
     /// True or false.
     Boolean,
-    /// A size of at least one byte, as `64MiB` or in bytes.
+    /// A size of at least one byte, written with a unit, such as `64MiB`, or as a number of bytes.
     Size,
-    /// A length of time of at least `min`, as `10s` or in seconds.
+    /// A length of time of at least `min`, written with a unit, such as `10s`, or as a number of seconds.
     Duration { min: TimeSpan },
     /// A length of time in whole seconds, at least one.
     Seconds,
@@ -67,7 +67,7 @@ pub(crate) enum TextRule {
     Provider,
     /// A path, in which secret references are resolved.
     Location,
-    /// A key, which should be a secret reference.
+    /// A secret key, which should be written as a secret reference.
     Key,
     /// A certificate with its private key, which must be a secret reference.
     Identity,
@@ -112,7 +112,7 @@ pub(crate) struct Words {
 pub(crate) enum Others {
     /// The word is an error.
     Refused,
-    /// The format leaves the vocabulary open, but this host does not support the word.
+    /// The manifest format permits other words, but this host reports them as unsupported.
     Unsupported,
     /// The word is accepted with a warning.
     Warned,
@@ -190,7 +190,7 @@ pub(crate) struct Forms {
 
 #[derive(Clone)]
 pub(crate) struct Form {
-    /// The object has this form if any of these fields is there.
+    /// The fields that identify this form. An object has this form if any of them is present.
     pub(crate) signs: Vec<Key>,
     pub(crate) object: Object,
 }

@@ -27,8 +27,9 @@ pub struct Position {
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
-/// The distance in characters between two stored byte offsets, for a text that is not plain ASCII. A look-up
-/// walks at most this many characters, so reading a file with one long line takes linear time.
+/// For a text that is not plain ASCII, the byte offset of one character in this many is stored. Converting a
+/// character index to a byte offset then scans at most this many characters, so reading a file with one long
+/// line takes linear time.
 const CHECKPOINT: usize = 64;
 
 /// A source text with its name, and with indexes that map character and byte offsets to lines.
@@ -37,7 +38,8 @@ pub(crate) struct Source {
     name: String,
     text: Arc<str>,
     line_starts: Vec<u32>,
-    /// Byte offset of every [`CHECKPOINT`]th character of the body; empty if the text is plain ASCII.
+    /// The byte offset of every [`CHECKPOINT`]th character of the text after the byte order mark. Empty if
+    /// the text is plain ASCII.
     checkpoints: Vec<u32>,
 }
 

@@ -11,8 +11,8 @@ use crate::spec::{
 };
 use crate::{secret, units};
 
-/// The maximum length of a path, a unit or an expression, in bytes. A longer text is an attack on the
-/// compiler rather than a mistake.
+/// The maximum length of a path, a unit or an expression, in bytes. The limit protects the manifest compiler
+/// from attacks. No honest mistake produces a longer text.
 const MAX_LINE: usize = 4096;
 
 /// The reason why a string is invalid, with a hint for fixing it.

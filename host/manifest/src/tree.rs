@@ -1,8 +1,8 @@
 //! The manifest's text as a tree in which every node has its location in the text.
 //!
 //! Nodes are stored in one vector and refer to each other by index. Scalars without escapes are not copied
-//! from the text. A manifest of a few megabytes therefore takes only a few times its size in memory. An alias
-//! is a second reference to a node.
+//! from the text. A manifest of a few megabytes therefore takes only a few times its size in memory. A YAML
+//! alias is a second reference to a node.
 
 use inquisitor_values::TimeSpan;
 use serde_json::{Map, Number, Value};
@@ -30,7 +30,8 @@ enum NodeKind {
     Owned { text: u32, plain: bool },
     /// A list. Its items are a range of `Tree::children`.
     List { first: u32, len: u32 },
-    /// Alternating keys and values: a slice of `Tree::children` with `2 * len` items.
+    /// A map with `len` entries. Its keys and values alternate in a range of `Tree::children` that has
+    /// `2 * len` items.
     Map { first: u32, len: u32 },
 }
 
@@ -205,7 +206,8 @@ impl<'a> At<'a> {
         children.iter().map(move |&node| At { document, key: None, node })
     }
 
-    /// The values of an object with their keys; empty for anything else.
+    /// Returns the value of each field of an object. Each returned `At` also holds the field's key. The
+    /// iterator is empty if the node is not an object.
     pub(crate) fn entries(self) -> impl ExactSizeIterator<Item = At<'a>> {
         let children = match *self.kind() {
             NodeKind::Map { first, len } => {

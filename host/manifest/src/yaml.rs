@@ -10,8 +10,8 @@ use crate::path::Path;
 use crate::source::{Source, Span};
 use crate::tree::{NodeId, Scalar, Style, Tree, resolve};
 
-/// The maximum size of a manifest in bytes. Ten thousand steps take two million bytes. Anything larger is
-/// data, which belongs in the substrate.
+/// The maximum size of a manifest in bytes. A manifest with ten thousand steps takes two million bytes. A
+/// file over the limit is assumed to contain data, which belongs in a data source.
 pub const MAX_MANIFEST_BYTES: usize = 4 << 20;
 
 /// The maximum nesting depth of lists and objects. The manifest format itself needs nine levels, and the rest
@@ -22,11 +22,12 @@ pub const MAX_DEPTH: usize = 64;
 /// nested aliases cannot grow without limit.
 pub const MAX_NODES: usize = 500_000;
 
-/// The number of extra nodes that each object counts for. An object costs more memory than other nodes,
-/// because its JSON map reserves room for ten members from the start.
+/// The number of extra nodes that each object counts for towards [`MAX_NODES`]. An object costs more memory
+/// than other nodes, because its JSON map reserves room for ten members from the start.
 const OBJECT: usize = 8;
 
-/// A text counts as one more node for every this many bytes, because each alias copies the text.
+/// Every this many bytes of a string count as one extra node towards [`MAX_NODES`], because each alias copies
+/// the string.
 const BYTES_OF_NODE: usize = 8;
 
 /// A list or object whose end has not been parsed yet.
@@ -37,7 +38,7 @@ struct Frame {
     /// The index of the collection's first child in `Builder::pending`.
     first: usize,
     count_before: usize,
-    /// The greatest height among the collection's children so far.
+    /// The greatest nesting depth among the collection's children so far.
     height: usize,
 }
 

@@ -74,7 +74,7 @@ pub enum Encryption {
     AtOnce,
     /// TLS starts after the server has sent its first line.
     AfterGreeting,
-    /// As soon as the server has accepted a request to start TLS.
+    /// TLS starts as soon as the server has accepted the client's request for it.
     Asked(&'static TlsRequest),
 }
 

@@ -37,9 +37,10 @@ pub struct Grants {
     pub networks: Arc<Networks>,
     /// Serial ports, which a guest connects to by their names.
     pub serial: Vec<Arc<Port>>,
-    /// Directories.
+    /// The directories that the guest may access.
     pub files: Vec<FolderGrant>,
-    /// Records the conversation with devices, or replays a recorded one in their place.
+    /// If set, either records the session's traffic with devices, or replays recorded traffic instead of
+    /// contacting the devices.
     pub tap: Option<Tap>,
 }
 

@@ -4,7 +4,8 @@ use inquisitor_policy::{Bounds, Policy};
 
 use crate::networks::{is_reserved, named};
 
-/// Builds the bounds from a tenant's policy. They are stored with each inquiry that the policy allows.
+/// Converts a tenant's policy into [`Bounds`], the limits on the secrets and addresses that an inquiry may
+/// use. The bounds are stored with each inquiry that the policy allows.
 pub fn bounds(tenant: &str, policy: &Policy) -> Bounds {
     Bounds {
         tenant: tenant.to_owned(),

@@ -31,16 +31,16 @@ enum Form {
     Written(Vec<char>),
 }
 
-/// The minimum length of a secret's first half, in characters. A shorter half would match too much other
-/// text.
+/// The minimum number of a secret's leading characters that must match for an incomplete secret to be
+/// redacted. A shorter prefix would match too much other text.
 const SHORTEST_HALF: usize = 12;
-/// The maximum number of a secret's leading characters that an unfinished escape before it, such as `%4` or
-/// `\u`, can consume.
+/// The maximum number of a secret's leading characters that can be misread as part of an escape sequence.
+/// This happens if the secret directly follows an unfinished escape, such as `%4` or `\u`.
 const ESCAPE_DIGITS: usize = 4;
 /// The maximum number of backslashes before an escaped character. JSON that is nested in JSON has several.
 const MAX_BACKSLASHES: usize = 4;
-/// The maximum length of one escaped character in bytes. That is two escapes, each with backslashes, a `u`
-/// and four digits.
+/// The maximum length of one escaped character in bytes. The longest form is a pair of `\uXXXX` escapes, each
+/// with [`MAX_BACKSLASHES`] backslashes.
 const LONGEST: usize = 2 * (MAX_BACKSLASHES + 5);
 
 impl Redactor {
@@ -165,9 +165,12 @@ impl Form {
     }
 }
 
-/// Returns the length of the secret at the start of `bytes`. If only the secret's first half matches, the
-/// length includes the rest of that word. This hides how much of the rest is correct. Otherwise somebody who
-/// knows the first half could guess the rest character by character.
+/// Returns the length in bytes of the secret at the start of `bytes`, whether its characters are literal or
+/// escaped.
+///
+/// If at least the first half of the secret matches but not all of it, the length extends to the end of the
+/// word. This hides how much of the second half is correct. Otherwise somebody who knows the first half could
+/// guess the rest character by character.
 fn written(bytes: &[u8], secret: &[char]) -> Option<usize> {
     let half = SHORTEST_HALF.max(secret.len().div_ceil(2));
     let mut length = 0;
@@ -196,8 +199,8 @@ fn one(bytes: &[u8], character: char) -> Option<usize> {
     let plain = character.encode_utf8(&mut plain).as_bytes();
     let backslashes = bytes.iter().take(MAX_BACKSLASHES).take_while(|byte| **byte == b'\\').count();
     if character == '\\' && backslashes > 0 {
-        // JSON doubles each backslash, and nested JSON doubles it again. If there are three, the last one
-        // belongs to the next character.
+        // JSON doubles each backslash, and nested JSON doubles it again. In a run of three backslashes, the
+        // last one starts the escape of the next character.
         return Some(if backslashes == 3 { 2 } else { backslashes });
     }
     // A character that starts an escape sequence, such as `%`, may also appear literally.
@@ -376,7 +379,7 @@ mod tests {
         assert_eq!(String::from_utf8(told).unwrap(), "say [secret], [secret]");
     }
 
-    /// Uses the encoding that the `url` crate gives a secret which a manifest puts into a URL.
+    /// Tests that a secret in a URL is still found after the `url` crate has percent-encoded it.
     #[test]
     fn a_secret_is_found_in_an_address() {
         let secrets = Redactor::new([SECRET.to_owned()]);

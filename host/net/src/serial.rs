@@ -32,7 +32,8 @@ pub enum PortConflict {
     /// One name is given twice, with different devices or settings.
     #[error("the serial port `{0}` is given twice, with different devices or settings")]
     Name(String),
-    /// Two names refer to the same device. Calls through different names would not take turns.
+    /// Two names refer to the same device. This is rejected because calls through different names could use
+    /// the device at the same time.
     #[error("the serial ports `{0}` and `{1}` are the same device; use one name for it")]
     Device(String, String),
 }
@@ -117,8 +118,8 @@ impl Port {
         &self.settings.name
     }
 
-    /// Returns the line, opening it if necessary. Input from earlier connections is discarded. Must be called
-    /// within a tokio runtime.
+    /// Returns the open [`Line`] of this port, and opens the device first if necessary. Input from earlier
+    /// connections is discarded. Must be called within a tokio runtime.
     ///
     /// # Errors
     /// If the device cannot be opened or set up.

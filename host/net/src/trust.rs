@@ -111,9 +111,9 @@ fn read(pem: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     }
 }
 
-/// Accepts a certificate that the manifest names, regardless of its content. Devices often sign their own
-/// certificate, mark it as a CA certificate and give it a wrong name. The handshake still proves that the
-/// device has the private key.
+/// A verifier that accepts a server certificate which the manifest names, regardless of the certificate's
+/// content. Devices often sign their own certificate, mark it as a CA certificate and give it a wrong name.
+/// The handshake still proves that the device has the private key.
 #[derive(Debug)]
 struct Verifier {
     certificates: Vec<CertificateDer<'static>>,

@@ -57,7 +57,8 @@ impl Batch {
         items.iter().filter(|item| !item.can_wait)
     }
 
-    /// Returns whether this errand only repeats something that the recipient has already accepted.
+    /// Returns whether this batch has no new notice to deliver, and so only repeats something that the
+    /// recipient has already accepted.
     pub(super) fn is_routine(&self) -> bool {
         !matches!(self.content, Content::Verdict { .. }) && self.due_items().next().is_none()
     }
@@ -75,8 +76,8 @@ impl Batch {
                 return Ok(discard_verdict(sender, &self.to.tenant, name).await?);
             }
             Content::Heartbeat => {
-                // Send a heartbeat only with a majority, because a leader without one cannot monitor
-                // anything.
+                // Send a heartbeat only if this leader can reach a majority of the cluster. Without a
+                // majority, the leader cannot monitor anything.
                 sender.conductor.linearize().await?;
                 return channel.get(&channel.receiver.url).await.map(drop);
             }
@@ -124,7 +125,8 @@ impl Batch {
             let alarm = item.alarm();
             let notices = only.map_or_else(|| item.notices.clone(), |only| vec![only]);
             let was_closed = item.one.deliveries.get(&self.to.key).is_some_and(|before| before.is_closed);
-            // For PagerDuty, `last` records whether it has been notified of the acknowledgement.
+            // For PagerDuty, `last` is the time of the acknowledgement once PagerDuty has been notified of
+            // it, and the epoch otherwise.
             let last = match (self.to.receiver.kind, &alarm.acknowledgement) {
                 (ReceiverKind::Pagerduty, Some(signed)) if notices == [Notice::Acknowledged] => signed.at,
                 (ReceiverKind::Pagerduty, _) => Timestamp::EPOCH,

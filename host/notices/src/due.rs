@@ -1,4 +1,4 @@
-//! Decides which notices of an alarm still have to be sent to a receiver. Pure.
+//! Decides which notices of an alarm still have to be sent to a receiver. This module does no I/O.
 
 use inquisitor_conductor::Unsettled;
 use inquisitor_findings::alarm::{AlarmCause, Pause};
@@ -11,7 +11,8 @@ use crate::recipient::Recipient;
 /// How long after an alarm has closed the host stops trying to deliver its notices.
 const GIVE_UP: TimeSpan = TimeSpan::from_days(7);
 
-/// The state that determines which notices are due. It is shared by all alarms of one lineage.
+/// The state that determines which notices are due. It is shared by all alarms of one lineage, which is the
+/// chain of inquiries that form a watch.
 #[derive(Clone, Copy)]
 pub(super) struct Situation<'a> {
     /// The time between two reminders.
@@ -54,8 +55,8 @@ impl Situation<'_> {
         Vec::new()
     }
 
-    /// Returns whether the alarm may still escalate to this recipient. An excursion that has ended may have
-    /// spoilt the stock, so it still escalates. A no-data alarm that has ended does not.
+    /// Returns whether the alarm may still escalate to this recipient. An excursion escalates even after it
+    /// has ended, because it may have spoilt the stored goods. A no-data alarm stops escalating when it ends.
     fn may_escalate(&self, one: &Unsettled, to: &Recipient) -> bool {
         let alarm = &one.stored.alarm;
         to.after.is_some()
@@ -110,7 +111,8 @@ mod tests {
         .remove(0)
     }
 
-    /// Builds an alarm. If `told_closed` is `Some`, the receiver accepted the alarm's last notice at time 10.
+    /// Builds an alarm for a test. If `told_closed` is `Some`, the receiver accepted the alarm's last notice
+    /// at time 10, and the value says whether the receiver was notified that the alarm closed.
     fn alarm(is_closed: bool, told_closed: Option<bool>) -> Unsettled {
         let topic =
             Topic { requirement: "storage".into(), subject: "shelf".into(), cause: AlarmCause::NoData };

@@ -1,4 +1,5 @@
-//! Formats alarms as plain text for people. The subject line alone is enough to act on. Pure.
+//! Formats alarms as plain text for people. The subject line alone is enough to act on. This module does no
+//! I/O.
 
 use std::sync::Arc;
 
@@ -14,7 +15,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::saved::Outage;
 
-/// The maximum number of alarms that a subject names, and the maximum number that a text describes.
+/// The maximum number of alarms that a message's subject line names. `MAX_DESCRIBED` is the maximum number
+/// that the message's text describes.
 const MAX_NAMED: usize = 6;
 const MAX_DESCRIBED: usize = 20;
 
@@ -147,7 +149,8 @@ impl Item {
             .to_string()
     }
 
-    /// Formats a time in the time zone of the periods. The date is omitted if it is today.
+    /// Formats a time in the time zone that the plan uses for its periods. The date is omitted if it is
+    /// today.
     fn clock(&self, time: Timestamp, now: Timestamp) -> String {
         let plan = &self.inquiry.plan;
         let [time, now] = [time, now].map(|time| plan.time_zone().to_datetime(time.to_jiff()));
@@ -209,8 +212,8 @@ impl Item {
             .find(|asked| asked.id == self.alarm().incident.topic.requirement)
     }
 
-    /// Returns a remark if the value is out of limits. The reading that ends an alarm may violate another
-    /// limit.
+    /// Returns a remark if `value` is outside the requirement's limits, and an empty string otherwise. This
+    /// is needed because the reading that ends an alarm may violate another limit.
     fn breach(&self, value: f64) -> &'static str {
         let is_outside = |asked: &Requirement| {
             asked.min.is_some_and(|min| value < min) || asked.max.is_some_and(|max| value > max)

@@ -63,7 +63,8 @@ impl Outbox {
         Ok(found)
     }
 
-    /// Returns an errand with the oldest undelivered verdict of each webhook.
+    /// Returns one batch for each webhook, with the oldest verdict that has not been delivered to that
+    /// webhook.
     pub(super) async fn verdicts(&mut self) -> Result<Batches, JournalError> {
         let sender = self.sender.clone();
         let mut batches = Batches::new();
@@ -105,8 +106,8 @@ impl Outbox {
         Ok(batches)
     }
 
-    /// Maps each alarm that was caused by an outage to that outage, and to whether all alarms of the outage
-    /// have closed.
+    /// Returns a map from the id of each alarm that an outage caused to a pair: the outage, and whether all
+    /// alarms of that outage have closed.
     async fn outages(&self, alarms: &[Unsettled]) -> Result<HashMap<u64, (Outage, bool)>, JournalError> {
         let conductor = &self.sender.conductor;
         let name = self.before_start.until.as_nanos().to_string();

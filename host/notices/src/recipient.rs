@@ -56,7 +56,8 @@ pub struct Recipient {
     /// The name under which the state records this recipient's deliveries.
     pub(super) key: String,
     pub(super) receiver: Receiver,
-    /// See [`inquisitor_manifest::spec::Route::after`].
+    /// How long an alarm must remain unacknowledged before it escalates to this recipient. See
+    /// [`inquisitor_manifest::spec::Route::after`].
     pub(super) after: Option<TimeSpan>,
     source: Source,
 }

@@ -24,7 +24,7 @@ use crate::services::{SendResult, Undelivered};
 
 const TICK: Duration = Duration::from_secs(1);
 /// The maximum delay before a retry, and the maximum time spent waiting for more alarms to group. It is also
-/// the interval between routine batches.
+/// the interval between batches that have no new notice (see [`Batch::is_routine`]).
 const LONGEST_WAIT: Duration = Duration::from_secs(60);
 /// The maximum delay that a `Retry-After` header can request. Longer delays are capped.
 const LONGEST_RETRY_AFTER: Duration = Duration::from_secs(3600);
@@ -32,12 +32,14 @@ const LONGEST_RETRY_AFTER: Duration = Duration::from_secs(3600);
 /// message after the first.
 const GATHER: Duration = Duration::from_secs(5);
 const RECENT: Duration = Duration::from_secs(600);
-/// The wait for further alarms after an outage, when the watches report their gaps one after another.
+/// How long a message waits for further alarms after an outage. The watches report their gaps one after
+/// another, so these alarms do not arrive together.
 const GATHER_OUTAGE: Duration = Duration::from_secs(20);
-/// The maximum number of batches that are sent concurrently. Each tenant may always send `MIN_BATCHES`.
+/// The maximum number of batches that are sent concurrently. Even when this limit is reached, each tenant may
+/// send up to `MIN_BATCHES` batches.
 const MAX_BATCHES: usize = 200;
 const MIN_BATCHES: usize = 10;
-/// The maximum number of alarms that a failure lists.
+/// The maximum number of waiting alarms that a saved [`Failure`] lists.
 const MAX_LISTED: usize = 1000;
 
 /// Sends notices until the future is dropped. Keeps the gauge `failing` set to the number of receivers whose

@@ -139,8 +139,8 @@ impl Frame {
         Some(name).filter(|name| sees_all && *name != inquisitor_policy::DEFAULT_TENANT)
     }
 
-    /// Returns the present state of an inquiry. Without a majority, the stored state may be arbitrarily old,
-    /// so it is replaced by "no data".
+    /// Returns the state to show for an inquiry. If this member cannot reach a majority of the cluster, the
+    /// `stored` state may be arbitrarily old, so "no data" is returned instead.
     pub(super) fn present(&self, stored: Option<State>) -> Option<State> {
         stored.map(|state| if self.is_cut_off { State::NoData } else { state })
     }

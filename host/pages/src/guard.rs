@@ -58,7 +58,8 @@ impl ErrorPage {
         }
     }
 
-    /// Returns the messages of the mistakes that the problem's detail does not already contain.
+    /// Returns the messages of the error's individual mistakes, except those that the error's main text
+    /// already contains.
     fn mistakes(&self) -> Vec<&str> {
         let HttpError::App(error) = &self.error else { return Vec::new() };
         let mut messages: Vec<&str> = match error {

@@ -76,7 +76,8 @@ impl Host {
         }
     }
 
-    /// Returns whether this member leads. Only the leader hears from all members and workers.
+    /// Returns whether this member is the cluster's leader. Only the leader is in contact with all members
+    /// and workers.
     fn leads(&self) -> bool {
         self.status.raft.role == "leader"
     }

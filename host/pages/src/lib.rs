@@ -35,7 +35,7 @@ use inquisitor_app::App;
 use inquisitor_server::listen;
 use tower::ServiceBuilder;
 
-/// The methods for a page whose forms are submitted to the page's own URL.
+/// The HTTP methods that a page accepts if its forms are submitted to the page's own URL.
 const FORM: MethodFilter = MethodFilter::GET.or(MethodFilter::POST);
 
 /// The routes of all pages and their assets.

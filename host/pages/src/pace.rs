@@ -18,7 +18,7 @@ static REFRESH: HeaderName = HeaderName::from_static("inquisitor-refresh");
 
 const MIN_PAUSE: Duration = Duration::from_secs(2);
 const MAX_PAUSE: Duration = Duration::from_secs(60);
-/// Refreshes of one kind of page may use at most 1/`SHARE` of the time.
+/// The server spends at most 1/`SHARE` of its time on refreshing one kind of page.
 const SHARE: u32 = 30;
 /// An estimate of the time that a request takes outside of its handler.
 const OVERHEAD: Duration = Duration::from_millis(1);

@@ -3,7 +3,8 @@
 use inquisitor_values::text::cut;
 use serde_json::{Map, Value};
 
-/// The maximum number of listed parameters, and the maximum number of alternatives for one parameter.
+/// The maximum number of listed parameters. `MAX_CHOICES` is the maximum number of alternatives for one
+/// parameter.
 const MAX_PARAMETERS: usize = 100;
 const MAX_CHOICES: usize = 12;
 /// The maximum depth to which references and alternatives are followed. A limit is needed because a schema
@@ -18,7 +19,7 @@ pub(super) struct Parameter {
     /// The types or values that the parameter accepts. The list is empty if the parameter accepts anything.
     pub(super) alternatives: Vec<Alternative>,
     pub(super) is_required: bool,
-    /// Whether the schema marks it as a password.
+    /// Whether the schema marks the parameter as a password.
     pub(super) is_secret: bool,
     pub(super) default: Option<String>,
     pub(super) description: String,

@@ -91,8 +91,8 @@ fn sort(files: &[(String, Bytes)], limit: u64) -> Result<(Bundle, Auditor<'stati
     Ok((bundle.map_err(HttpError::bad_request)?, held))
 }
 
-/// Returns whether a bundle's plugin may run here. A bundle must not run code on the host that the same key
-/// could not upload.
+/// Returns whether a bundle's plugin may run on this host. Verifying a bundle must not let the caller run
+/// code that the caller's key is not allowed to upload.
 fn may_run(app: &App, principal: &Principal, digest: &str) -> bool {
     let catalogue = &app.plugins.catalogue;
     let known =

@@ -1,8 +1,8 @@
 //! Limits the number of connections whose peer has not authenticated yet. This module calls such peers
 //! strangers.
 //!
-//! A member authenticates within milliseconds. If there are too many strangers, the oldest is therefore
-//! disconnected and no new connection is refused. This way, a flood of strangers cannot keep members out.
+//! If there are too many strangers, the oldest one is disconnected, and no new connection is refused. A
+//! member authenticates within milliseconds, so a flood of strangers cannot keep members out.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

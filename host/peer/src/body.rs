@@ -151,7 +151,8 @@ impl Body {
         }
         let Some(first) = self.chunk().await? else { return Ok(Bytes::new()) };
         let Some(second) = self.chunk().await? else { return Ok(first) };
-        // This never exceeds the limit, because a larger announced length was refused above.
+        // The allocation below stays within the body's limit, because a larger declared length was rejected
+        // above.
         let announced = self.length().unwrap_or_default() as usize;
         let mut all = BytesMut::with_capacity(first.len() + second.len() + announced);
         all.extend_from_slice(&first);

@@ -114,8 +114,8 @@ pub(crate) fn proves(certificate: &CertificateDer<'_>, name: &MemberName, host: 
         .any(|name| ServerName::try_from(name).is_ok_and(|name| verify_server_name(&parsed, &name).is_ok()))
 }
 
-/// Verifies only the certificate chain. The member that the certificate must belong to is known only after
-/// the introduction, and [`proves`] checks it then.
+/// A verifier that checks only the certificate chain. The peer states its member name after the TLS
+/// handshake, and [`proves`] then checks the certificate against that name.
 #[derive(Debug)]
 struct SignedByAuthority {
     roots: Arc<RootCertStore>,

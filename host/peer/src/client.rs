@@ -144,8 +144,9 @@ impl Call {
     }
 
     /// Sets the time limit of the request, which includes connecting. For [`Channel::open`], the limit
-    /// applies to the wait for the start of the reply, and then to each piece of the reply. It includes
-    /// sending as much of a streamed body as the peer needs for its reply.
+    /// applies to the wait for the start of the reply, and then separately to each chunk of the reply. If the
+    /// request body is streamed, the limit includes the time to send as much of it as the peer reads before
+    /// it replies.
     #[must_use]
     pub fn deadline(mut self, deadline: Duration) -> Self {
         self.deadline = deadline;

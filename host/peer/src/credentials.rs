@@ -16,8 +16,9 @@ use crate::tls::{Tls, anybody};
 /// and can test guesses of the secret against it offline. A secret must therefore be random and not a word.
 pub const MIN_SECRET_BYTES: usize = 16;
 
-/// A new connection checks for changed files if the last check is at least this old. The interval is long
-/// enough to make the cost negligible, and far shorter than anybody would wait after replacing a certificate.
+/// The minimum interval between checks for changed certificate files. A new connection triggers the check.
+/// The interval is long enough to make the cost negligible, and short enough that a replaced certificate
+/// takes effect without a noticeable delay.
 const RECHECK: Duration = Duration::from_secs(1);
 
 /// The credentials with which this member authenticates. Cheap to clone. Formatting them never reveals a
@@ -68,8 +69,8 @@ impl Credentials {
         Ok(Self(Arc::new(Kind::Secret(Arc::new(tls)))))
     }
 
-    /// Creates the credentials with which workers and members authenticate each other. They never admit a
-    /// peer as a member.
+    /// Creates the credentials with which workers and members authenticate each other. These credentials
+    /// never let a peer act as a member.
     ///
     /// # Errors
     /// As [`Credentials::from_secret`].
@@ -148,7 +149,7 @@ fn with_secrets(whose: &str, label: &[u8], secret: &[u8], previous: Option<&[u8]
         mac.update(label);
         keys.push(mac.finalize().into_bytes().into());
     }
-    // The certificate contains no information, because unauthenticated clients can see it.
+    // Put no identifying information into the certificate, because unauthenticated clients can see it.
     let key = KeyPair::generate().map_err(|error| unusable(&error))?;
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();

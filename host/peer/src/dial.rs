@@ -220,7 +220,8 @@ impl Dialer {
 
 fn tls_failure(error: &std::io::Error) -> ErrorKind {
     match error.get_ref().and_then(|inner| inner.downcast_ref()) {
-        // Every member supports the protocol between members, so only a worker can get this alert.
+        // Every member accepts the ALPN protocol of members, so only a worker can get this alert. The alert
+        // means that the member accepts no workers.
         Some(rustls::Error::AlertReceived(rustls::AlertDescription::NoApplicationProtocol)) => {
             ErrorKind::NoWorkers
         }

@@ -183,7 +183,8 @@ pub(crate) async fn as_server<S: AsyncRead + AsyncWrite + Unpin, P>(
     let (protocol, place) = match agreed {
         Ok(agreed) => agreed,
         Err(error) => {
-            // Shut TLS down cleanly, so that the verdict is not lost when the connection closes.
+            // Shut TLS down cleanly, so that the client still receives the reason for the refusal before the
+            // connection closes.
             let _ = stream.shutdown().await;
             return Err(error);
         }

@@ -26,7 +26,8 @@ impl FromStr for MemberName {
     }
 }
 
-/// The maximum number of members whose addresses are remembered. When there are more, all are forgotten.
+/// The maximum number of members whose addresses are remembered. When there are more, all remembered
+/// addresses are cleared.
 const MAX_CALLERS: usize = 1024;
 
 /// This member's identity, which it presents to its peers.
@@ -102,14 +103,15 @@ impl LocalMember {
         self.callers.lock().get(name).copied()
     }
 
-    /// How this member introduces itself when it connects to a peer.
+    /// Returns the identity that this member sends when it connects to a peer. Its protocol range excludes
+    /// versions older than `oldest_dialed`.
     pub(crate) fn introduction_as_client(&self) -> Introduction {
         let Protocol { oldest, newest } = self.protocol;
         let oldest = self.oldest_dialed.load(Ordering::Relaxed).clamp(oldest, newest);
         Introduction { protocol: Protocol { oldest, newest }, ..self.introduction() }
     }
 
-    /// How this member introduces itself at this moment.
+    /// Returns the identity that this member currently sends in a handshake.
     pub(crate) fn introduction(&self) -> Introduction {
         Introduction {
             name: self.name.clone(),

@@ -51,8 +51,8 @@ impl Slot {
                 let mut state = self.lock();
                 match &*state {
                     State::Connected(connection) if connection.is_usable() => return Ok(connection.clone()),
-                    // If a finished attempt left this state behind, the attempt was aborted. It is replaced
-                    // below.
+                    // Join the attempt only if it is still running. An attempt that has finished without
+                    // changing the state was aborted, and is replaced below.
                     State::Connecting(attempt) if attempt.peek().is_none() => Err(attempt.clone()),
                     State::Failed { next, error, .. } if !urgent && *next > Instant::now() => {
                         if *next >= deadline {

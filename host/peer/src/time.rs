@@ -15,7 +15,7 @@ pub(crate) fn after(time: Duration) -> Instant {
 
 /// A random time between half of `time` and all of it.
 pub(crate) fn jittered(time: Duration) -> Duration {
-    // A fresh `RandomState` has random keys, which is random enough for this.
+    // A new `RandomState` has random keys, which is random enough for jitter.
     let random = RandomState::new().hash_one(()) >> 32;
     time.min(NEVER).mul_f64(0.5 + random as f64 / 2_f64.powi(33))
 }

@@ -44,8 +44,8 @@ pub struct Access {
     pub allowed: bool,
     /// The reason for a refusal.
     pub reason: Option<String>,
-    /// The number of decisions that this entry represents. It is 1, except that refusals of callers without a
-    /// key are counted together.
+    /// The number of decisions that this entry represents. It is 1, except that several refusals of callers
+    /// without a key may share one entry.
     pub count: u32,
     /// When the decision was made.
     pub at: Timestamp,

@@ -22,8 +22,8 @@ pub struct Bounds {
     /// stored with the inquiry.
     #[serde(skip)]
     pub saved_secrets: SavedSecrets,
-    /// The network authorities that the tenant's policy grants by IP address. `None` means those that the
-    /// manifest names by IP address. Only these authorities may lead to the host itself or its cluster.
+    /// The `host:port` entries that the tenant's policy grants by IP address. If `None`, the entries that the
+    /// manifest names by IP address apply. Only these entries may reach the host itself or its cluster.
     #[serde(default)]
     pub addresses: Option<Vec<String>>,
     /// The folders and files within the substrate folder that the inquiry may read. `None` permits the whole

@@ -57,11 +57,11 @@ pub struct KeyRecord {
     pub role: Role,
     /// The key's tenant, or `None` for a key that is not limited to one tenant.
     pub tenant: Option<String>,
-    /// When it was created.
+    /// When the key was created.
     pub created: Timestamp,
     /// When the key expires.
     pub expires: Option<Timestamp>,
-    /// When it was revoked.
+    /// When the key was revoked.
     pub revoked: Option<Timestamp>,
     /// The id of a manifest in the key's tenant. If set, the key may only push rows to that manifest.
     #[serde(default, skip_serializing_if = "Option::is_none")]

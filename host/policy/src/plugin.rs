@@ -11,20 +11,20 @@ pub const MAX_PLUGINS: usize = 10_000;
 pub struct PluginRecord {
     /// SHA-256 of the component, lower-case hex.
     pub digest: Digest,
-    /// The plugin's own name.
+    /// The name that the plugin declares for itself.
     pub name: String,
-    /// The plugin's own version.
+    /// The version that the plugin declares for itself.
     pub version: String,
     /// The size of the component in bytes.
     pub size: u64,
     /// The tenant that owns the plugin, or `None` if all tenants share it.
     pub tenant: Option<String>,
-    /// Id of the key that uploaded it.
+    /// The id of the key that uploaded the plugin.
     pub uploaded_by: String,
     /// When the plugin was uploaded.
     pub uploaded: Timestamp,
-    /// The registry that the plugin was pulled from, if any. This needs data format 9. The log and the state
-    /// store it after the older fields.
+    /// The registry that the plugin was pulled from, if any. Storing this field needs data format 9. Serde
+    /// skips the field, because the log and the state store it separately, after the other fields.
     #[serde(skip)]
     pub pulled: Option<Pulled>,
 }
@@ -34,7 +34,7 @@ pub struct PluginRecord {
 pub struct Pulled {
     /// The reference, without a digest.
     pub reference: String,
-    /// The digest of its OCI manifest, as `sha256:…`.
+    /// The digest of the plugin's OCI manifest, in the form `sha256:…`.
     pub manifest: String,
     /// The signatures that refer to this manifest. They are kept because the signers' keys may be added to a
     /// policy later.

@@ -23,7 +23,7 @@ pub struct Tenant {
     pub description: String,
     /// The tenant's permissions and limits.
     pub policy: Policy,
-    /// When it was created.
+    /// When the tenant was created.
     pub created: Timestamp,
 }
 
@@ -83,7 +83,7 @@ impl Recordings {
     }
 }
 
-/// The storage limits of a tenant. `None` means that only the available space limits it.
+/// The storage limits of a tenant. A field that is `None` sets no limit, so only the available space applies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Quota {

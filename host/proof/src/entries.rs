@@ -47,12 +47,14 @@ pub(crate) struct Recorded {
     pub(crate) is_final: bool,
 }
 
-/// The commitments to the readings of some rounds, in an inquiry with periods.
+/// The commitments for the readings of some rounds, in an inquiry with periods. A commitment is a digest of
+/// readings that the ledger records as they arrive.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Committed {
     /// The number of the batch. Each inquiry counts from 0.
     pub(crate) batch: u64,
-    /// One commitment for each period, consisting of the first time, the last time and the digest.
+    /// One commitment for each period. Each consists of the time of the first reading, the time of the last
+    /// reading, and the digest of the readings.
     pub(crate) commitments: Vec<(String, String, String)>,
 }
 

@@ -4,13 +4,14 @@ use inquisitor_journal::recording::Recording;
 use inquisitor_journal::{Attached, BASIS, StepRecord, StepResult};
 use inquisitor_values::InquiryId;
 
-/// The first line of [`CONTENTS`]. It contains spaces, so that this note cannot be mistaken for a checkpoint.
+/// The first line of [`CONTENTS`]. It contains spaces, so that the signed file cannot be mistaken for a
+/// signed ledger checkpoint.
 pub(crate) const HEADER: &str = "inquisitor bundle 1";
 
 /// A signed note with the SHA-256 of every other member.
 pub(crate) const CONTENTS: &str = "contents.txt";
 pub(crate) const README: &str = "README.txt";
-/// The verifier keys, one on each line.
+/// The public keys that verify the bundle's signatures, one on each line.
 pub(crate) const SIGNERS: &str = "signers.txt";
 pub(crate) const CHECKPOINT: &str = "checkpoint.txt";
 /// The response of a time-stamping authority, which contains the time stamp for [`CHECKPOINT`].
@@ -40,7 +41,8 @@ pub(crate) fn rounds(index: u64) -> String {
     format!("ledger/{index}.rounds.jsonl")
 }
 
-/// Returns the path of an artifact, which is either a report or the basis of the finding.
+/// Returns the path of an artifact. An artifact is either a report or the finding's basis ([`BASIS`]), which
+/// lists the inputs from which the finding was computed.
 pub(crate) fn artifact(name: &str) -> String {
     if name == BASIS { name.to_owned() } else { format!("reports/{}", plain(name)) }
 }
@@ -87,8 +89,8 @@ pub(crate) fn readings(digest: &str) -> String {
     format!("readings/{digest}")
 }
 
-/// Returns the paths and digests of those blobs of a record that a bundle holds unchanged. The instrument's
-/// saved state is not among them, because it was not searched for secrets.
+/// Returns the path and the digest of each blob of a step record that a bundle includes unchanged. The
+/// instrument's saved state is not included, because it was not searched for secrets.
 pub(crate) fn blobs(record: &StepRecord) -> Vec<(String, &str)> {
     let mut blobs = Vec::new();
     if let StepResult::Blob { digest, .. } = &record.result {

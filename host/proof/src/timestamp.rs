@@ -81,7 +81,7 @@ impl Certificates {
 }
 
 /// Requests a time stamp for these bytes, and returns the authority's response. No nonce is needed, because a
-/// replayed earlier stamp of the same bytes proves even more.
+/// replayed response would only prove that the same bytes existed even earlier.
 pub(crate) async fn obtain(authority: &Authority<'_>, bytes: &[u8]) -> Result<Vec<u8>, String> {
     let (version, wants_certificate) = (1_u32, true);
     let imprint = ((ObjectIdentifier::from_slice(&SHA_256), ()), digest(&SHA256, bytes).as_ref().to_vec());

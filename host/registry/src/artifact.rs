@@ -1,4 +1,5 @@
-//! CNCF's layout of a WebAssembly component: an OCI image manifest with a configuration and one layer.
+//! The CNCF's layout for storing a WebAssembly component in a registry: an OCI image manifest with a
+//! configuration and one layer.
 
 use bytes::Bytes;
 use http::Method;
@@ -15,7 +16,7 @@ const BYTES: &str = "application/octet-stream";
 
 /// The artifact that a reference resolves to at one moment.
 pub struct Artifact {
-    /// The digest of its OCI manifest, which is what cosign signs.
+    /// The digest of the artifact's OCI manifest. Cosign signs this digest.
     pub digest: String,
     layer: Value,
 }
@@ -30,9 +31,9 @@ pub struct Publication<'a> {
     pub version: &'a str,
     /// The plugin's summary.
     pub summary: &'a str,
-    /// The interfaces that it imports.
+    /// The interfaces that the component imports.
     pub imports: &'a [String],
-    /// The interfaces that it exports.
+    /// The interfaces that the component exports.
     pub exports: &'a [String],
 }
 

@@ -16,8 +16,8 @@ use crate::artifact::Artifact;
 use crate::client::{Client, MAX_DOCUMENT, digest, json};
 use crate::error::{Error, Result};
 
-/// The maximum number of signatures that are read in each format, and the maximum size of one signature with
-/// its message.
+/// The maximum number of signatures that are read in each format. `MAX_BYTES` is the maximum size of one
+/// signature with its message.
 const MAX_SIGNATURES: usize = 16;
 const MAX_BYTES: usize = 4 << 10;
 const STATEMENT: &str = "application/vnd.in-toto+json";

@@ -16,14 +16,15 @@ const MARK: &str = "\n% The bundle of this report follows.\n";
 pub(crate) const DESCRIPTION: &str =
     "(All that this report rests on. Check it with: inquisitor verify FILE.pdf)";
 
-/// The parts of a report that an update must repeat.
+/// The parts of a report's PDF that an incremental update must repeat or refer to.
 struct Update<'a> {
     start: usize,
     /// The first unused PDF object number, which the first appended object gets.
     next: u64,
     /// The byte offset of the report's cross-reference table.
     previous: u64,
-    /// The text of object 1, split at the position where the first attachment is inserted.
+    /// The text of the PDF's catalog (object 1), split at the position where the first attachment is
+    /// inserted.
     catalog: (&'a str, &'a str),
 }
 
@@ -49,7 +50,8 @@ impl<'a> Update<'a> {
         )
     }
 
-    /// Returns everything that follows an attached stream of this length.
+    /// Returns the PDF text that follows the attached bundle's stream. `length` is the length of that stream
+    /// in bytes.
     fn tail(&self, length: usize) -> String {
         let Self { start, next, previous, catalog: (before, after) } = *self;
         let (end, mut text) = (start + self.head().len() + length, "\nendstream\nendobj\n".to_owned());

@@ -13,14 +13,14 @@ use crate::wording::scale::Scale;
 /// How the reader of a finding asked the question.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Audience {
-    /// With a manifest.
+    /// The reader wrote a manifest.
     #[default]
     Manifest,
-    /// With the options of `check`.
+    /// The reader used the options of `inquisitor check`.
     Flags,
-    /// With the form of the page "Check files".
+    /// The reader used the form on the page "Check files".
     Form,
-    /// With the forms for sensors.
+    /// The reader used the forms for sensors.
     SensorForm,
 }
 

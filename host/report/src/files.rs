@@ -20,7 +20,7 @@ pub(crate) struct Account<'a> {
     pub(crate) digests: Vec<&'a str>,
     /// A summary of the file's columns, units, rows, period, time zone and skipped lines.
     pub(crate) summary: String,
-    /// See [`about_file`].
+    /// Facts about the file's logger and the roles of its columns. See [`about_file`].
     pub(crate) facts: Vec<(&'static str, String)>,
     /// Notes that need the reader's attention: assumptions, missing readings, and rows that no instrument
     /// selected.
@@ -102,8 +102,8 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
     }
 }
 
-/// Returns what a file states about its logger, and the roles of its columns, each as a label with a text.
-/// `reads` has the reads of all instruments that use the file.
+/// Returns labelled descriptions of a file's logger and of the roles of its columns. `reads` has one entry
+/// for each instrument that read the file.
 pub fn about_file(reads: &[&FileRead]) -> Vec<(&'static str, String)> {
     let Some(first) = reads.first() else { return Vec::new() };
     let facts = [("Logger", logger(&first.logger)), ("Columns", roles(reads))];

@@ -38,7 +38,8 @@ pub(crate) fn activation_energy() -> String {
     format!("an activation energy of {} kJ/mol", format::plain(ACTIVATION_ENERGY))
 }
 
-/// The figures of one subject. Numbers without a unit are in [`Scale::unit`].
+/// The key figures of one subject of a requirement, which is an instrument, a consensus or a derived
+/// quantity. Numbers that are formatted without a unit are in [`Scale::unit`].
 pub(crate) struct KeyFigures<'a> {
     pub(crate) subject: &'a SubjectFinding,
     scale: &'a Scale,
@@ -68,8 +69,8 @@ impl<'a> KeyFigures<'a> {
         Some(self.like_mean(self.subject.mean?.kinetic_temperature?)?.0)
     }
 
-    /// Rounds a value to the digits that the uncertainty of the mean allows. Returns the value and that
-    /// uncertainty.
+    /// Rounds `value` to the precision that the mean's uncertainty justifies. Returns the formatted value and
+    /// the formatted uncertainty.
     fn like_mean(&self, value: f64) -> Option<(String, Option<String>)> {
         let Some(expanded) = self.subject.mean?.expanded_uncertainty.filter(|expanded| *expanded > 0.0)
         else {

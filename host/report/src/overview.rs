@@ -22,8 +22,8 @@ pub struct Overview {
     pub headlines: Vec<String>,
     /// Further answers and remarks.
     pub remarks: Vec<String>,
-    /// Suggested lines that would make an undecided requirement decidable, each with the condition under
-    /// which it applies.
+    /// Suggested manifest lines or options that would make an undecided requirement decidable, each with the
+    /// condition under which it applies.
     pub advice: Vec<(String, String)>,
     /// The requirements, the worst answers first.
     pub requirements: Vec<RequirementOverview>,
@@ -80,7 +80,7 @@ pub struct FileOverview {
     /// A summary of the file's columns, units, rows, period, time zone, skipped lines, logger and column
     /// roles.
     pub summary: String,
-    /// Assumptions, and readings that are missing.
+    /// Notes on the assumptions that were made in reading the file, and on missing readings.
     pub notes: Vec<String>,
 }
 

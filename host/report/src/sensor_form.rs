@@ -12,7 +12,7 @@ pub const SILENCE: &str = "Alarm after a silence of";
 fn label(parameter: Parameter) -> Option<&'static str> {
     match parameter {
         Parameter::Accuracy => Some(ACCURACY),
-        // A loss is no worse than a silence of the same length, so one field sets both.
+        // Lost data are no worse than a silence of the same length, so one form field sets both limits.
         Parameter::MaxGap | Parameter::MaxLoss => Some(SILENCE),
         _ => None,
     }
@@ -34,7 +34,8 @@ pub(crate) fn setting(setting: &Setting) -> String {
 
 /// Tells the user of a sensor form how to apply a setting that would make a requirement decidable.
 pub(crate) fn remedy(setting: &Setting, asked: &RequirementFinding) -> String {
-    // The form changes `max_loss` only while that equals `max_gap`. Otherwise it would change the silence alone.
+    // The form's field for silences changes `max_loss` only if `max_loss` equals `max_gap`. If they differ,
+    // the field changes only `max_gap`.
     let has_field_for_losses =
         asked.max_loss.is_some() && asked.records.iter().all(|record| record.max_gap == asked.max_loss);
     let field = match setting {
@@ -73,7 +74,8 @@ mod tests {
         serde_json::from_value(all[name].take()).unwrap()
     }
 
-    /// Every kind of remark and of advice, and the losses whose advice names a parameter.
+    /// Returns the wording for `audience` of every kind of remark and of advice, and of the losses whose
+    /// advice names a parameter.
     fn all_advice(audience: Audience) -> String {
         let mut finding: Finding = cases("Finding");
         finding.remarks_details = cases("Remark");

@@ -64,8 +64,8 @@ pub(crate) fn interval(estimate: &Estimate) -> Option<String> {
     Some(format::with_unit(&ends, &estimate.unit))
 }
 
-/// Returns whether a requirement applies to a quantity at each of several instruments. Those instruments are
-/// then at different locations, and need not agree.
+/// Returns whether a requirement judges `quantity` separately for each of several instruments. Such
+/// instruments are taken to be at different locations, so they need not agree.
 pub(crate) fn is_of_places(finding: &Finding, quantity: &str) -> bool {
     let mut asked = finding.requirements.iter().filter(|asked| asked.quantity == quantity);
     asked.any(|asked| asked.subjects.len() > 1)

@@ -43,8 +43,8 @@ impl Times {
         Self::of(input.steps, wanted.or_else(|| time_zone_named(&input.plan.calendar()?.time_zone)))
     }
 
-    /// Chooses the zone for showing times. It is `wanted`, or else the only zone that the files have, or else
-    /// UTC. If no file has a zone, the times stay as written, because their offset is unknown.
+    /// Creates a formatter whose time zone is `wanted`, or else the zone of the files if they have exactly
+    /// one, or else UTC. If no file has a zone, times are shown as written, because their offset is unknown.
     pub fn of(steps: &[StepOutcome], wanted: Option<TimeZone>) -> Self {
         let zones = || steps.iter().flat_map(|step| &step.files).map(|file| &file.zone);
         let has_other = zones().any(|zone| !matches!(zone, Zone::AsWritten | Zone::NoTimes))

@@ -10,7 +10,7 @@ use inquisitor_findings::finding::{
 use crate::text::is_required;
 use crate::wording::{self, Reader, answer};
 
-/// The requirements, the worst answers first.
+/// Returns the requirements, sorted so that those with the worst decision come first.
 pub(crate) fn worst_first(finding: &Finding) -> Vec<&RequirementFinding> {
     let mut all: Vec<&RequirementFinding> = finding.requirements.iter().collect();
     all.sort_by_key(|asked| Reverse(asked.decision));

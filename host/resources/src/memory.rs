@@ -1,7 +1,8 @@
 //! The memory that instruments, compilations and findings share, in MiB.
 //!
-//! A quarter is reserved for small requests. A large request waits until enough is free, and the requests behind it wait too. Without
-//! the reserve, most inquiries would wait for the few large inquiries of other tenants.
+//! A quarter of the pool is reserved for small requests. A large request waits until enough is free, and the
+//! requests behind it wait too. Without the reserve, most inquiries would wait for the few large inquiries of
+//! other tenants.
 
 use crate::shares::{Share, Shares};
 

@@ -33,12 +33,13 @@ impl<D: Eq + Hash> RecentDigests<D> {
         self.has_at(digest, Instant::now())
     }
 
-    /// Notes that the fact is true for this digest.
+    /// Adds the digest to the cache, with the current time.
     pub fn note(&self, digest: D) {
         self.0.lock().put(digest, Instant::now());
     }
 
-    /// Forgets the digest, because the fact may no longer be true for it.
+    /// Removes the digest from the cache. Call this when the cached fact about the digest may have become
+    /// false.
     pub fn forget<Q: Eq + Hash + ?Sized>(&self, digest: &Q)
     where
         D: Borrow<Q>,

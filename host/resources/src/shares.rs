@@ -52,7 +52,7 @@ pub enum Exhausted {
     Tenant {
         /// The maximum number of units that one tenant may hold.
         limit: usize,
-        /// The name of the units.
+        /// A name for the pool's units in the error message, such as `requests under way`.
         what: &'static str,
     },
     /// Too few units are free.
@@ -60,7 +60,7 @@ pub enum Exhausted {
     Host {
         /// The total number of units in the pool.
         limit: usize,
-        /// The name of the units.
+        /// A name for the pool's units in the error message, such as `requests under way`.
         what: &'static str,
     },
 }
@@ -78,8 +78,8 @@ impl Shares {
         Self::with_least(whole, 0)
     }
 
-    /// Creates `whole` units, at least one. Each tenant can always hold `least` units, even if all are taken.
-    /// Use this for units that may be held indefinitely.
+    /// Creates a pool of `whole` units, or of one unit if `whole` is zero. Each tenant may always hold
+    /// `least` units, even if the pool is exhausted. Use this for units that may be held indefinitely.
     pub fn with_least(whole: usize, least: usize) -> Self {
         Self(Arc::new(Shared { whole: whole.max(1), least, state: Mutex::default() }))
     }

@@ -46,7 +46,8 @@ mod tests {
 
     use super::*;
 
-    /// Yields once, like a computing call that was interrupted and could continue at once.
+    /// Yields once, like a CPU-bound call that the sandbox interrupts and that is immediately ready to
+    /// continue.
     async fn interrupted() {
         let mut is_first = true;
         let once = std::future::poll_fn(|context| match std::mem::take(&mut is_first) {

@@ -31,7 +31,7 @@ pub fn open_files() -> usize {
 }
 
 /// Returns the part of `budget` that the host reserves for itself: for consensus, its state, requests, large
-/// responses and compiled code. With all attacks running at once, the host uses about 200 MiB.
+/// responses and compiled code. The host uses about 200 MiB when all attack tests run against it at once.
 pub(crate) fn reserve(budget: u64) -> u64 {
     ((192 << 20) + budget / 8).min(budget / 2)
 }

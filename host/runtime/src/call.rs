@@ -67,8 +67,9 @@ pub(crate) fn begin(store: &mut Store<Guest>, ticker: &Ticker) -> wasmtime::Resu
 }
 
 impl Call {
-    /// Waits for the guest, up to the deadline. A guest that is computing is interrupted by the epoch. A
-    /// guest that is waiting for a host function is dropped together with that function.
+    /// Waits for the guest, up to the deadline. A guest that is computing is stopped by wasmtime's epoch
+    /// interruption. If the guest is waiting for a host function, its future is dropped, which also cancels
+    /// that function.
     pub(crate) async fn drive<T>(&self, guest: impl Future<Output = wasmtime::Result<T>>) -> CallEnd<T> {
         // The timers are set up only if the guest waits for something.
         let expiry = async {
@@ -139,8 +140,8 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
     if text.contains("resource limit exceeded") {
         return Failure::InstanceLimit { message: text };
     }
-    // The trap may come from a refusal that the guest did not handle. Check for refused memory first, because
-    // nothing works without memory.
+    // The guest may have trapped because the host refused one of its requests. Check for a refused memory
+    // request first, because nothing works without memory.
     if let Some(refused) = guest.limiter.take_refused() {
         return refused;
     }
@@ -154,14 +155,14 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
     Failure::Trap { message }
 }
 
-/// Returns the real cause of an error that the guest returned. If this call was cancelled or had a request
-/// refused, that is the cause.
+/// Returns the root cause of an error that the guest returned. If the call was cancelled, or the host refused
+/// one of the guest's requests, that event is reported instead of the guest's error.
 pub(crate) fn returned(store: &mut Store<Guest>, mut failure: Failure) -> Failure {
     let guest = store.data_mut();
     if guest.cancel.is_cancelled() {
         return Failure::Cancelled;
     }
-    // An invalid parameter remains the cause, regardless of any refusal.
+    // Report invalid parameters unchanged, even if the host also refused one of the guest's requests.
     if matches!(failure, Failure::InvalidParameters { .. }) {
         return failure;
     }

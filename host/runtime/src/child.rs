@@ -1,6 +1,7 @@
-//! The child process that compiles, so that a hostile component can harm only this process. The child sets
-//! its own limits before it reads the component. It then compiles, writes the result and exits. Its settings
-//! are environment variables, so that any program, even a test program, can serve as the child.
+//! The child process that compiles a component. Compiling in a separate process means that a hostile
+//! component can harm only that process. The child sets its own limits before it reads the component. It then
+//! compiles, writes the result and exits. Its settings are environment variables, so that any program, even a
+//! test program, can serve as the child.
 
 use std::fs;
 use std::process::ExitCode;
@@ -34,9 +35,11 @@ pub(crate) const BROKEN: u8 = 67;
 /// files that the system library opens.
 const OPEN_FILES: u64 = 32;
 
-/// If this process was started as the compiling child, compiles and exits. Otherwise does nothing. This is
-/// for test programs, which have no subcommands. Call it in a test of its own, and pass that test's name as
-/// the compiler's argument.
+/// If this process was started as the compiler's child process, compiles the component and exits. Otherwise
+/// does nothing.
+///
+/// This is for test programs, which have no subcommands. Call it from a dedicated test, and pass that test's
+/// name as the argument of the compiler command.
 pub fn compile_child_if_requested() {
     if std::env::var_os(OUTPUT).is_some() {
         std::process::exit(i32::from(compile_and_tell()));

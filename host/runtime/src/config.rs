@@ -21,7 +21,8 @@ pub struct RuntimeConfig {
     pub compiler: CompilerCommand,
     /// Limits of one compilation.
     pub compile_limits: CompileLimits,
-    /// The maximum number of concurrent compilations. With one, the other cores stay free for running steps.
+    /// The maximum number of concurrent compilations. A limit of 1 leaves the other cores free for running
+    /// steps.
     pub concurrent_compilations: usize,
     /// The maximum size of the compiled code on disk, in bytes. The least recently used files are evicted
     /// first.
@@ -95,8 +96,8 @@ pub struct CompileLimits {
     /// The limit on address space, in bytes. It is lowered to half of the memory that calls may use, but not
     /// below 512 MiB.
     pub memory_bytes: u64,
-    /// The limit on writable memory, in bytes. Compiling a tenant's upload is charged as this amount of
-    /// memory.
+    /// The limit on writable memory, in bytes. While a tenant's upload is compiled, this amount is charged to
+    /// the tenant.
     pub data_bytes: u64,
     /// Time until the child is killed.
     pub wall: Duration,

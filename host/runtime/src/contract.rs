@@ -1,5 +1,5 @@
-//! Checks that readings and metadata follow the plugin contract. It checks form and not plausibility: a
-//! reading of a thousand degrees is well-formed, and findings decide what it is worth.
+//! Checks that readings and metadata follow the plugin contract. Only their form is checked. A reading of a
+//! thousand degrees is well-formed, and its plausibility is judged later, when the finding is computed.
 
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
 use inquisitor_values::Failure;
@@ -239,7 +239,8 @@ fn check_name(field: &str, name: &str) -> Result<(), String> {
     ))
 }
 
-/// Checks an alias like a name, but also allows underscores, because manifests of other systems have them.
+/// Checks an alias by the rules for names, but also allows underscores, because manifests written for other
+/// systems use underscores in names.
 fn check_alias(alias: &str) -> Result<(), String> {
     check_name("aliases", &alias.replace('_', "-")).map_err(|_| {
         let alias = inquisitor_values::text::escape(alias, 2 * MAX_NAME);

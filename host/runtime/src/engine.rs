@@ -1,5 +1,5 @@
-//! The settings of wasmtime. Those that affect compiled code are the same in the host and in the compiling
-//! child. Those of the instance pool are derived from the available memory.
+//! The settings of wasmtime. The settings that affect compiled code are the same in the host and in the
+//! compiler's child process. The settings of the instance pool are derived from the available memory.
 
 use wasmtime::{
     Config, Enabled, Engine, InstanceAllocationStrategy, PoolingAllocationConfig, RegallocAlgorithm,
@@ -34,7 +34,8 @@ const MAX_COMPONENT_INSTANCE_BYTES: usize = 4 << 20;
 /// The estimated memory use of an open session, from which the number of slots is derived. Rust components
 /// use 1 to 2 MiB, and Python components about 40 MiB.
 const BYTES_PER_SESSION: u64 = 32 << 20;
-/// The maximum number of slots. Each reserves about 10 GiB of the 128 TiB of address space.
+/// The maximum number of slots in the instance pool. Each slot holds one session, and reserves about 10 GiB
+/// of the 128 TiB of address space.
 const MOST_SESSIONS: u64 = 1_000;
 /// The minimum number of slots, so that a small container still runs steps concurrently.
 const FEWEST_SESSIONS: u64 = 16;
@@ -62,7 +63,8 @@ impl PoolSize {
     pub(crate) fn derive(budget: u64, cores: u32, asked: Option<u32>) -> Self {
         let derived = (budget / BYTES_PER_SESSION).clamp(FEWEST_SESSIONS, MOST_SESSIONS);
         let sessions = asked.map_or(derived, u64::from).clamp(1, MOST_SESSIONS);
-        // There is no benefit in more warm slots than calls that can run at once.
+        // Warm slots are unused slots that keep their memory resident. There is no benefit in having more of
+        // them than calls that can run at once.
         let warm = (u64::from(cores) * 4).clamp(1, sessions);
         let resident = (budget / RESIDENT_SHARE / warm).min(MOST_RESIDENT);
         // Round down to whole wasm pages. With a tiny budget, nothing stays resident.

@@ -161,7 +161,7 @@ impl LoadError {
         Self::Io { message: format!("{what}: {error}") }
     }
 
-    /// Short name for metrics, as `unknown-import`.
+    /// Short name for metrics, such as `unknown-import`.
     pub fn name(&self) -> &'static str {
         match self {
             Self::TooLarge { .. } => "too-large",

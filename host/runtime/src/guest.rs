@@ -32,7 +32,8 @@ pub(crate) struct Guest {
     pub(crate) limiter: Limiter,
     pub(crate) meter: Meter,
     pub(crate) tape: Tape,
-    /// The tape for rows. It is `tape` if rows are recorded, and otherwise a tape that records nothing.
+    /// The tape that records or replays the rows of the data source. It is the same as `tape` if rows are
+    /// recorded. Otherwise it records nothing.
     pub(crate) rows_tape: Tape,
     /// The instant at which the guest's monotonic clock reads zero.
     pub(crate) opened: Instant,
@@ -167,7 +168,8 @@ fn count_host_call(context: &mut StoreContextMut<'_, Guest>) -> wasmtime::Result
         return Err(Ended(Failure::HostCallLimit { limit: guest.limits.host_calls }).into());
     }
     guest.meter.host_calls += 1;
-    // Checking at each host call is enough, because one call writes a few megabytes at most.
+    // Checking the free disk space at each host call is enough, because one call writes a few megabytes at
+    // most.
     if let Some(folder) = guest.wasi.full_disk(guest.limits.free_disk) {
         let message = format!("the disk of `{folder}` is full: the rest is kept for others");
         return Err(Ended(Failure::Unavailable { message, retry_after: None }).into());

@@ -41,7 +41,7 @@ impl Logs {
         (book.listener, book.dropped) = (listener, 0);
     }
 
-    /// Starts a call, which may log this many bytes.
+    /// Resets the log limit at the start of a call. The call may log up to `bytes` bytes.
     pub(crate) fn begin(&self, bytes: u64) {
         self.book().left = bytes;
     }

@@ -16,9 +16,9 @@ use crate::loaded::Loaded;
 use crate::request::{Report, SessionRequest};
 use crate::session::{Session, SessionEnd};
 
-/// The maximum number of connections of a session that is left open. A session with more is closed and
-/// reopened for the next step, because some guests open a connection for each observation and never close
-/// one.
+/// The maximum number of connections that a session may hold and still stay open between steps. A session
+/// with more connections is closed, and reopened for the next step. The limit is needed because some guests
+/// open a connection for each observation and never close any.
 const MAX_CONNECTIONS: u64 = 8;
 
 /// A loaded plugin; clones share it.
@@ -220,7 +220,8 @@ impl Loaded {
     }
 }
 
-/// Passes the state that an earlier step saved through the tape.
+/// Records the state that an earlier step saved on the tape. In a replay, reads that state from the tape
+/// instead.
 #[allow(clippy::result_large_err)] // As for `open`.
 fn restore_state(request: &mut SessionRequest) -> Result<(), Report> {
     let state = request.tape.answer("state", || request.state.take());

@@ -109,9 +109,9 @@ pub struct Limits {
     pub host_calls: u64,
     /// Bytes of log lines that are kept in one call; more are counted and dropped.
     pub log_bytes: u64,
-    /// Readings in one observation.
+    /// The maximum number of readings in one observation.
     pub readings: u64,
-    /// Bytes of one result.
+    /// The maximum size of one result, in bytes.
     pub result_bytes: u64,
     /// The maximum size of the stored state and of a checkpoint, in bytes.
     pub state_bytes: u64,
@@ -132,9 +132,9 @@ impl Limits {
         self
     }
 
-    /// Raises the limits to allow as many readings as a file of this size can hold, up to [`MAX_READINGS`].
-    /// The raised result limit stays within the memory limit and within `spare`, which is the host's memory
-    /// beyond that limit.
+    /// Raises the limits to allow as many readings as a file of `file_bytes` bytes can hold, up to
+    /// [`MAX_READINGS`]. The result limit is not raised above the memory limit or above `spare`. `spare` is
+    /// the number of bytes that the host has available in addition to the memory limit.
     #[must_use]
     pub fn with_result_of(mut self, file_bytes: u64, spare: u64) -> Self {
         let readings = (file_bytes / LEAST_CELL).min(MAX_READINGS);
@@ -143,8 +143,8 @@ impl Limits {
         self
     }
 
-    /// Passes the limits that a component can observe through the tape. A replay keeps its own limits on time
-    /// and on the log.
+    /// Records the limits that a component can observe on the tape. In a replay, replaces them with the
+    /// recorded limits. A replay keeps its own limits on time and on the log.
     pub(crate) fn through(&mut self, tape: &Tape) -> Result<(), Ended> {
         let sizes = (self.memory, self.table_elements, self.result_bytes, self.state_bytes);
         let counts = (self.instances, self.fuel, self.host_calls, self.readings);
@@ -198,7 +198,7 @@ pub struct Report {
     pub logs: Vec<LogLine>,
     /// Resources used.
     pub usage: Usage,
-    /// The seed, and the digest of the rows.
+    /// The seed of the guest's random numbers, and the digest of the rows that the guest read.
     pub transcript: Transcript,
     /// State to keep, if the guest stored any.
     pub state: Option<Vec<u8>>,

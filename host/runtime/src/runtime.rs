@@ -66,7 +66,8 @@ struct Shared {
     loaded: Mutex<LoadedPlugins>,
 }
 
-/// The plugins in memory, each with the value of `uses` at its last use.
+/// The plugins that are loaded in memory. `uses` is a counter that orders the uses of plugins. Each plugin is
+/// stored with the counter's value at its last use, which identifies the least recently used plugin.
 #[derive(Default)]
 struct LoadedPlugins {
     uses: u64,
@@ -193,7 +194,7 @@ impl Runtime {
         }
     }
 
-    /// Like [`Runtime::check`], but always takes as long as for an unknown component. Otherwise a quick
+    /// Like [`Runtime::check`], but compiles the component even if its code is cached. Otherwise a quick
     /// response would reveal to this tenant that another tenant has the component. The compilation's memory
     /// is charged to the tenant.
     pub fn check_anew<'a>(&'a self, tenant: &'a str, component: &'a [u8]) -> BoxFuture<'a, CheckReport> {
@@ -336,9 +337,9 @@ impl Shared {
         let config = &self.config;
         let mut limits = config.compile_limits;
         if tenant.is_some() {
-            // Limit a tenant's compilation to its share, because some components make the compiler use all
-            // the memory it is allowed. The operator's components may need more than the share: a Python
-            // component takes 450 MiB.
+            // Limit the memory of a tenant's compilation to the tenant's share of the pool, because some
+            // components make the compiler use all the memory it is allowed. The operator's components are
+            // exempt because they may need more: compiling a Python component takes 450 MiB.
             limits.data_bytes = limits.data_bytes.min((share as u64) << 20);
         }
         let code = compile::compile(&self.cache, component, &config.compiler, limits).await?;

@@ -30,7 +30,7 @@ pub struct SessionEnd {
     pub logs: Vec<LogLine>,
     /// Resources used.
     pub usage: Usage,
-    /// The seed, and the digest of the rows.
+    /// The seed of the guest's random numbers, and the digest of the rows that the guest read.
     pub transcript: Transcript,
     /// State to keep, if the guest stored any.
     pub state: Option<Vec<u8>>,
@@ -213,7 +213,7 @@ impl Session {
         self.end(call, restored)
     }
 
-    /// Connections that the instrument holds.
+    /// Returns the number of TCP sockets that the instrument holds.
     pub fn connections(&mut self) -> usize {
         self.store.data_mut().table.iter_mut().filter(|entry| entry.is::<TcpSocket>()).count()
     }

@@ -110,7 +110,7 @@ mod tests {
             compile_ahead(&wat::parse_str("(component (core module (func)))").unwrap()).unwrap();
         let path = folder.path().join(name);
         fs::write(&path, code).unwrap();
-        // The test vouches for the file itself, because root does not own it.
+        // Root does not own this file, so the test skips the ownership check and marks the file as verified.
         deserialize::map(&engine::for_compiling().unwrap(), &Verified::by_owner(&path)).unwrap();
     }
 }

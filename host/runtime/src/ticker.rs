@@ -17,8 +17,8 @@ pub(crate) const TICK: Duration = Duration::from_millis(2);
 /// waking the CPU.
 const IDLE: Duration = TICK;
 
-/// A handle to the ticker thread that counts the running calls. The thread holds only a weak reference to the
-/// engine, and exits when the engine is dropped.
+/// A handle to the ticker thread. The handle also counts the running calls. The thread holds only a weak
+/// reference to the engine, and exits when the engine is dropped.
 #[derive(Clone)]
 pub(crate) struct Ticker {
     shared: Arc<Shared>,

@@ -8,7 +8,7 @@ use inquisitor_app::origin::Origin;
 use tower_http::cors::{AllowHeaders, AllowMethods, AllowOrigin, CorsLayer};
 
 /// Returns the layer that lets pages of these origins call this host from a browser, or `None` if there are
-/// no origins. Such pages send a key in a header, and never the cookie.
+/// no origins. Such pages must send a key in a header, because they cannot use the session cookie.
 pub(crate) fn cross_origin(origins: &[Origin]) -> Option<CorsLayer> {
     if origins.is_empty() {
         return None;

@@ -18,7 +18,7 @@ pub enum ServerError {
         #[source]
         source: std::io::Error,
     },
-    /// Without an API key the host listens only on loopback.
+    /// The host has no API key, but was asked to listen on an address other than loopback.
     #[error(
         "without an API key the host answers everybody who can reach it, so it listens on loopback only and not on {address}; set API_KEY or listen on 127.0.0.1"
     )]

@@ -63,7 +63,8 @@ impl HttpError {
         }
     }
 
-    /// Returns the detail as one text together with the commands that would permit the refused action.
+    /// Returns the error's detail, followed by the commands that would permit the refused action, as a single
+    /// text.
     pub fn detail_with_remedies(&self) -> String {
         match self {
             Self::App(error) => error.detail_with_remedies(),

@@ -93,7 +93,8 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
     let yielding = Yielding::start().map_err(ServerError::Threads)?;
     executor.low_priority = yielding.handle();
     let (new_tunnels, tunnels) = mpsc::channel(WAITING_TUNNELS);
-    // With port 0, links need the port that the system chose.
+    // Store the bound address in the configuration. If port 0 was requested, links must use the port that the
+    // system chose.
     let config = ServerConfig { http_listen: address, ..config };
     let app = build(config, AppParts { conductor, runtime, executor, data_dir, tunnels: new_tunnels })?;
 

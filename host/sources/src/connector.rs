@@ -37,10 +37,12 @@ pub(crate) trait Connector: Send + Sync {
         source.url().is_some()
     }
 
-    /// Frees the buffered rows of a round that is recorded and needs no retry.
+    /// Frees the rows that were buffered for a step's round. It is called once the round is recorded and
+    /// needs no retry.
     fn acknowledge(&self, _inquiry: &InquiryId, _step: usize) {}
 
-    /// Returns the steps of an inquiry that still have rows which a round failed to read.
+    /// Returns the positions of the inquiry's steps that still have buffered rows, because a round failed to
+    /// read those rows.
     fn behind(&self, _inquiry: &InquiryId) -> Vec<usize> {
         Vec::new()
     }
@@ -65,7 +67,7 @@ pub(crate) enum Output {
         name: &'static str,
         /// How to parse the file.
         parameters: Parameters,
-        /// The data that are missing from the file. An empty list states that the source read everything.
+        /// The data that are missing from the file. An empty list means that the source read everything.
         losses: Vec<Loss>,
     },
     /// Data that are ready to be read.

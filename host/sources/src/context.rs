@@ -40,7 +40,7 @@ pub struct Host {
     pub substrate_root: Option<PathBuf>,
 }
 
-/// The data that one attempt asks for.
+/// A request for the data that one attempt of a step needs.
 #[derive(Clone, Copy)]
 pub struct Request<'a> {
     /// The inquiry.
@@ -77,7 +77,7 @@ pub enum Wanted {
 /// Why a host stops reading the sources of an inquiry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Leaving {
-    /// The inquiry continues after a restart, or on another member.
+    /// The inquiry will continue, either on this host after a restart or on another member.
     ToNextDriver,
     /// The inquiry ends.
     ForGood,
@@ -87,7 +87,7 @@ pub enum Leaving {
 pub(crate) struct Pools {
     /// Slots for writing rows to the disk.
     pub(crate) disk: Shares,
-    /// KiB for buffering brokers' messages between two rounds.
+    /// The memory for buffering brokers' messages between two rounds, counted in KiB.
     pub(crate) messages: Shares,
 }
 
@@ -131,8 +131,8 @@ impl<'a> Context<'a> {
         self.has_begun.store(true, Ordering::Relaxed);
     }
 
-    /// Redacts secrets from the error. If the server had begun to send rows, also records the missing rest as
-    /// a loss.
+    /// Redacts secrets from the error. If the server had begun to send rows, the error also reports the rows
+    /// that did not arrive as a loss.
     pub(crate) fn explain(&self, mut error: ReadError) -> ReadError {
         let redactor = self.secrets.redactor();
         redactor.redact_failure(&mut error.failure);

@@ -15,8 +15,8 @@ use inquisitor_values::{Denial, Failure, Timestamp};
 pub struct ReadError {
     /// The failure that the step records.
     pub failure: Failure,
-    /// The losses. The list is empty if the source did not answer at all, because that counts as a missing
-    /// reading, which `max_gap` covers.
+    /// The data that the source could not read. The list is empty if the source did not answer at all. That
+    /// case counts as a missing reading, which the requirement's `max_gap` covers.
     pub losses: Vec<Loss>,
 }
 

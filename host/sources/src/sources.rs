@@ -102,7 +102,8 @@ impl Sources {
         self.connectors.iter().for_each(|(_, connector)| connector.acknowledge(inquiry, step));
     }
 
-    /// Returns the steps of an inquiry that still have rows which a round failed to read.
+    /// Returns the steps of an inquiry that still have buffered rows, because a round failed to read those
+    /// rows.
     pub fn behind(&self, inquiry: &InquiryId) -> Vec<usize> {
         self.connectors.iter().flat_map(|(_, connector)| connector.behind(inquiry)).collect()
     }

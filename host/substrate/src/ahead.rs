@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use crate::batch::{Batch, Column, ColumnValues, Rows, SourceError};
 
-/// The number of rows after which reading ahead begins. A reader that has taken this many rows will probably
-/// take all of them. If it stops earlier, the batch after its last one also counts as read.
+/// The number of rows after which reading ahead begins. A consumer that has read this many rows will probably
+/// read all of them. If the consumer stops earlier, the batch that was read ahead also counts as read.
 const AFTER_ROWS: usize = 100_000;
 
 type Next = Result<Option<Batch>, SourceError>;
@@ -68,9 +68,9 @@ impl Rows for ReadAhead {
 }
 
 impl Drop for ReadAhead {
-    /// Waits for the batch that is being read, because a source's losses are complete only once its reader is
-    /// dropped. If the thread takes much longer than a batch should, the wait is abandoned, and the thread
-    /// ends together with its source.
+    /// Waits for the thread to finish its current batch, because a source's losses are complete only after
+    /// the thread has dropped its reader. If the thread takes much longer than a batch should, the wait is
+    /// abandoned, and the thread ends together with its source.
     fn drop(&mut self) {
         if let Some((batches, ended)) = self.thread.take() {
             drop(batches);
@@ -79,7 +79,7 @@ impl Drop for ReadAhead {
     }
 }
 
-/// Keeps the first rows of a batch, and returns the others.
+/// Keeps the first `at` rows in `batch`, and returns the remaining rows as a new batch.
 fn split_off(batch: &mut Batch, at: usize) -> Batch {
     let rows = std::mem::replace(&mut batch.rows, at);
     let bits = |all: &[u8], rows: std::ops::Range<usize>| {

@@ -45,7 +45,7 @@ pub struct Column {
 pub struct Batch {
     /// The index of the batch's first row within the source. The index counts all rows, selected or not.
     pub first_row: u64,
-    /// Number of rows; 0 if all were skipped, see [`Rows::next`].
+    /// The number of rows. It is 0 if the reader only skipped unwanted rows (see [`Rows::next`]).
     pub rows: usize,
     /// Columns in the order of the selection.
     pub columns: Vec<Column>,
@@ -124,8 +124,8 @@ pub trait Source: Send + Sync {
         true
     }
 
-    /// Returns markers for the unreadable cells and rows that the readers so far would have received. If the
-    /// rows have no times, the markers get the time `written`.
+    /// Returns a marker for each unreadable cell or row within the data that the readers have selected and
+    /// read so far. If the rows have no times, the markers get the time `written`.
     fn lost(&self, _written: i64) -> Vec<Marker> {
         Vec::new()
     }

@@ -78,8 +78,9 @@ impl Wanted {
         Self { scalar: scalar.clone(), numeric, moment }
     }
 
-    /// Returns whether a trimmed field of a file matches the value. A label of one or two characters is
-    /// always compared case-sensitively, because it is more often a code or a unit than a word.
+    /// Returns whether `text`, a trimmed field of a file, matches the filter value. A text of one or two
+    /// characters is compared case-sensitively even if `ignores_case` is set, because it is more often a code
+    /// or a unit than a word.
     pub(crate) fn is_label(&self, text: &str, ignores_case: bool) -> bool {
         let is_spelled = |own: &str| {
             own == text

@@ -1,4 +1,4 @@
-//! Concatenates several files into one record.
+//! Concatenates the rows of several files into one source.
 
 use std::sync::Arc;
 
@@ -308,7 +308,7 @@ impl Rows for Chain {
     }
 }
 
-/// Converts a part's column to the type and the unit that it has in the whole record.
+/// Converts a part's column to the type and the unit that the column has in the combined table.
 fn adapt(column: &mut Column, rows: usize, own: &ColumnInfo, wanted: &ColumnInfo) -> Result<(), SourceError> {
     let refuse =
         |why: Explanation| Err(SourceError::Malformed(why.after(format!("column {} ", shown(&own.name)))));

@@ -24,7 +24,7 @@ pub struct Description {
     pub strange_units: Vec<(String, String)>,
     /// The columns whose unit comes only from the `units` parameter.
     pub given_units: Vec<String>,
-    /// What the file says about its logger.
+    /// The details that the file gives about the logger that wrote it.
     pub logger: Logger,
     /// Short sentences about the assumptions that were made where the file was ambiguous.
     pub assumptions: Vec<Explanation>,
@@ -60,7 +60,7 @@ pub struct Logger {
 
 /// The maximum number of labels that a description lists for one column.
 pub const MAX_LABELS: usize = 256;
-/// The maximum number of lines with a placeholder that a description lists for one column.
+/// The maximum number of line numbers in [`ColumnRead::placeholder_lines`].
 pub const MAX_PLACEHOLDER_LINES: usize = 5;
 
 /// How the time zone of a source's times was determined.

@@ -98,8 +98,8 @@ impl Markers {
         self.0
     }
 
-    /// Returns the lines to store. If they would take more than `room` bytes, returns one short marker that
-    /// covers any row instead.
+    /// Returns the markers as lines to store. If the lines would take more than `room` bytes, returns a
+    /// single short marker instead, which applies to all labels and columns.
     pub(crate) fn into_lines(self, room: usize) -> String {
         let lines: String = self.0.iter().map(Marker::line).collect();
         if lines.len() <= room {
@@ -164,7 +164,8 @@ impl Timeline {
         }
     }
 
-    /// Notes that no row follows, and returns the markers.
+    /// Ends the pass over the rows. Markers that are still waiting get the time of the last row, if any row
+    /// had a time. Returns all markers.
     pub(crate) fn finish(&mut self) -> MutexGuard<'_, Lost> {
         let mut lost = self.lost.lock();
         match self.previous {

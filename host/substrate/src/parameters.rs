@@ -46,7 +46,7 @@ pub fn shown(value: &str) -> String {
     Excerpt::of(value).to_string()
 }
 
-/// The name of a parameter in a message.
+/// Formats the name of a parameter for use in an error message.
 fn named(name: &str) -> Explanation {
     match Parameter::from_name(name) {
         Some(parameter) => parameter.into(),
@@ -235,7 +235,8 @@ impl<'a> Reader<'a> {
         moment
     }
 
-    /// A moment given either as RFC 3339 or as a length of time after `start`.
+    /// Reads a time that is given either in RFC 3339 or as a duration after `start`. Returns it as
+    /// nanoseconds since the Unix epoch.
     pub fn moment_or_offset(&mut self, name: &str, start: i64) -> Option<i64> {
         let value = self.value(name)?;
         let moment = value

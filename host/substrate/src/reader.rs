@@ -9,7 +9,7 @@ use crate::parameters::position_of;
 
 /// A cursor over a sequence of records, with access to each cell of the current record.
 pub trait Records: Send {
-    /// Goes to the next record; false at the end.
+    /// Advances to the next record. Returns false if there are no more records.
     fn advance(&mut self) -> Result<bool, SourceError>;
 
     /// Returns the current record's value in a column. The value has the column's type.
@@ -25,12 +25,13 @@ pub trait Records: Send {
         Ok(wanted.equals(&self.cell(column)?))
     }
 
-    /// Called once for each record that meets the conditions, before its values are gathered. False skips the record.
+    /// Called once for each record that matches the filters, before its values are added to a batch.
+    /// Returning false skips the record.
     fn begin(&mut self) -> bool {
         true
     }
 
-    /// Called once for each record whose gathered values stay in a batch.
+    /// Called once for each record after it is certain that its values will stay in the batch.
     fn accept(&mut self) {}
 }
 
@@ -78,10 +79,10 @@ enum Step {
 }
 
 impl<R: Records> Reader<R> {
-    /// A reader of the selection.
+    /// Creates a reader that returns the selected columns and rows of `records`.
     ///
     /// # Errors
-    /// When the selection names a column that does not exist.
+    /// If the selection names a column that does not exist.
     pub fn new(columns: Vec<ColumnInfo>, selection: &Selection, records: R) -> Result<Self, SourceError> {
         let position = |name: &String| {
             position_of(name, columns.iter().map(|column| column.name.as_str()))
@@ -142,7 +143,7 @@ impl<R: Records> Reader<R> {
         Gathered { columns: self.selected.iter().map(column).collect(), rows: 0, bytes: 0, first_row: 0 }
     }
 
-    /// Adds the current record; returns the bytes of its values.
+    /// Adds the selected values of the current record to the batch, and returns their size in bytes.
     fn gather(&mut self, gathered: &mut [Gathering]) -> Result<usize, SourceError> {
         let mut bytes = 0;
         for (column, gathering) in self.selected.iter().zip(gathered) {

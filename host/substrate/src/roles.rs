@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::column::ColumnInfo;
 use crate::words::words;
 
-/// The role of a column. It does not depend on what a reader requests.
+/// The role of a column. The role is the same regardless of which columns a reader selects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
@@ -26,8 +26,8 @@ pub enum Role {
     Unknown,
 }
 
-/// Words for other quantities. They match only as whole words, because `Window` and `Counter` are names of
-/// locations.
+/// Words in column names that indicate a secondary quantity ([`Role::Other`]). They match only as whole
+/// words, so that `wind` and `count` do not match the location names `Window` and `Counter`.
 #[rustfmt::skip]
 const OTHER_QUANTITIES: &[&str] = &[
     "dust", "particles", "co", "oxygen", "ozone", "voc", "tvoc", "radon", "aqi", "lux", "illuminance", "light", "brightness", "uv",
@@ -39,8 +39,8 @@ const OTHER_QUANTITIES: &[&str] = &[
 ];
 
 impl Role {
-    /// Returns the role of a numeric column with this name. In a long-format table, the name is a sensor's
-    /// label.
+    /// Returns the role of a numeric column with this name. For a long-format table, which has one row per
+    /// sensor and time, `name` is a sensor's label.
     pub fn of_numbers(name: &str, has_unit: bool) -> Self {
         // `pm` means particulate matter only if a size follows, as in `PM10`. `PM Max` is the afternoon's
         // maximum.
@@ -206,8 +206,8 @@ mod tests {
     use super::*;
     use crate::batch::ColumnType;
 
-    /// Returns the main column of each extreme. Each column gets three values that rise from the given
-    /// number, or three equal values if that number is an integer.
+    /// Runs [`find_extremes`] on test columns, and returns the main column of each extreme. Each test column
+    /// gets three values that rise from the given number, or three equal values if that number is an integer.
     fn mains(columns: &[(&str, f64)]) -> Vec<String> {
         let info = |(name, _): &(&str, f64)| ColumnInfo {
             name: (*name).to_owned(),

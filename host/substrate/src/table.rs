@@ -66,7 +66,7 @@ pub struct Table {
     pub values: Vec<Value>,
     /// The columns that are wanted; `None` means all.
     pub columns: Option<Vec<String>>,
-    /// The sheet of a workbook; `None` means the one with the readings.
+    /// The sheet of a workbook to read. If it is `None`, the sheet with the readings is detected.
     pub sheet: Option<String>,
 }
 
@@ -169,8 +169,8 @@ pub(crate) fn read(
     })
 }
 
-/// Returns an error message if a SQLite database is being written to. Its latest changes are then in a log
-/// file next to it. `open` opens a file by its path.
+/// Returns an error message if a SQLite database is being written to. In that case, its latest changes are in
+/// a separate `-wal` or `-journal` file. `open` opens a file by its path.
 pub fn unfinished(path: &str, open: impl Fn(&str) -> Option<File>) -> Option<String> {
     let mut logs = ["-wal", "-journal"].iter().filter_map(|end| open(&format!("{path}{end}")));
     logs.any(|log| log.metadata().is_ok_and(|log| log.len() > 0)).then(|| {

@@ -63,8 +63,8 @@ impl Conversion {
         is_linear.then_some(Self { factor: (end - offset) / SPAN, offset })
     }
 
-    /// Converts a value. An overload is left unchanged. Temperatures are rounded to nine decimals, so that
-    /// 46.4 °F is exactly 8 °C.
+    /// Converts a value. The out-of-range value [`OVERLOAD`] is left unchanged. Temperatures are rounded to
+    /// nine decimals, so that 46.4 °F is exactly 8 °C.
     pub(crate) fn apply(self, value: f64) -> f64 {
         if self == Self::NONE || value.abs() == OVERLOAD {
             return value;

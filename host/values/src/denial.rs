@@ -85,8 +85,8 @@ impl From<String> for Denial {
     /// Reads the stored form.
     fn from(stored: String) -> Self {
         match stored.split_once(' ') {
-            // Text after the address means that the manifest grants the request, but the host still refused
-            // it.
+            // A stored denial with text after the address describes a request that the manifest grants but
+            // the host still refused. It becomes `Other`, because advice to grant it would be wrong.
             Some((_, rest)) if rest.contains(' ') => Self::Other(stored),
             Some(("tcp", address)) => Self::Tcp(address.to_owned()),
             Some(("http", address)) => Self::Http(address.to_owned()),

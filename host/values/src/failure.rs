@@ -156,7 +156,7 @@ impl Failure {
         }
     }
 
-    /// Short name for metrics and the ledger, as `memory-limit`.
+    /// Returns a short name for metrics and the ledger, such as `memory-limit`.
     pub fn name(&self) -> &'static str {
         match self {
             Self::InvalidParameters { .. } => "invalid-parameters",

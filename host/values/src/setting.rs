@@ -327,12 +327,12 @@ fn scalar(text: &str) -> String {
     if is_name { text.to_owned() } else { quoted(text) }
 }
 
-/// A text in double quotes. A JSON string is valid YAML.
+/// Puts a text in double quotes for YAML. It uses JSON's escaping, because a JSON string is valid YAML.
 fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
-/// A number with at most six significant digits.
+/// Formats a number with at most six significant digits.
 fn number(value: f64) -> String {
     let rounded: f64 = format!("{value:.5e}").parse().unwrap_or(value);
     if rounded == 0.0 {
@@ -344,7 +344,7 @@ fn number(value: f64) -> String {
     }
 }
 
-/// RFC 3339 in UTC, to the millisecond.
+/// Formats a time as RFC 3339 in UTC, rounded down to the millisecond.
 fn moment(time: Timestamp) -> String {
     time.round_down(TimeSpan::MILLISECOND).to_jiff().to_string()
 }

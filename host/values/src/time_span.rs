@@ -121,7 +121,8 @@ impl TimeSpan {
     }
 }
 
-/// Writes a length of time as a manifest does, in the largest unit that gives a whole number: `90min`.
+/// Formats a duration in the syntax of manifests, using the largest unit that gives a whole number, such as
+/// `90min`.
 pub fn show_duration(span: TimeSpan) -> String {
     const UNITS: [(&str, TimeSpan); 6] = [
         ("d", TimeSpan::DAY),

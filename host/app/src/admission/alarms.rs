@@ -18,7 +18,7 @@ use crate::state::App;
 const MAX_REASON: usize = 1000;
 /// The most subjects that a pause lists.
 const MAX_SUBJECTS: usize = 100;
-/// How far a client's clock may be behind the host's clock.
+/// How far a client's clock may lag behind the host's clock. A pause may start this far in the past.
 const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;
 
 fn sign(app: &App, principal: &Principal, reason: &str) -> Result<Signature> {
@@ -104,8 +104,8 @@ fn instant(field: &str, text: &str) -> Result<Timestamp> {
     })
 }
 
-/// Checks that the plan has alarms and knows each subject. A pause for a misspelt instrument would silence
-/// nothing.
+/// Checks that the plan has alarms, and that each subject exists in the plan. Without this check, a pause for
+/// a misspelt instrument would be accepted but would silence nothing.
 fn check_subjects(plan: &Plan, subjects: &[String]) -> Result<()> {
     if plan.monitoring.is_none() {
         return Err(AppError::conflict(

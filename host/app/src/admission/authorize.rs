@@ -75,8 +75,9 @@ pub(super) async fn review(app: &App, tenant: &str, plan: &Plan, bytes: usize) -
     Ok(examine(app, tenant, plan, bytes).await?.1)
 }
 
-/// Returns the tenant and all obstacles to the plan. The returned tenant's policy also allows each saved
-/// secret that the plan uses, but only for the server or plugin that it was saved for.
+/// Returns a copy of the tenant, and every obstacle that would make the host refuse the plan. The copy's
+/// policy is extended to allow each saved secret that the plan uses, but only for the server or plugin that
+/// the secret was saved for.
 async fn examine(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<(Tenant, Obstacles)> {
     let mut found = find_tenant(&app.conductor.registry(), tenant)?.clone();
     let mut saved = Vec::new();
@@ -165,7 +166,8 @@ fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[Strin
         },
         |host| engine.executor().host().egress.networks().allow(host),
     ));
-    // With this origin, the engine uses `base_dir` unchanged. That is the right folder for every plan.
+    // `Origin::Declared` makes the engine use `base_dir` unchanged. That is the right folder here, whatever
+    // the plan's real origin is.
     let origin = Origin::Declared { file: String::new() };
     let bounds = inquisitor_net::policy::bounds(&tenant.name, &tenant.policy);
     found.extend(

@@ -13,10 +13,11 @@ use crate::saved::Invitation;
 use crate::state::App;
 
 pub(crate) const INVITATION_LASTS: TimeSpan = TimeSpan::from_days(3);
-/// The maximum number of keys for one tenant, so that one tenant cannot use up the keys of all the others.
+/// The maximum number of keys for one tenant, so that one tenant cannot use up the host's total limit on
+/// keys.
 const MAX_OF_TENANT: usize = 25_000;
 
-/// The maximum number of characters in `push_to`, which is that of a manifest id.
+/// The maximum number of characters in `push_to`. It equals the maximum length of a manifest id.
 const MAX_MANIFEST_ID: usize = 256;
 
 /// Checks that the principal may create the key, and returns the permit and the key's record. The record has

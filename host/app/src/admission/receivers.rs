@@ -18,8 +18,8 @@ use crate::gate::{Action, Permit, Principal};
 use crate::queries::{inquiries, receivers};
 use crate::state::App;
 
-/// Adds or replaces a receiver. The change applies to running inquiries immediately. See [`admit_addresses`]
-/// for `grants`.
+/// Adds or replaces a receiver. The change applies to running inquiries immediately. If `grants` is true, the
+/// receiver's address is added to the tenant's policy where needed (see [`admit_addresses`]).
 pub async fn save(
     app: &App,
     principal: &Principal,
@@ -78,7 +78,8 @@ pub async fn test_named(app: &App, principal: &Principal, tenant: &str, name: &s
 pub async fn test_inquiry(app: &App, principal: &Principal, id: &InquiryId) -> Result<TestResults> {
     let (_, permit) = inquiries::look_up(app, principal, Action::ReceiverTest, id).await?;
     let inquiry = app.conductor.definition(&app.conductor.lineage(id).await?.1.newest).await?;
-    // Only a running inquiry can be tested, because its bounds apply only while it runs.
+    // Only a running inquiry can be tested, because its permission to connect to the receivers applies only
+    // while it runs.
     let inquiry = inquiry
         .filter(|one| one.status == inquisitor_journal::Status::Running && !one.plan.receivers().is_empty());
     let inquiry = inquiry

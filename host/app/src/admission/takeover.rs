@@ -12,8 +12,9 @@ use crate::state::App;
 
 /// Which inquiry a submission takes over from.
 pub enum Replaces {
-    /// No inquiry. A monitored plan is then refused if an inquiry with its manifest id is running, because
-    /// the new inquiry would take that one's pushed rows.
+    /// The submission replaces no inquiry. A plan with monitoring is then refused if an inquiry with the same
+    /// manifest id is running, because the new inquiry would receive the rows that are pushed to the running
+    /// one.
     Nothing,
     /// The running inquiry with the same manifest id.
     Running,

@@ -61,9 +61,9 @@ pub fn validate<'a>(
     draft: Draft,
 ) -> BoxFuture<'a, Result<Validation>> {
     Box::pin(async move {
-        // No client waits for a declared file, so it is never compiled on the threads that serve requests. It
-        // also does not wait for a plugin to be compiled, which would hold up the other files of the
-        // directory.
+        // Always compile a declared file off the threads that serve requests, since no client is waiting for
+        // the result. Do not wait for a plugin to be compiled either, because that would hold up the other
+        // files of the directory.
         let (is_slow, timeout) = match draft.declared {
             Some(_) => (true, Duration::ZERO),
             None => (may_be_slow(app, principal, &draft.text), LOAD_TIMEOUT),
@@ -74,7 +74,8 @@ pub fn validate<'a>(
         let compile = move || compile(&shared, &own, &draft);
         let (mut tenant, mut validated) =
             if is_slow { app.in_turn(principal, compile.clone()).await? } else { compile() }?;
-        // `plugin install` may have added or replaced an interpreter while the host runs.
+        // `plugin install` may have added or replaced a script interpreter since the host started, so look
+        // for one again if the manifest may need it.
         let catalogue = &app.plugins.catalogue;
         let may_be_new =
             validated.plan.is_none() || !validated.parsed.scripts(&catalogue.visible_to(&tenant)).is_empty();

@@ -19,8 +19,8 @@ pub async fn follow(networks: &Networks, own_names: &[String], members: impl Fn(
         names.extend(own_names.iter().map(|name| format!("{name}:0")));
         known.retain(|name, _| names.contains(name));
         for name in names {
-            // If a lookup fails, keep the addresses from the last successful one. A member has no address
-            // only if it runs alone.
+            // If a lookup fails, keep the addresses from the last successful lookup. The lookup also fails
+            // for a member without an address, which occurs only in a cluster of one member.
             let found = tokio::net::lookup_host(&name).await;
             let found = found.map(|found| found.map(|address| address.ip()).collect());
             if let Ok(found) = found {

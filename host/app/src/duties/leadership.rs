@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use crate::state::App;
 
-/// Ledger entries read at once.
+/// The maximum number of ledger entries that are read at once.
 const SLICE: usize = 500;
 /// How long to wait after the ledger could not be read.
 const RETRY: Duration = Duration::from_secs(1);

@@ -10,7 +10,8 @@ use crate::error::{AppError, Result};
 use crate::metrics::gauge;
 use crate::state::App;
 
-/// How long the metrics text is reused. Anybody may request it, and as often as they like.
+/// How long the metrics text is cached. The cache limits the cost of scrapes, which anybody may request at
+/// any rate.
 const REUSE_FOR: Duration = Duration::from_millis(100);
 
 /// All metrics of the host, in the text format of Prometheus.
@@ -27,7 +28,7 @@ pub async fn scrape(app: &App) -> Result<Bytes> {
 }
 
 /// Sets the gauges. If a value cannot be read, the reason is logged and the gauge keeps its old value. The
-/// leadership gauges are set to zero instead.
+/// exception is the leadership gauges, which are set to zero in that case.
 async fn sample(app: &App) {
     let gauges = &app.metrics.gauges;
     match app.conductor.status().await {

@@ -1,4 +1,5 @@
-//! Work that a host does besides answering requests. [`Duties`] starts and ends it.
+//! Duties are the background tasks that a host runs besides answering requests. [`Duties`] starts and ends
+//! them.
 
 pub mod addresses;
 mod declared;

@@ -22,7 +22,8 @@ pub(super) async fn load_plugins(app: &App, plugins: &PluginFiles) -> Result<(),
     let told = Cell::new(Instant::now());
     let tell = move |loaded, of| {
         app.readiness.loaded(loaded, of + uploaded);
-        // Loading takes milliseconds, unless a plugin has to be compiled.
+        // Log progress only when loading is slow. Loading takes milliseconds, unless a plugin has to be
+        // compiled.
         if told.get().elapsed() > Duration::from_millis(500) {
             told.set(Instant::now());
             tracing::info!(loaded, of, "compiling plugins, which is done once");

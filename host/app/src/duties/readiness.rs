@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 use crate::ready::Checked;
 use crate::state::App;
 
-/// The interval between checks while the host is ready. The next constant applies while it is not ready.
+/// The interval between checks while the host is ready. [`OTHERWISE`] is the interval while it is not ready.
 const WHILE_READY: Duration = Duration::from_secs(1);
 const OTHERWISE: Duration = Duration::from_millis(200);
-/// The minimum time between two log messages about changed reasons for not being ready.
+/// While the host is not ready, a change in the reasons is logged at most this often.
 const LOG_EVERY: Duration = Duration::from_secs(10);
 
 /// Checks readiness in a loop for as long as the host runs.

@@ -13,8 +13,9 @@ use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use crate::error::Result;
 use crate::state::App;
 
-/// The pause between two runs is the duration of the search multiplied by this factor, clamped to the two
-/// bounds below. Database files keep their peak size, so little expired data may accumulate during a pause.
+/// The pause between two retention runs is the time spent searching for expired data, multiplied by this
+/// factor and clamped between [`SHORTEST_PAUSE`] and [`LONGEST_PAUSE`]. The pause must stay short, because
+/// expired data accumulate during it, and database files do not shrink after they have grown.
 const PAUSE_FACTOR: u32 = 100;
 const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(20);
@@ -33,7 +34,7 @@ const DISTRUST: Duration = Duration::from_secs(3600);
 /// for an audit.
 const SERIES: TimeSpan = TimeSpan::from_days(400);
 
-/// Notices when the system's clock is set.
+/// Detects jumps of the system clock.
 #[derive(Default)]
 struct ClockWatch(Option<Clock>);
 
@@ -183,7 +184,7 @@ async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run)
 }
 
 /// Proposes the commands concurrently, so that they share commits. Returns how many of them changed
-/// something. The work of the others may have been done in the meantime.
+/// something. A command may change nothing if its work has already been done in the meantime.
 async fn propose_all(app: &App, commands: impl Iterator<Item = Command>) -> Result<u64> {
     let mut answers = stream::iter(commands).map(|one| app.conductor.propose(one)).buffer_unordered(TOGETHER);
     let mut done = 0;
@@ -193,7 +194,7 @@ async fn propose_all(app: &App, commands: impl Iterator<Item = Command>) -> Resu
     Ok(done)
 }
 
-/// Formats the rule for the ledger, for example `retention: inquiries 90d, keep 10000`.
+/// Formats a retention setting as text for the ledger, for example `retention: inquiries 90d, keep 10000`.
 fn rule(retention: Retention) -> String {
     let inquiries = retention.inquiries.map(|period| format!("inquiries {}", duration(period)));
     let keep = retention.keep.map(|keep| format!("keep {keep}"));

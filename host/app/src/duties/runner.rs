@@ -58,7 +58,8 @@ impl Duties {
             }
             let broken = sync_plugins(app, &[]).await;
             self.spawn(follow_uploads(app.clone(), changes, broken));
-            // The gate accepts no created keys until this has succeeded.
+            // Catch up with the cluster. Until this has succeeded, the gate accepts only `API_KEY`, and none
+            // of the keys that were created through the API.
             app.gate.learn_keys().await;
             // Measure the storage before instruments produce more data, because a tenant may already be over
             // its quota.
@@ -89,7 +90,8 @@ impl Duties {
         })
     }
 
-    /// Ends all tasks, sends the last verdicts unless `deadline` has passed, and records the last refusals.
+    /// Ends all tasks. Then sends the pending notices of verdicts, unless `deadline` has passed, and writes
+    /// the pending access refusals to the ledger.
     pub fn end(self, deadline: Instant) -> BoxFuture<'static, ()> {
         let Self { app, ended, tasks } = self;
         Box::pin(async move {

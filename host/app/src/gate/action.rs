@@ -110,8 +110,8 @@ impl Action {
         }
     }
 
-    /// Returns whether the action changes something. For such actions, the ledger records permissions as well
-    /// as refusals.
+    /// Returns whether the action changes something. For such actions, the ledger records allowed requests as
+    /// well as refused ones.
     pub(crate) fn changes(self) -> bool {
         matches!(
             self,
@@ -132,7 +132,8 @@ impl Action {
         )
     }
 
-    /// Returns whether the action concerns the host as a whole, and therefore requires a key above tenants.
+    /// Returns whether the action concerns the host as a whole, and therefore requires a key that is not
+    /// limited to one tenant.
     pub(crate) fn above_tenants(self) -> bool {
         matches!(self, TenantManage | HostRead | HostManage | HostBackup)
     }

@@ -11,9 +11,9 @@ use super::principal::Principal;
 use super::sent::{AuthError, SentCredentials};
 use super::session::Session;
 
-/// The ledger's name for the key `API_KEY`.
+/// The key id that the ledger records for requests that use `API_KEY`.
 const BOOTSTRAP: &str = "bootstrap";
-/// The ledger's name for every client of a host that requires no key.
+/// The key id that the ledger records for all requests if the host requires no key.
 const LOCAL: &str = "local";
 
 /// The prefix of every generated key. It lets scanners for leaked secrets recognize the key.

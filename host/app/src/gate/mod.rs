@@ -45,8 +45,8 @@ pub(crate) use refusals::WINDOW;
 pub use sent::{AuthError, NO_GOOD_KEY, SentCredentials};
 pub use session::SESSION_COOKIE;
 
-/// How long a member keeps accepting created keys after it last confirmed that it was up to date with the
-/// cluster. The keys may have been revoked since that confirmation.
+/// How long a member keeps accepting keys other than `API_KEY` after it last confirmed that it was up to date
+/// with the cluster. The time is limited because a key may have been revoked since that confirmation.
 const TRUSTS_KEYS_FOR: Duration = Duration::from_secs(60);
 /// How often a member confirms that it is up to date with the cluster.
 pub(crate) const LEARNS_KEYS_EVERY: Duration = Duration::from_secs(15);
@@ -114,8 +114,8 @@ impl Gate {
         }
     }
 
-    /// Writes the refusals that have only been counted so far to the ledger. Call this every [`WINDOW`] and
-    /// before the host stops.
+    /// Writes to the ledger the totals of the refusals that were counted but not recorded individually. Call
+    /// this every [`WINDOW`] and before the host stops.
     pub async fn flush(&self) {
         self.rates.forget_all_but(&self.conductor.registry());
         for access in self.refusals.flush(Timestamp::now()) {
@@ -187,8 +187,8 @@ impl Gate {
         !self.bootstrap.is_empty()
     }
 
-    /// Returns the value of a session cookie that replaces this key for the duration `lasts`, or `None` if
-    /// the key is invalid.
+    /// Returns the value of a session cookie that a browser can send instead of `key`. The cookie is valid
+    /// for the duration `lasts`. Returns `None` if the key is invalid.
     pub fn sign_in(&self, key: &str, lasts: Duration) -> Option<String> {
         let expires = Timestamp::now() + lasts.into();
         let cookie =

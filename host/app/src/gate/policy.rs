@@ -66,8 +66,8 @@ pub(crate) fn violations(plan: &Plan, policy: &Policy) -> Vec<Obstacle> {
     found.0
 }
 
-/// Returns the plan's requests that this host's operator allows to no tenant. Files are not checked here.
-/// `allows_secret` and `allows_host` consult the host's configuration.
+/// Returns an obstacle for each thing that the plan asks for and that the host's configuration forbids to all
+/// tenants. Files are not checked here. `allows_secret` and `allows_host` consult the host's configuration.
 pub(crate) fn beyond_the_host(
     plan: &Plan,
     allows_secret: impl Fn(&str) -> bool,
@@ -150,10 +150,12 @@ fn plugin(instrument: &PlannedInstrument, policy: &Policy, found: &mut Found) {
     }
 }
 
-/// Checks that the policy lets the host use a secret, and send it to `to`. The recipient of a secret can read
-/// it, so a secret may go only to the addresses that its entry names. If the entry names no address, the
-/// secret may go to the hosts that the policy names explicitly. A `*` does not count, because it would
-/// include the submitter's own server.
+/// Checks that the policy lets the host use the secret `name` and send it to the address `to`.
+///
+/// The recipient of a secret can read it, so a secret may go only to the addresses that its entry in the
+/// policy's `secrets` names. If the entry names no address, the secret may go to the hosts that the policy's
+/// capabilities name explicitly. A host of `*` does not count, because it would include the submitter's own
+/// server.
 fn secret_of_the_host(name: &str, to: Option<&str>, policy: &Policy, found: &mut Found) {
     let is_unnamed = to.is_some_and(|to| {
         let allowed = policy.capabilities.http.iter().chain(&policy.capabilities.tcp);
@@ -248,7 +250,8 @@ impl Address {
             .collect()
     }
 
-    /// Returns the policy's objections to this address. The list is empty if the address is allowed.
+    /// Returns the policy rules that connecting to this address would violate. The list is empty if the
+    /// address is allowed.
     pub(crate) fn violations(&self, policy: &Policy) -> Vec<Obstacle> {
         let authority = &self.authority;
         let mut found = Found::default();
@@ -314,7 +317,8 @@ fn secrets_of_plugins(plan: &Plan) -> Vec<(&PlannedInstrument, String)> {
     let names = |(instrument, parameters)| {
         secret::names_in(parameters).into_iter().map(move |name| (instrument, name))
     };
-    // The source's parameters may appear in its rows, so an instrument that reads the source may see them.
+    // A data source's parameters may appear in its rows, so secrets in those parameters count as given to
+    // each instrument that reads the source.
     let of_source = |source: &Substrate| match source {
         // A query, a topic or a pointer can be crafted so that its secrets appear in the rows or in an error.
         Substrate::Api { parameters, .. }

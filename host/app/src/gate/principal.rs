@@ -7,7 +7,8 @@ use inquisitor_values::Timestamp;
 use super::action::Action;
 use crate::error::{AppError, Result};
 
-/// The maximum length in bytes of a resource name or a reason in a decision. Longer text is truncated.
+/// The maximum length in bytes of a resource name or a reason in a recorded access decision. Longer text is
+/// truncated.
 const MAX_TEXT: usize = 512;
 
 /// The sender of a request: the holder of a valid key, or any client if the host requires no key.

@@ -74,7 +74,7 @@ impl RateLimits {
         check(limiters.uploads.as_ref(), "uploads", "hour", limiters.rates.uploads_per_hour)
     }
 
-    /// Drop the limiters of removed tenants.
+    /// Drops the limiters of tenants that are not in `registry`.
     pub(super) fn forget_all_but(&self, registry: &Registry) {
         self.lock().retain(|name, _| registry.tenant(name).is_some());
     }
@@ -114,8 +114,8 @@ impl Limiters {
     }
 }
 
-/// Counts one use against a rate limit, and fails if the limit is exceeded. A limit of 0 has no limiter and
-/// allows nothing.
+/// Counts one use against a rate limit, and fails if the limit is exceeded. With a `limit` of 0, `limiter` is
+/// `None` and every use fails.
 fn check(
     limiter: Option<&DefaultDirectRateLimiter>,
     what: &str,

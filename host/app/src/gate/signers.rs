@@ -70,7 +70,7 @@ pub fn refusal<'r>(
     Some((first.name.as_str(), unsigned("the plugin", first, pulled)))
 }
 
-/// Returns the origins of the pulled plugins with this digest that the tenant can see.
+/// Returns the registry origin of each pulled plugin that has this digest and is visible to the tenant.
 fn origins<'r>(registry: &'r Registry, tenant: &Tenant, digest: &str) -> Vec<&'r Pulled> {
     let seen = registry
         .plugins()
@@ -90,8 +90,9 @@ pub(crate) fn name_in(plan: &mut Plan, registry: &Registry, tenant: &Tenant) {
     }
 }
 
-/// Returns an obstacle for each script and each unsigned upload in a plan whose signers [`name_in`] has
-/// filled in. Plugins that ship with the host need no signature, because the operator vouches for them.
+/// Returns an obstacle for each script and each unsigned uploaded plugin in the plan. Call [`name_in`] first,
+/// to fill in the plan's signers. Plugins that ship with the host need no signature, because the operator
+/// vouches for them.
 pub(crate) fn violations(plan: &Plan, registry: &Registry, tenant: &Tenant, plugins: &View) -> Vec<Obstacle> {
     if tenant.policy.signers.is_empty() {
         return Vec::new();

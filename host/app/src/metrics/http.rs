@@ -11,7 +11,7 @@ use super::families::Families;
 const CLIENT_GONE: u16 = 499;
 
 /// Histogram buckets for request durations, in seconds. They range from a simple read to a submission that
-/// waits for the disks of a majority.
+/// waits until a majority of the members has written it to disk.
 const BUCKETS: [f64; 13] = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0, 30.0];
 
 /// The metrics of requests.

@@ -14,9 +14,9 @@ pub(super) const OTHER: &str = "other";
 /// The outcome label of an attempt that returned readings.
 pub(super) const COMPLETED: &str = "completed";
 
-/// The plugins that have their own series: the first plugins since the host's start that all tenants share. A
-/// single tenant's plugins are counted as [`OTHER`], because readers of metrics need not know about them, and
-/// they must not use up the labels of shared plugins.
+/// The plugins that have their own time series. These are the first [`MAX_PLUGINS`] shared plugins that the
+/// host has seen since it started. Plugins that belong to a single tenant are counted as [`OTHER`], because
+/// readers of metrics need not know about them, and they must not use up the labels of shared plugins.
 #[derive(Default)]
 pub(super) struct PluginLabels(Mutex<BTreeSet<String>>);
 

@@ -3,9 +3,10 @@
 //! Events are counted when they happen. Values that can be read at any time (consensus, stores, queue, memory) are read when
 //! Prometheus scrapes (`duties::metrics`).
 //!
-//! Every label has few values: routes and not paths, at most [`labels::MAX_PLUGINS`] plugins, outcomes of a
-//! fixed list. There is no tenant label: ten thousand tenants would multiply the series of every family, and
-//! readers of metrics need not know them. Usage by tenant is in the ledger and in the list of inquiries.
+//! Every label has few possible values: route patterns instead of paths, at most [`labels::MAX_PLUGINS`]
+//! plugins, outcomes of a fixed list. There is no tenant label: ten thousand tenants would multiply the
+//! series of every family, and readers of metrics need not know them. Usage by tenant is in the ledger and in
+//! the list of inquiries.
 
 mod families;
 mod gauges;
@@ -224,7 +225,7 @@ impl Metrics {
         self.panics.inc();
     }
 
-    /// Counts a changed certificate that could not be used.
+    /// Counts a failure to reload a changed TLS certificate.
     pub fn tls_reload_failed(&self) {
         self.tls_reload_failures.inc();
     }

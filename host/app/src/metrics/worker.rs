@@ -1,5 +1,6 @@
-//! The metrics of a worker. They omit the metrics of consensus, stores and inquiries, because alerts use
-//! those to recognize a member. Requests are counted by route on the members that answer them.
+//! The metrics of a worker. A worker omits the metrics of consensus, stores and inquiries, because Prometheus
+//! alerts use those metrics to recognize a member. Requests are counted by route on the members that answer
+//! them.
 
 use std::sync::Arc;
 
@@ -8,7 +9,7 @@ use prometheus::{IntCounter, IntGauge, TextEncoder};
 use super::Metrics;
 use super::families::Families;
 
-/// A worker exports the families whose names begin with one of these.
+/// A worker exports only the metric families whose names begin with one of these prefixes.
 const EXPORTED: [&str; 8] = [
     "process_",
     "inquisitor_build_info",
@@ -26,15 +27,17 @@ pub struct WorkerMetrics {
     pub common: Arc<Metrics>,
     /// Number of members that the worker can reach and that are ready.
     pub members_ready: IntGauge,
-    /// The requests that a member has answered.
+    /// Number of forwarded requests that a member answered.
     pub forwarded: IntCounter,
-    /// The requests that no member has answered.
+    /// Number of requests that failed because no member answered.
     pub failed: IntCounter,
 }
 
 impl WorkerMetrics {
+    /// Creates the metrics of a worker.
+    ///
     /// # Errors
-    /// As [`Metrics::new`].
+    /// Fails in the same cases as [`Metrics::new`].
     pub fn new() -> Result<Self, prometheus::Error> {
         let common = Metrics::new()?;
         let add = Families { registry: &common.registry };

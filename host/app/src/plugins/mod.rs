@@ -17,12 +17,14 @@ pub use uploads::UploadRecord;
 pub(crate) use uploads::Uploads;
 pub use view::describe;
 
-/// How long a request waits for large plugins. If they were compiled before, they load within this time.
+/// How long a request waits for the large built-in plugins to load. If they were compiled before, they load
+/// within this time.
 pub(crate) const LOAD_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The plugins of a running host.
 pub struct Plugins {
-    /// The plugins that are loaded so far. Requests use [`Plugins::loaded`].
+    /// The plugins that are loaded so far. Requests should call [`Plugins::loaded`] instead, which fails
+    /// while the catalogue is incomplete.
     pub catalogue: Arc<Catalogue>,
     /// The sandbox that loads them.
     pub runtime: Runtime,

@@ -34,7 +34,7 @@ pub struct UploadRecord {
     pub tenant: Option<String>,
     /// SHA-256 of the component.
     pub digest: String,
-    /// Bytes of the component.
+    /// Size of the component in bytes.
     pub size: u64,
     /// The result of the upload; `None` while the plugin is being installed.
     pub result: Option<Result<Plugin>>,
@@ -110,7 +110,7 @@ impl Uploads {
     /// Remember the result of an upload.
     pub fn finish(&self, id: &str, result: Result<Plugin>) {
         let mut kept = self.kept();
-        // Search from the end, where the latest are.
+        // Search from the end, because the newest uploads are there.
         if let Some(upload) = kept.iter_mut().rev().find(|upload| upload.id == id) {
             upload.result = Some(result);
         }

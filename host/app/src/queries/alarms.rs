@@ -15,7 +15,7 @@ use crate::state::App;
 /// The most pages that [`unsettled`] reads.
 const UNSETTLED_PAGES: usize = 20;
 
-/// Converts stored alarms, and adds the delivery status of their notices.
+/// Converts stored alarms to the form that clients see, and adds the delivery status of their notices.
 pub fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) -> Result<Vec<Alarm>> {
     let failures = app.conductor.all_saved::<Failure>(principal.sees())?;
     let outages = app.conductor.all_saved::<Outage>(principal.sees())?;

@@ -110,7 +110,8 @@ impl<'a> Owners<'a> {
 
     async fn is_of(&mut self, own: &str, bytes: &[u8]) -> Result<bool> {
         let whose: Whose = serde_json::from_slice(bytes).map_err(|error| AppError::internal(&error))?;
-        // An entry about an inquiry belongs to that inquiry's tenant, even if a key of another tenant caused it.
+        // Use the tenant in the entry's body only if the entry is not about an inquiry. An entry about an
+        // inquiry belongs to that inquiry's tenant, even if a key of another tenant caused it.
         if whose.inquiry.is_empty() {
             return Ok(whose.body.tenant.as_deref() == Some(own));
         }

@@ -28,7 +28,8 @@ pub(crate) fn bad_cursor() -> AppError {
     )
 }
 
-/// The first page of `found`. `cursor` turns the last item of a page into the cursor of the next page.
+/// Returns a page with the first `limit` elements of `found`, each converted by `item`. `cursor` turns the
+/// page's last element into the cursor of the next page.
 pub(crate) fn of<F, T>(
     found: &[F],
     limit: usize,

@@ -17,10 +17,11 @@ use crate::state::App;
 
 /// The number of latest inquiries that are examined, in addition to the running ones.
 pub const LATEST: usize = 100;
-/// The number of calls that are examined for one plugin, and the number for one step.
+/// The maximum number of calls that are examined for one plugin. [`CALLS_OF_A_STEP`] is the maximum for one
+/// step.
 const MAX_CALLS: usize = 200;
 const CALLS_OF_A_STEP: usize = 20;
-/// A result is reused for this multiple of the time that it took to read.
+/// The statistics are cached for this multiple of the time that they took to compute.
 const FRESH_SHARE: u32 = 20;
 
 /// Usage statistics for one version of a plugin.

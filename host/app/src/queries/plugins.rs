@@ -17,7 +17,8 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     app.gate.require(principal, Action::PluginRead).await?;
     let limit = page::limit(query.limit)?;
     let after = query.cursor.as_deref().map(position_of).transpose()?;
-    // Ignore errors, because `loading` lists the plugins that are still being compiled.
+    // Ignore an error from plugins that are still being compiled. The response lists those plugins in
+    // `loading` instead.
     let _ = app.plugins.load_large(LOAD_TIMEOUT).await;
     let installed = app.plugins.loaded()?.installed();
     let loading = app.plugins.loaded()?.unloaded();
@@ -58,7 +59,7 @@ pub async fn all(app: &App, principal: &Principal) -> Result<(Vec<Plugin>, Vec<S
     ))
 }
 
-/// The tenant that a request names, or else the principal's own. `None` stands for all tenants.
+/// Returns the tenant that a request names, or else the principal's own tenant. `None` means all tenants.
 pub fn scope(app: &App, principal: &Principal, asked: Option<&str>) -> Result<Option<String>> {
     match asked {
         None => Ok(principal.sees().map(str::to_owned)),

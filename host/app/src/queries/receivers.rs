@@ -38,7 +38,7 @@ pub fn failing(app: &App, tenant: Option<&str>) -> Result<Vec<FailingReceiver>> 
     Ok(all)
 }
 
-/// A receiver with its secrets.
+/// Returns a tenant's saved receiver by name, including its secrets.
 pub fn find(app: &App, tenant: &str, name: &str) -> Result<NamedReceiver> {
     app.conductor
         .saved(tenant, name)?

@@ -17,7 +17,7 @@ use crate::error::Result;
 use crate::gate::Principal;
 use crate::state::{App, off_thread};
 
-/// The number of readings that need one MiB while they are evaluated.
+/// The number of readings that fit in one MiB while they are evaluated.
 const READINGS_IN_A_MIB: usize = 8000;
 
 /// Limits on how much is read. The last round of each step is always read completely.

@@ -1,4 +1,5 @@
-//! Suggests the meaning of a sample's cells. Each suggestion is shown in a form before it takes effect. Pure.
+//! Guesses what the cells of a sample mean. The user sees each guess in a form before it takes effect. This
+//! module does no I/O.
 
 use std::cmp::Reverse;
 
@@ -75,17 +76,17 @@ impl Sample {
         named.min_by_key(|(name, _)| (rank(name), distance(name, value)))
     }
 
-    /// Returns the cells that hold a time. If `has_zone` is false, the messages' reader knows no time zone,
-    /// so local times without an offset are left out.
+    /// Returns the cells that hold a time. `has_zone` is false if the messages will be read without a
+    /// configured time zone. In that case, local times without an offset are left out.
     pub fn times(&self, has_zone: bool) -> impl Iterator<Item = &Cell> {
         self.cells.iter().filter(move |cell| {
             time_in(cell, &TimeZone::UTC).is_some_and(|(_, is_local)| has_zone || !is_local)
         })
     }
 
-    /// Returns the cell that holds the time of the cell `value`, provided that the time is plausible. An
-    /// absolute time may be days old, because messages can arrive late. A local time must be close to the
-    /// arrival, because it may otherwise belong to another time zone.
+    /// Returns the cell that holds the time at which the cell named `value` was measured, provided that the
+    /// time is plausible. An absolute time may be days older than `arrived`, because messages can arrive
+    /// late. A local time must be close to `arrived`, because it may otherwise belong to another time zone.
     pub fn time(&self, value: &str, arrived: Timestamp, zone: &TimeZone) -> Option<&Cell> {
         let tolerance = TimeSpan::from_mins(5);
         let clock_error = |cell: &Cell| {

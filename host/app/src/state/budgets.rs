@@ -9,16 +9,17 @@ use inquisitor_resources::shares::{Share, Shares, share};
 
 use crate::error::{AppError, Result};
 
-/// Request bodies get one eighth as much memory as instruments. Responses get a separate budget of the same
-/// size.
+/// The memory for instruments is divided by this number to give the budget for request bodies. Responses get
+/// a separate budget of the same size.
 const BODIES: usize = 8;
 /// A complete request body reserves this multiple of its size, because parsing a manifest needs much more
 /// memory than its text. An incomplete body reserves only the bytes that have arrived, so that a body that
 /// never ends cannot block other requests.
 pub const BODY_WEIGHT: usize = 8;
-/// Divides the memory budget for responses to give the budget for responses to clients without a key.
+/// The budget for responses is divided by this number to give the budget for responses to clients without a
+/// key.
 const ANONYMOUS: usize = 4;
-/// Divides the memory budget for instruments to give the budget for reading large records.
+/// The memory for instruments is divided by this number to give the budget for reading large records.
 const READING: usize = 4;
 /// The maximum number of large responses that are sent concurrently. The largest such response is a
 /// component, which has at most 64 MiB unless the host allows more.

@@ -20,8 +20,8 @@ const MAX_ANSWER: usize = 64 << 10;
 /// The minimum time for which an answer is reused. Several Prometheus servers or pages often ask at nearly
 /// the same time.
 const MIN_FRESH: Duration = Duration::from_secs(1);
-/// The maximum time for which an answer is reused. Slow answers are reused for longer, but an answer may have
-/// been slow only because it had to wait.
+/// The maximum time for which an answer is reused. The reuse time grows with the time that the answer took to
+/// compute. It needs a cap, because an answer may have been slow only because it had to wait.
 const MAX_FRESH: Duration = Duration::from_secs(30);
 
 /// All caches of responses.

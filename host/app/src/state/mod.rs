@@ -41,7 +41,7 @@ pub struct App {
     pub config: ServerConfig,
     /// The log, the state and the ledger.
     pub conductor: Arc<Conductor>,
-    /// Decides who may do what.
+    /// Authenticates and authorizes requests.
     pub gate: Gate,
     /// How much each tenant has stored.
     pub quotas: Arc<Quotas>,
@@ -49,7 +49,7 @@ pub struct App {
     pub plugins: Plugins,
     /// The parts that run inquiries.
     pub execution: Execution,
-    /// Feeds the streams of events.
+    /// Delivers ledger entries and live events to event streams.
     pub hub: Arc<Hub>,
     /// The metrics for Prometheus.
     pub metrics: Arc<Metrics>,
@@ -79,7 +79,7 @@ pub struct Execution {
     pub workers: Workers,
 }
 
-/// The message for users while [`Engine::step_slots`] is zero.
+/// The message that users see while no host accepts steps, that is, while [`Engine::step_slots`] is zero.
 pub(crate) const NO_SLOTS: &str = "no host takes steps; start a worker, or raise MAX_STEPS on the members";
 
 impl App {

@@ -10,7 +10,8 @@ use inquisitor_report::printable;
 use rustls::CertificateError;
 use serde_json::Value;
 
-/// The most entries of `errors` that are shown. `--output json` prints all of them.
+/// The maximum number of entries of [`Problem::errors`] that text output shows. `--output json` prints all of
+/// them.
 const MAX_SHOWN: usize = 50;
 
 /// Why a host did not answer, or answered with an error.

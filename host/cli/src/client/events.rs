@@ -30,7 +30,8 @@ const MAX_EVENT: usize = 1 << 20;
 /// An event of an inquiry, as sent by a host.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct HostEvent {
-    /// Index of the ledger's entry. `None` for events that are not recorded, such as progress.
+    /// Index of the event's ledger entry. `None` for events that the ledger does not record, such as
+    /// progress.
     pub(crate) index: Option<u64>,
     /// Kind of the entry, or `log` or `progress`.
     pub(crate) kind: String,
@@ -50,8 +51,8 @@ pub(crate) struct Following<'a> {
     follow: bool,
     events: Option<Events>,
     failures: u32,
-    /// When the connection was last known to work: the time of the last event, or the time at which a
-    /// long-open stream broke.
+    /// When the connection was last known to work. This is the time of the last event, or the time at which a
+    /// stream broke after it had been open for at least [`STAYED_OPEN`].
     alive: Instant,
     /// When the stream was opened.
     opened: Instant,

@@ -34,7 +34,7 @@ const MAX_LIST: usize = 128 << 20;
 const MAX_STRANGE: usize = 200;
 /// The most items that are requested for one page.
 const PAGE: u64 = 500;
-/// The most items of a list that is read to its end. For a longer list, the user must give a limit.
+/// The maximum number of items when a whole list is fetched. For a longer list, the user must give a limit.
 const MAX_ITEMS: usize = 250_000;
 /// The client stops paging after this many consecutive empty pages. A filtered list can legitimately have
 /// empty pages.
@@ -203,7 +203,7 @@ impl Client {
         Ok(url)
     }
 
-    /// Get a document.
+    /// Sends a GET request, and returns the JSON response.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -215,7 +215,7 @@ impl Client {
         self.answer(&self.request(Method::GET, path, query)?).await
     }
 
-    /// Send a document.
+    /// Sends `document` as the JSON body of a request, and returns the response.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -229,7 +229,7 @@ impl Client {
         Ok(self.answer(&self.request(method, path, &[])?.body("application/json", body)).await?)
     }
 
-    /// Every item of a list, page by page, or the first `limit` items.
+    /// Fetches the items of a list, page by page. Returns all items, or only the first `limit` items.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -402,10 +402,10 @@ impl Client {
         Ok(JsonResponse { status, headers, value, bytes: body.len(), url })
     }
 
-    /// The next piece of a body; `None` at its end.
+    /// Returns the next chunk of a response's body, or `None` at the end of the body.
     ///
     /// # Errors
-    /// If the connection breaks, or no piece comes within the time limit.
+    /// Fails if the connection breaks, or if no chunk arrives within the time limit.
     pub(crate) async fn chunk(&self, response: &mut Response) -> Result<Option<bytes::Bytes>, ClientError> {
         match tokio::time::timeout(self.timeout, response.chunk()).await {
             Err(_) => Err(ClientError::TimedOut { server: self.shown.clone(), after: self.timeout }),

@@ -15,7 +15,7 @@ pub(super) fn block_on<F: Future>(future: F) -> anyhow::Result<F::Output> {
     // harmless.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let output = runtime.block_on(future);
-    // Background work must not keep the program alive.
+    // Limit the wait for background tasks, so that they cannot keep the program alive.
     runtime.shutdown_timeout(Duration::from_secs(5));
     Ok(output)
 }

@@ -10,7 +10,7 @@ use crate::client::Client;
 use crate::new_file::NewFile;
 use crate::print;
 
-/// Largest artifact in bytes.
+/// The maximum size of a downloaded artifact, in bytes.
 const MAX_ARTIFACT: u64 = 1 << 30;
 
 /// Returns whether a name that a host chose is a plain file name. The name must not lead to another folder.

@@ -146,7 +146,7 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples");
         let entries = |folder: &Path| folder.read_dir().unwrap().map(|entry| entry.unwrap().path());
         let there: BTreeSet<_> = entries(&root)
-            // The files of `demo` are embedded for `serve --demo` instead.
+            // Skip `demo`, because its files are embedded for `serve --demo` and not for this command.
             .filter(|path| path.is_dir() && !path.ends_with("demo"))
             .flat_map(|folder| entries(&folder))
             .filter(|path| {

@@ -82,7 +82,8 @@ pub(super) async fn execute(
     }
     let authority = if bundle.is_some() { export::authority(&args.stamping, settings)? } else { None };
     let kept_in = args.data_dir.as_ref().or(settings.data_dir.as_ref());
-    // Without a bundle or a kept data directory, nobody can ask for a signature or a recording later.
+    // Keep recordings only if there is a bundle or a permanent data directory. Otherwise nobody can ask for a
+    // signature or a recording later.
     let is_provable = bundle.is_some() || kept_in.is_some();
     let signer = ledger_key::local(settings, kept_in.map(PathBuf::as_path))?;
     // Warn only for a temporary data directory, because a permanent one gets its own key.
@@ -156,8 +157,8 @@ fn secrets(args: &Run, settings: &Settings) -> AllowedSecrets {
     }
 }
 
-/// Finishes the interrupted inquiries in this data directory. Then runs the manifest, unless it was one of
-/// those inquiries. Returns `None` if a signal interrupts the work.
+/// First finishes the interrupted inquiries in this data directory. Then runs `submission`, unless one of
+/// those inquiries had the same manifest. Returns `None` if a signal interrupts the work.
 async fn drive(
     engine: &Engine,
     conductor: &Conductor,
@@ -223,8 +224,8 @@ async fn one(
     }
 }
 
-/// Returns a note if the manifest has instruments with a probe interval, because this command observes only
-/// once and then ends.
+/// Returns a note that this command observes only once and then ends. Returns `None` if no instrument has a
+/// probe interval.
 fn observed_once(plan: &Plan) -> Option<String> {
     let continuous: Vec<&str> = plan
         .instruments

@@ -93,7 +93,7 @@ pub(crate) fn rendered(validated: &Validated, color: bool) -> String {
     render(&validated.parsed, &validated.diagnostics, style)
 }
 
-/// The outcome of a step whose instrument could not reach its device.
+/// The outcome name of a step whose instrument could not reach its device.
 const UNAVAILABLE: &str = "unavailable";
 
 /// Formats the runtime failures of the manifest's scripts, with their locations. Returns `None` if no script

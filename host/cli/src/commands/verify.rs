@@ -71,8 +71,8 @@ fn text(verification: &Verification) -> String {
             facts.extend(wrapped(&format!("  {name:8}"), &line, print::width()));
         }
     }
-    // If the bundle agrees, print the facts first, so that the reader sees what was verified before the
-    // result. Any other result is printed first.
+    // If the outcome is `Agrees`, print the facts first, so that the reader sees what was verified before the
+    // result. Any other result is printed before the facts.
     let mut blocks = vec![facts];
     blocks.insert(usize::from(verification.outcome == Outcome::Agrees), vec![verification.headline()]);
     for (title, items) in verification.sections() {

@@ -125,7 +125,7 @@ pub(crate) fn show_finding(
     )
 }
 
-/// The outcome of a successful attempt.
+/// The outcome name of a successful attempt.
 const COMPLETED: &str = "completed";
 
 /// State that is kept between the events of an inquiry.

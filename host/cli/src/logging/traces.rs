@@ -37,8 +37,8 @@ const LAST: Duration = Duration::from_secs(5);
 pub(super) struct Traces(SdkTracerProvider);
 
 impl Traces {
-    /// Starts sending spans to a collector. `headers` is the value of the standard OTLP header variables. If
-    /// it is `None`, the exporter reads those variables itself.
+    /// Starts sending spans to a collector. `headers` has the format of the standard OTLP environment
+    /// variables for headers. If it is `None`, the exporter reads those variables itself.
     ///
     /// # Errors
     /// If the address is not an HTTP URL, or the client cannot be created. A collector that does not answer
@@ -102,7 +102,7 @@ fn parsed(headers: &Secret) -> HashMap<String, String> {
     pairs.map(|(name, value)| (name.trim().to_owned(), value.trim().to_owned())).collect()
 }
 
-/// The header of W3C Trace Context that names a span.
+/// The W3C Trace Context header that identifies the parent span.
 const PARENT: &str = "traceparent";
 
 /// Propagates the trace context of an inquiry to the members that run its steps. Does nothing if tracing is

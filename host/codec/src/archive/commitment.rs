@@ -1,5 +1,5 @@
-//! Digests with which the ledger commits to readings soon after they arrive. The digests can be recomputed
-//! after chunks have been merged.
+//! Digests of readings, which are recorded in the ledger soon after the readings arrive. The digests can
+//! still be recomputed after the chunks that store the readings have been merged.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,8 @@ impl Archive {
     /// Computes the commitment for one of the [`Self::batches`], whose readings must be sorted by time.
     /// Bundles depend on the hashed bytes, so their encoding must never change.
     pub fn commitment(&self) -> Commitment {
-        // Storage turns -0.0 into 0.0. Adding zero does the same here.
+        // The stored encoding turns -0.0 into 0.0. Adding zero does the same here, so that the digest is the
+        // same before and after storing.
         let stored = |numbers: &[f64]| Vec::from_iter(numbers.iter().map(|number| number + 0.0));
         let columns = self.of_readings().map(|one| {
             (one.key(), (&one.times, stored(&one.numbers), &one.others, stored(&one.uncertainties)))

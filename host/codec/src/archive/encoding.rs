@@ -93,8 +93,9 @@ fn sums(mut steps: Vec<i64>) -> Vec<i64> {
     steps
 }
 
-/// A column in data format 9, with the delta-encoded fields of its provenances. The batch and the round share
-/// one integer, with the batch in the upper 32 bits.
+/// A column as data format 9 stores it: the packed column, and three delta-encoded lists for the fields of
+/// each entry's [`Provenance`]. The batch and the round share one integer, with the batch in the upper 32
+/// bits.
 type Traced = (Packed, [Vec<i64>; 3]);
 
 fn pack(column: &Column) -> Traced {

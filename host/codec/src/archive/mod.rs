@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 pub use self::commitment::Commitment;
 pub use self::encoding::ArchiveError;
 
-/// Attributes that give the time span of a round's rows. They are not archived, because they differ in each
-/// round and a period has its own span.
+/// The names of the attributes that give the time span of a round's rows. These attributes are not archived,
+/// because they differ in each round and a period has its own span.
 const OF_THE_ROUND: [&str; 2] = ["record_from", "record_until"];
 /// The largest integer that a float holds exactly.
 const MAX_EXACT: u64 = 1 << 53;
@@ -27,7 +27,7 @@ pub struct Shape {
     pub step: String,
     /// Name of the quantity.
     pub quantity: String,
-    /// UCUM code.
+    /// The unit of the readings, as a UCUM code.
     pub unit: String,
     /// How much the instrument trusts the readings, from 0 to 1.
     pub confidence: f64,
@@ -50,12 +50,12 @@ enum Kind {
 /// Identifies the round that produced a reading. All fields are 0 in a chunk from before data format 9.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Provenance {
-    /// The time at which the inquiry was submitted. It distinguishes the inquiry from the others in its
-    /// lineage.
+    /// The time at which the inquiry was submitted. This time distinguishes the inquiry from the other
+    /// inquiries of the same watch.
     pub submitted: Timestamp,
     /// The number of the round.
     pub round: u32,
-    /// The position among the readings of the round.
+    /// The reading's index among the readings of its round.
     pub index: u32,
     /// Identifies a group of readings that were archived together, and therefore share one [`Commitment`].
     pub batch: u32,
@@ -123,15 +123,15 @@ pub struct Entry<'a> {
     pub provenance: Provenance,
     /// The value as the instrument gave it.
     pub value: Value,
-    /// Its standard uncertainty, if the instrument stated one.
+    /// The standard uncertainty of the value, if the instrument stated one.
     pub uncertainty: Option<f64>,
 }
 
-/// Readings with their times, and the rounds that failed.
+/// A collection of timestamped readings and failed rounds, stored in columns.
 #[derive(Debug, Clone, Default)]
 pub struct Archive {
     columns: Vec<Column>,
-    /// The position of each column, by [`Column::key`].
+    /// Maps each [`Column::key`] to the index of its column in `columns`.
     positions: HashMap<Vec<u8>, usize>,
 }
 
@@ -284,7 +284,7 @@ impl Archive {
         own
     }
 
-    /// Moves the entries that instrument `id` has before `until` to the instrument id `name`.
+    /// Reassigns the entries of instrument `id` that are earlier than `until` to the instrument id `name`.
     #[must_use]
     pub fn renamed(self, id: &str, until: Timestamp, name: &str) -> Self {
         let mut renamed = Self::default();
@@ -301,7 +301,7 @@ impl Archive {
         renamed
     }
 
-    /// The times of its first and its last entry.
+    /// Returns the times of the earliest and the latest entry, or `None` if the archive is empty.
     pub fn span(&self) -> Option<(Timestamp, Timestamp)> {
         let times = || self.columns.iter().flat_map(|column| &column.times).copied();
         times().min().zip(times().max())
@@ -312,12 +312,12 @@ impl Archive {
         self.columns.iter().map(|column| &column.shape).filter(|shape| shape.kind == Kind::Numbers)
     }
 
-    /// Whether it has neither readings nor failed rounds.
+    /// Returns whether the archive has neither readings nor failed rounds.
     pub fn is_empty(&self) -> bool {
         self.columns.is_empty()
     }
 
-    /// How many readings it has.
+    /// Returns the number of readings in the archive.
     pub fn readings(&self) -> usize {
         self.of_readings().map(|column| column.times.len()).sum()
     }
@@ -350,7 +350,7 @@ impl Archive {
         })
     }
 
-    /// The readings as one observation for each step.
+    /// Converts the archive into one [`Observed`] for each step. Failed rounds are left out.
     pub fn into_observed(self) -> Vec<Observed> {
         let mut steps: BTreeMap<(String, String), Observed> = BTreeMap::new();
         for Column { shape, times, numbers, others, mut uncertainties, .. } in self.columns {

@@ -100,7 +100,7 @@ impl<R: Read> Archive<R> {
     /// Reads the padding after a file of this size.
     pub(crate) fn padding(&mut self, name: &str, size: u64) -> Result<()> {
         let mut zeros = [0; BLOCK as usize];
-        // Shorter than a block, so the conversion cannot fail.
+        // The padding is shorter than a block, so the conversion to `usize` cannot fail.
         let zeros = &mut zeros[..usize::try_from(padding(size)).unwrap_or(0)];
         self.fill(name, zeros)?;
         match zeros.iter().all(|byte| *byte == 0) {

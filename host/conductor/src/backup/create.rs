@@ -82,7 +82,7 @@ struct Copied {
     unfinished: u64,
 }
 
-/// A backup that is being made: the bytes of its file, piece by piece.
+/// A backup in progress. [`Backup::next`] returns the bytes of the backup file piece by piece.
 pub struct Backup {
     manifest: BackupManifest,
     bytes: u64,
@@ -157,21 +157,23 @@ impl Backup {
         &self.manifest
     }
 
-    /// The size of the file.
+    /// Returns the total size of the backup file in bytes.
     pub fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// The next bytes of the file; `None` at its end, and after an error.
+    /// Returns the next piece of the backup file. Returns `None` at the end of the file, and on every call
+    /// after an error.
     ///
     /// # Errors
-    /// When a blob cannot be read any more, or the disk fails.
+    /// Fails if a blob cannot be read any more, or if the disk fails.
     pub async fn next(&mut self) -> Result<Option<Bytes>> {
         self.pieces.next().await
     }
 }
 
-/// Writes the tar file. `modified` is the time of its parts, in seconds since the Unix epoch. Blocking.
+/// Writes the tar file. `modified` is the modification time for all files in it, in seconds since the Unix
+/// epoch. This function blocks.
 fn write(
     out: &mut dyn Write,
     manifest: &[u8],

@@ -12,8 +12,8 @@
 //! and reports take most of the space.
 //!
 //! # Parts
-//! `create` makes a backup of a running member, `offline` one of a stopped host's directory. `reading` reads a backup and
-//! checks everything; `verify` and `restore` are built on it.
+//! `create` backs up a running member, and `offline` backs up a stopped host's directory. `reading` reads a
+//! backup and checks everything; `verify` and `restore` are built on it.
 
 mod archive;
 mod create;
@@ -56,7 +56,7 @@ pub struct BackupManifest {
     pub member: String,
     /// The last log entry that was applied to the state in the backup.
     pub applied: AppliedId,
-    /// Hash of the state after this entry, as `/raft/status` shows it.
+    /// The hash of the state after the entry `applied`. `/raft/status` shows the same hash.
     pub state_hash: Hash,
     /// Number of ledger entries, and the hash over all of them.
     pub ledger: Checkpoint,
@@ -64,9 +64,9 @@ pub struct BackupManifest {
     pub inquiries: u64,
     /// The number of inquiries that have not ended. They continue on the restored host.
     pub unfinished: u64,
-    /// The state's file.
+    /// The size and digest of the file that holds the state.
     pub state: StatePart,
-    /// The blobs.
+    /// The number, total size and combined digest of the blobs.
     pub blobs: BlobPart,
 }
 
@@ -80,7 +80,7 @@ pub struct AppliedId {
     pub index: u64,
 }
 
-/// The state's file in a backup.
+/// The size and digest of the backup's state file, `state.snap`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StatePart {
@@ -90,7 +90,7 @@ pub struct StatePart {
     pub sha256: Hash,
 }
 
-/// The blobs in a backup.
+/// A summary of the blobs in a backup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BlobPart {
@@ -98,7 +98,8 @@ pub struct BlobPart {
     pub count: u64,
     /// The total size of the blobs in bytes.
     pub bytes: u64,
-    /// SHA-256 over `SHA-256 ‖ size` of each, in their order; the size is 8 bytes, big-endian.
+    /// One SHA-256 digest over all blobs, in their order in the backup. Each blob contributes its own SHA-256
+    /// digest, followed by its size as 8 big-endian bytes.
     pub sha256: Hash,
 }
 

@@ -90,7 +90,8 @@ impl Backup {
                 Box::new(OpenLog(shared)),
             )
             .await;
-            // From here on only the copy of the state and the blobs are read.
+            // The state store can be closed now, because the backup reads only its own copy of the state, and
+            // the blobs.
             blocking(move || store.close()).await?;
             Ok((backup?, left_out))
         })
@@ -108,7 +109,7 @@ async fn catch_up(
     let last = log.get_log_state().await?.last_log_id.map_or(0, |id| id.index + 1);
     let committed = log.read_committed().await?.map_or(0, |id| id.index + 1);
     let applied = apply(log, machine, committed.min(last)).await?;
-    // The state has the latest committed membership by now.
+    // The committed entries have been applied, so the state now holds the latest committed membership.
     let (_, membership) = machine.applied_state().await?;
     let voters: BTreeSet<u64> = membership.membership().voter_ids().collect();
     let is_alone = voters == BTreeSet::from([own]);

@@ -46,20 +46,22 @@ pub fn verify(input: impl Read, noted: Option<&Checkpoint>) -> Result<Verified> 
     reading.end()
 }
 
-/// A backup that is being read: [`Self::state`], [`Self::blobs`] and [`Self::end`] in this order.
+/// A backup that is being read. The caller must call [`Self::state`], [`Self::blobs`] and [`Self::end`], in
+/// this order.
 pub(super) struct Reading<'a, R> {
     archive: Archive<R>,
     noted: Option<&'a Checkpoint>,
     pub(super) manifest: BackupManifest,
     manifest_digest: Hash,
-    /// The last log entry that is in the state.
+    /// The last log entry that was applied to the backup's state.
     pub(super) applied: Option<LogId>,
     /// The digests of the blobs that the state refers to, in ascending order.
     named: Vec<RawDigest>,
 }
 
 impl<'a, R: Read> Reading<'a, R> {
-    /// Reads the manifest.
+    /// Starts reading a backup, and reads its manifest. `noted` is an optional checkpoint that the ledger is
+    /// compared with.
     pub(super) fn begin(input: R, noted: Option<&'a Checkpoint>) -> Result<Self> {
         let mut archive = Archive::new(input);
         let size = archive.next(MANIFEST)?;
@@ -160,7 +162,7 @@ fn rows<'b, R: Read>(
     check: &mut StateCheck<'_>,
     row: &mut impl FnMut(Table, &[u8], &[u8]) -> Result<()>,
 ) -> Result<Hashing<Body<'b, R>>> {
-    // Errors of the snapshot's reader become errors about this part of the backup.
+    // Report errors from the snapshot reader as errors in the backup's state file.
     let of_backup = |error| match error {
         known @ (ConductorError::Backup { .. } | ConductorError::NewerFormat { .. }) => known,
         ConductorError::Damaged { what, problem } => {
@@ -216,8 +218,8 @@ impl<'a> StateCheck<'a> {
         Ok(())
     }
 
-    /// Compares the ledger with the noted checkpoint, at the moment when exactly the entries that it covers
-    /// have been read.
+    /// Compares the ledger with the checkpoint `noted`, if the number of entries read so far equals the
+    /// checkpoint's size. Otherwise does nothing.
     fn compare(&self) -> Result<()> {
         let Some(noted) = self.noted.filter(|noted| noted.size == self.ledger.checkpoint().size) else {
             return Ok(());

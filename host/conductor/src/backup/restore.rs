@@ -47,7 +47,7 @@ pub struct Restored {
 /// If the directory is not empty, the backup is incomplete or damaged, or a write fails. Anything already
 /// written is removed.
 pub fn restore(input: impl Read, dir: &Path, noted: Option<&Checkpoint>) -> Result<Restored> {
-    // Reads the manifest first: if the input is no backup, nothing is created.
+    // Read the manifest first, so that nothing is created if the input is not a backup.
     let reading = Reading::begin(input, noted)?;
     let layout = Layout::begin(dir)?;
     let restored = write(reading, dir, &layout);
@@ -90,7 +90,8 @@ fn membership(identity: &Identity, applied: LogId) -> StoredMembership {
     StoredMembership::new(Some(applied), Membership::new(voters, nodes))
 }
 
-/// Removes what a failed restore has written. Files that cannot be removed stay, and no host starts on them.
+/// Removes the files that a failed restore has written. Errors are ignored, because the directory has no
+/// marker file, so no host starts on the leftovers.
 fn remove(layout: &Layout) {
     for file in [&layout.state, &layout.log] {
         let _ = std::fs::remove_file(file);

@@ -1,11 +1,12 @@
-//! Records which disk owns each member name. The owner is the first incarnation that this member ever saw
-//! under that name.
+//! Records which disk owns each member name. A disk is identified by its incarnation, a random id that is
+//! generated when the disk is first written. The owner of a name is the first incarnation that this member
+//! ever saw under that name, and the record of it is a claim.
 //!
 //! A member that has lost its disk has also lost its vote and its log, so it must not act under its old id.
 //! The member cannot detect this itself. The other members can, because each has recorded the name's earlier
 //! incarnation. A claim is written to disk before any peer learns of it, and never changes. Claims are stored
 //! in the state file, beside the identity. They are not part of the replicated state, because they are needed
-//! before that exists.
+//! before the replicated state exists.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -42,10 +43,10 @@ impl Claims {
         self.known.read().get(name).copied()
     }
 
-    /// Records this incarnation as the name's owner if the name has none, and returns the owner.
+    /// Records `incarnation` as the owner of `name`, unless the name already has an owner. Returns the owner.
     ///
     /// # Errors
-    /// If the claim cannot be written to the disk, or there are too many.
+    /// Fails if the claim cannot be written to the disk, or if [`MAX_CLAIMS`] names are already recorded.
     pub(crate) async fn hear(&self, name: &MemberName, incarnation: Uuid) -> Result<Uuid> {
         if let Some(owner) = self.owner(name) {
             return Ok(owner);

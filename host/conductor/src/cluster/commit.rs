@@ -28,10 +28,10 @@ pub const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 pub const COMMIT_TIMEOUT: Duration = Duration::from_secs(15);
 /// How often a waiting leader checks that it still has a majority.
 const LOOK: Duration = Duration::from_millis(500);
-/// The pause between two attempts.
+/// The pause between two attempts to commit a command.
 pub(crate) const PAUSE: Duration = Duration::from_millis(30);
 
-/// Why an attempt failed.
+/// The reason why an attempt to commit a command failed.
 enum Failure {
     /// Another attempt may succeed.
     Again(String),
@@ -134,8 +134,8 @@ impl Node {
     }
 }
 
-/// Returns when this leader has had no acknowledgement from a majority for [`LEADER_TIMEOUT`], or at the
-/// deadline.
+/// Waits until this leader has had no acknowledgement from a majority for [`LEADER_TIMEOUT`], or until the
+/// deadline passes.
 async fn without_majority(running: &Running, deadline: Instant) {
     let mut looks = interval(LOOK);
     while Instant::now() < deadline {

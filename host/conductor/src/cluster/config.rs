@@ -19,7 +19,7 @@ const SNAPSHOT_EVERY: u64 = 1_000_000;
 /// The most log entries by which a new member may lag when it becomes a voter.
 pub(crate) const CAUGHT_UP: u64 = 1_000;
 
-/// How to open a conductor.
+/// The settings with which a conductor is opened.
 #[derive(Clone)]
 pub struct ConductorConfig {
     /// The directory that holds the log, the state, snapshots and blobs. Only the conductor may use this
@@ -32,11 +32,12 @@ pub struct ConductorConfig {
     pub snapshot_every: u64,
     /// The cluster that the member belongs to. `None` for a single member, which does not listen for peers.
     pub cluster: Option<ClusterConfig>,
-    /// The keys that sign checkpoints. `None`: the key in the data directory, which is made at the first start.
+    /// The keys that sign checkpoints. If `None`, the conductor uses the key in the data directory, which is
+    /// created at the first start.
     pub signer: Option<Arc<Signer>>,
 }
 
-/// How a member takes part in a cluster.
+/// The settings of a member that is part of a cluster.
 #[derive(Clone)]
 pub struct ClusterConfig {
     /// All members that form the cluster, including this one. The members' lists must be equal only while the
@@ -49,8 +50,8 @@ pub struct ClusterConfig {
     pub credentials: Credentials,
     /// Interval of the leader's heartbeats.
     pub heartbeat: Duration,
-    /// How long a member still trusts a leader that it has not heard from. The member then stands for
-    /// election, within a further 3/8 of this time. Must be at least three heartbeats.
+    /// How long a member waits after it last heard from its leader. After this time, the member starts an
+    /// election within a further 3/8 of this time. Must be at least three heartbeat intervals.
     pub election_timeout: Duration,
     /// How long a new member waits for all listed members before it forms the cluster with a majority of them.
     pub forming_grace: Duration,
@@ -131,8 +132,9 @@ impl ConductorConfig {
                         cluster.heartbeat, cluster.election_timeout
                     )));
                 }
-                // For this long after hearing a leader, members refuse to vote for another. `crate::cluster::election`
-                // decides when a member stands for election.
+                // For one election timeout after hearing from a leader, members refuse to vote for another
+                // candidate. openraft's own election timer is off, because `crate::cluster::election` decides
+                // when a member starts an election.
                 openraft::Config {
                     heartbeat_interval: millis(cluster.heartbeat),
                     election_timeout_min: millis(cluster.election_timeout) - 1,

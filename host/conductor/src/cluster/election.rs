@@ -45,14 +45,15 @@ pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {
     let mut metrics = running.raft.server_metrics();
     let mut tried = Instant::now();
     let short = timeout / SPREAD;
-    // Always wait a little after the timeout, so that a successor chosen by the leader goes first
-    // ([`stand_soon`]).
+    // Always wait a little longer than the timeout. If the leader has chosen a successor, that successor then
+    // starts its election first (see [`stand_soon`]).
     let after_timeout = || short / 2 + jitter(short);
     let mut spread = after_timeout();
-    // How long this member waits for a leader after its last try. The only voter of a cluster does not wait.
+    // How long this member waits for a leader after its last election attempt. The only voter of a cluster
+    // does not wait.
     let mut pause = if running.other_voters().is_empty() { Duration::ZERO } else { timeout + spread };
-    // How long this member waits for votes before it stands again. Standing again discards the votes received
-    // so far.
+    // How long this member waits for votes before it starts another election. A new election discards the
+    // votes received so far.
     let mut election = short;
     loop {
         let is_voter = running.membership().voter_ids().any(|id| id == running.id);
@@ -99,8 +100,8 @@ pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {
     }
 }
 
-/// Stands for election as soon as a majority would vote for this member: the leader has chosen it as successor and stopped
-/// its heartbeats.
+/// Starts an election as soon as a majority would vote for this member. This is called when the leader has
+/// chosen this member as its successor and has stopped its heartbeats.
 pub(crate) async fn stand_soon(node: Arc<Node>, links: Arc<Links>) {
     let timeout = links.config.election_timeout;
     let Some(running) = node.running() else { return };
@@ -115,7 +116,8 @@ pub(crate) async fn stand_soon(node: Arc<Node>, links: Arc<Links>) {
     }
 }
 
-/// Asks the other voters whether this member would win. `None` if one says that this member was removed.
+/// Asks the other voters whether this member would win an election. Returns `None` if a voter reports that
+/// this member was removed from the cluster.
 async fn would_win(running: &Running, links: &Links) -> Option<bool> {
     let membership = running.membership();
     let mut granted = BTreeSet::from([running.id]);

@@ -30,7 +30,8 @@ use crate::storage::blobs::{Blobs, shortened};
 
 type Result<T, E = JournalError> = std::result::Result<T, E>;
 
-/// Up to this size a blob is hashed on the calling task, in a fraction of a millisecond; larger ones on a blocking thread.
+/// The largest blob that is hashed on the calling task, which takes a fraction of a millisecond. Larger blobs
+/// are hashed on a blocking thread.
 const SMALL_BLOB: usize = 256 << 10;
 /// The timeout for transferring one piece of a blob, and for any other request to a member about a blob.
 const PIECE_DEADLINE: Duration = Duration::from_secs(10);
@@ -94,7 +95,8 @@ impl Node {
             let stored = on_disk(&self.blobs, move |blobs| blobs.put_as(digest, &here));
             let (stored, spread) = tokio::join!(stored, self.spread(&links, digest, Some(bytes)));
             if stored.is_err() {
-                // The majority was counted including this member, which failed to store the blob.
+                // Withdraw the confirmation that a majority holds the blob. That majority included this
+                // member, which failed to store the blob.
                 self.transfers.confirmed.forget(&digest);
             }
             stored?;
@@ -167,7 +169,8 @@ impl Node {
             let bytes = bytes.clone();
             let done = done.clone();
             let places = self.transfers.places_of(other.id);
-            // A transfer that has begun goes on after a majority is reached.
+            // Spawn each transfer as a task, so that a transfer that has begun continues after a majority
+            // holds the blob.
             tokio::spawn(async move {
                 let _place = tokio::select! {
                     place = places.acquire() => place,
@@ -276,7 +279,8 @@ impl Node {
         Err(failed(digest, format!("it is not stored here and no other member gave it: {asked}")))
     }
 
-    /// Answers a request about a blob. [`split`] makes `what` and `rest` from its path.
+    /// Answers a peer's request about a blob. `what` is the kind of request and `rest` is the remainder of
+    /// its path, as [`split`] returns them.
     pub(crate) async fn answer_blob(
         &self,
         peer: &PeerIdentity,
@@ -339,7 +343,7 @@ impl Node {
     }
 }
 
-/// The other members, the leader first.
+/// Returns the other members, from which a blob can be fetched. The leader comes first.
 fn sources(running: &Running) -> Vec<Member> {
     let leader = running.leader().map(|leader| leader.id);
     let membership = running.membership();
@@ -370,7 +374,8 @@ async fn receive(links: &Links, source: &Member, digest: &Hash, bytes: &mut Vec<
     }
 }
 
-/// Splits a path into the kind of request and the rest. `None` if it is not about a blob.
+/// Splits a request path into the prefix that gives the kind of blob request, and the remainder. Returns
+/// `None` if the path is not a blob request.
 pub(crate) fn split(path: &str) -> Option<(&'static str, &str)> {
     [BLOB_HOLD, BLOB_PUT, BLOB_PULL, BLOB_GET]
         .into_iter()

@@ -2,12 +2,13 @@
 //!
 //! # Forming
 //! New members form a cluster without an operator. Each one writes the same initial membership, which
-//! consists of the genesis ids of all listed members. Raft's election then turns a majority of them into one
-//! cluster. This is safe as long as no two disks act under the same genesis id. So before a new disk starts
-//! Raft, it sends a hello to all listed members. Each of them durably records the first incarnation that it
-//! sees for a name ([`crate::cluster::claims`]), and answers with that incarnation. The disk may act under
-//! the genesis id once a majority of the list, itself included, has recorded its incarnation. Any two
-//! majorities have a member in common, and that member has recorded only one incarnation.
+//! consists of the genesis ids of all listed members (a genesis id is a hash of the member's name). Raft's
+//! election then turns a majority of them into one cluster. This is safe as long as no two disks act under
+//! the same genesis id. So before a new disk starts Raft, it sends a hello to all listed members. Each of
+//! them durably records the first incarnation that it sees for a name ([`crate::cluster::claims`]), and
+//! answers with that incarnation. The disk may act under the genesis id once a majority of the list, itself
+//! included, has recorded its incarnation. Any two majorities have a member in common, and that member has
+//! recorded only one incarnation.
 //!
 //! A majority would be enough, but a new member first waits for all members, for up to
 //! [`ClusterConfig::forming_grace`](crate::ClusterConfig::forming_grace). This matters when a single member
@@ -39,7 +40,7 @@ use crate::cluster::node::{MemberStage, Node, jitter};
 use crate::error::{ConductorError, Result};
 use crate::raft::Member;
 
-/// How long one member may take to answer.
+/// How long one member may take to answer a hello.
 const HELLO_DEADLINE: Duration = Duration::from_secs(2);
 /// The pause between two rounds of hellos. Random jitter makes it up to twice as long.
 const PAUSE: Duration = Duration::from_millis(150);
@@ -323,7 +324,7 @@ mod tests {
         waits(&two().advice(), "waits for c");
         assert_eq!(two().after_grace().advice(), begin);
         assert_eq!(two().hears("c", OWN, None).advice(), begin);
-        // Another member may have written the initial membership already.
+        // The advice is the same if another member has already written the initial membership.
         assert_eq!(two().hears("c", OWN, cluster(false, &genesis(&["a", "b", "c"]))).advice(), begin);
     }
 

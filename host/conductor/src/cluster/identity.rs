@@ -36,15 +36,16 @@ pub struct Identity {
     pub name: String,
     /// A random id, generated when the disk was first written.
     pub incarnation: Uuid,
-    /// Id in the cluster: the disk's id, or the genesis id of the name if the disk has taken part in forming the cluster.
-    /// Never 0.
+    /// The member's Raft id, which is never 0. If this disk took part in forming the cluster, the id is
+    /// derived from the member's name (the genesis id). Otherwise it is derived from the incarnation.
     pub node_id: u64,
     /// A random id, generated together with the incarnation. It becomes the cluster's id if this disk is the
     /// cluster's first leader.
     pub cluster: Uuid,
 }
 
-/// The id under which the member of this name forms a cluster.
+/// Returns the genesis id of `name`, a hash of the name. A member uses this id when it takes part in forming
+/// a cluster.
 pub(crate) fn genesis_id(name: &str) -> u64 {
     hash_id(&[b"inquisitor genesis member\0", name.as_bytes()])
 }
@@ -69,7 +70,7 @@ pub(crate) fn show_id(id: u64) -> String {
 }
 
 impl Identity {
-    /// The identity of a new disk.
+    /// Generates a random identity for a new disk.
     pub(crate) fn draw(name: &str) -> Self {
         let incarnation = Uuid::new_v4();
         let node_id = disk_id(&incarnation);
@@ -189,7 +190,7 @@ impl Layout {
         Self::finish(dir, DataFormat::V2)
     }
 
-    /// The layout of a directory on which a host of this version has run.
+    /// Returns the layout of an existing data directory. Fails if the directory still has data format 1.
     pub(crate) fn existing(dir: &Path) -> Result<Self> {
         let problem = match marked(dir)? {
             Some(format) if format >= DataFormat::V2 => return Ok(Self::of(dir)),
@@ -252,7 +253,8 @@ fn directories() -> std::fs::DirBuilder {
     builder
 }
 
-/// Refuses a directory without the marker unless it is empty; a volume's own `lost+found` does not count.
+/// Checks that a directory without the marker file is empty. A volume's own `lost+found` and an unfinished
+/// draft of the marker are ignored.
 fn check_empty(dir: &Path) -> Result<()> {
     for entry in std::fs::read_dir(dir).map_err(ConductorError::io("read", dir))? {
         let name = entry.map_err(ConductorError::io("read", dir))?.file_name();

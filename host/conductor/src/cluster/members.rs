@@ -1,7 +1,7 @@
 //! Cluster membership: joining, becoming a voter, and leaving.
 //!
-//! Each member should be a voter at its own address. Any other member keeps asking the leader, and each time
-//! the leader takes it one step further:
+//! Each member should be a voter, listed with its current address. Until it is, the member keeps sending join
+//! requests to the leader, and each time the leader takes it one step further:
 //! 1. It becomes a learner, which receives the log and has no vote. This is refused while another member of
 //!    this name answers.
 //! 2. Once it has caught up with the log and holds every blob that its state names, it becomes a voter, in one change of the
@@ -32,7 +32,8 @@ use crate::raft::{Member, Membership, StoredMembership};
 const JOIN_DEADLINE: Duration = Duration::from_secs(20);
 /// How long a member may take to fetch all blobs that it lacks.
 const BACKFILL_DEADLINE: Duration = Duration::from_secs(600);
-/// The pause between two requests of a member that is not yet a voter at its own address.
+/// The pause between two join requests. A member repeats the request until the membership lists it as a voter
+/// with its current address.
 const PAUSE: Duration = Duration::from_millis(300);
 
 /// Returns whether the join request is for the peer that sent it.
@@ -80,7 +81,8 @@ async fn ask(links: &Links, join: &Join, target: &Target) -> Result<JoinReply, S
     links.ask(join.id, target, Class::Request, &question).await.map_err(|error| error.to_string())
 }
 
-/// Makes this member a voter at its own address, and keeps it that way. Returns when Raft stops.
+/// Sends join requests whenever the membership does not list this member as a voter with its current address.
+/// Returns when Raft stops.
 pub(crate) async fn settle(node: Arc<Node>, links: Arc<Links>) {
     let Some(running) = node.running() else { return };
     let mut metrics = running.raft.server_metrics();
@@ -224,7 +226,8 @@ async fn advance(node: &Node, running: &Running, join: &Join) -> Result<(), Stri
     tracing::info!(member = join.member.name, id = show_id(join.id), "the new disk becomes a voter");
     // Voters that are not in `voters` are removed from the cluster.
     change(running, ChangeMembers::ReplaceAllVoters(voters)).await?;
-    // Learners with this name are disks that were lost before they became voters.
+    // Also remove earlier learners with the same name. They are disks that were lost before they became
+    // voters.
     let learners: BTreeSet<u64> =
         replaced.into_iter().filter(|id| membership.learner_ids().any(|one| one == *id)).collect();
     if !learners.is_empty() {
@@ -319,12 +322,12 @@ async fn remove(node: &Node, running: &Running, name: &str) -> Result<(), String
     Ok(())
 }
 
-/// Makes the other voters fetch the blobs that they lack, while the member to be removed still answers. A
-/// blob is only guaranteed to be on a majority of the voters, and several removals could take away all its
-/// holders.
+/// Makes the remaining voters fetch the blobs that they lack, before the member `name` is removed and while
+/// it still answers. A blob is only guaranteed to be on a majority of the voters, so several removals could
+/// otherwise take away every copy.
 ///
 /// # Errors
-/// If a voter still lacks more blobs than the member to be removed does.
+/// Fails if a remaining voter still lacks more blobs than the member to be removed does.
 async fn copy_blobs_from(node: &Node, running: &Running, name: &str) -> Result<(), String> {
     let Ok(links) = node.links() else { return Ok(()) };
     let others: Vec<Target> =

@@ -1,8 +1,8 @@
 //! The code that makes a conductor a member of a cluster.
 //!
 //! - `config`, `peers`: a member's configuration; `node`: what the parts of a running member share.
-//! - `identity`, `claims`: a member's identity; `forming`: how a new disk becomes one; `members`: joining,
-//!   becoming a voter, leaving; `rejoin`: coming back after a removal.
+//! - `identity`, `claims`: a member's identity; `forming`: how a new disk becomes a member; `members`:
+//!   joining, becoming a voter, leaving; `rejoin`: coming back after a removal.
 //! - `network`: requests to other members; `service`, `receiving`: answers to theirs.
 //! - `election`: when a member stands for election; `duties`: what the leader must do; `transfer`: handing leadership over.
 //! - `commit`, `forward`, `propose`: commands, on any member and in batches; `reads`, `read_index`: linearizable reads.

@@ -1,4 +1,5 @@
-//! What the parts of a running member share: its identity, its stores, its links to others, and Raft once it has started.
+//! The state that the parts of a running member share: its identity, its stores, its links to other members,
+//! and the Raft instance once Raft has started.
 
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
@@ -127,7 +128,8 @@ impl Node {
         self.running.get()
     }
 
-    /// Called once, when Raft has started.
+    /// Stores the running Raft instance, and spawns a task that tracks whether this member is the leader.
+    /// Call this once, when Raft has started.
     pub(crate) fn start(&self, running: Running, log: Arc<Shared>) {
         let (leads, mut metrics) = (self.leads.clone(), running.raft.server_metrics());
         tokio::spawn(async move {
@@ -202,7 +204,7 @@ impl Node {
         });
     }
 
-    /// The links to other members. An error for a single member.
+    /// Returns the links to the other members. Fails for a single member, which has none.
     pub(crate) fn links(&self) -> Result<&Arc<Links>> {
         self.links.as_ref().ok_or_else(|| {
             ConductorError::Cluster("this member is alone; start it with a list of members".to_owned())
@@ -238,7 +240,7 @@ impl Running {
         self.has_stopped().unwrap_or_else(|| "consensus has ended".to_owned())
     }
 
-    /// The leader, as far as this member knows. It may have stopped.
+    /// Returns the leader that this member currently knows of. That leader may have stopped in the meantime.
     pub(crate) fn leader(&self) -> Option<Target> {
         Target::leader(&self.raft)
     }
@@ -249,7 +251,7 @@ impl Running {
         self.forwarder.as_ref().ok_or_else(|| "this member is alone and does not lead".to_owned())
     }
 
-    /// Waits until a leader is known. `None` at the deadline.
+    /// Waits until a leader is known, and returns it. Returns `None` if the deadline passes first.
     pub(crate) async fn leader_by(&self, deadline: Instant) -> Option<Target> {
         let mut metrics = self.raft.server_metrics();
         loop {

@@ -11,8 +11,9 @@ use crate::error::{ConductorError, Result};
 /// The most members in a list. Raft works best with three, five or seven.
 pub const MAX_PEERS: usize = 64;
 
-/// Names and addresses of members: `host:port` or `name=host:port`, separated by commas. Without a name the first label of
-/// the host is the member's name. The order does not matter.
+/// The names and addresses of a cluster's members. The text form is a comma-separated list of `host:port` or
+/// `name=host:port`, in any order. If an entry has no name, the member's name is the part of the host name
+/// before the first dot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerList(BTreeMap<MemberName, Address>);
 

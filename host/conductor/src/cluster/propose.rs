@@ -22,9 +22,9 @@ const MAX_BATCH: usize = 512;
 /// limit keeps log entries small enough to send quickly.
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
-/// How long a batch waits for more commands if it begins with a round. Drivers propose the rounds of all
-/// inquiries at the same moments, so waiting collects them into one batch. The wait ends when no command has
-/// arrived for this long, or after five times this long in total.
+/// How long a batch waits for more commands if its first command records a round of a continuous inquiry. The
+/// rounds of all inquiries are proposed at the same moments, so waiting collects them into one batch. The
+/// wait ends when no command has arrived for this long, or after five times this long in total.
 const LINGER: std::time::Duration = std::time::Duration::from_millis(2);
 
 /// The result of a committed command.
@@ -155,7 +155,8 @@ pub(crate) async fn commit(raft: &Raft, batch: Batch) -> Result<ClientWriteRespo
             Ok(result) => result.map_err(|error| describe(&error)),
             Err(_) => Err("this member has stopped".to_owned()),
         },
-        // openraft may never answer for an entry that a later leader has overwritten.
+        // Stop waiting if the vote changes, because openraft may never answer for an entry that a later
+        // leader has overwritten.
         _ = office.wait_for(|office| office.vote != vote) => {
             // Keep the receiver alive, because openraft complains if a late answer has no receiver.
             tokio::spawn(written);

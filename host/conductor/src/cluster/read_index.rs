@@ -55,7 +55,7 @@ impl ReadIndex {
         self.gate.lock().await
     }
 
-    /// The index that must be applied before the read.
+    /// Returns the log index that this member must have applied before it serves a read.
     pub(crate) async fn index(&self) -> ReadIndexReply {
         let stopped = || "this member has stopped".to_owned();
         let (answer, answered) = oneshot::channel();
@@ -64,7 +64,8 @@ impl ReadIndex {
     }
 }
 
-/// Runs one round. The leader asks a majority to confirm its leadership, and a follower asks the leader.
+/// Performs one lookup of the read index. The leader asks a majority to confirm its leadership, and a
+/// follower asks the leader.
 async fn round(id: u64, raft: &Raft, links: Option<&Links>, gate: &Mutex<()>) -> ReadIndexReply {
     if let (Some(links), Some(leader)) = (links, Target::leader(raft).filter(|leader| leader.id != id)) {
         return ask(id, raft, links, &leader).await;

@@ -9,7 +9,7 @@ use crate::error::{ConductorError, Result};
 
 /// How long a read waits for a leader and a majority.
 const DEADLINE: Duration = Duration::from_secs(5);
-/// The pause between two attempts.
+/// The pause between two attempts to get the read index.
 const PAUSE: Duration = Duration::from_millis(25);
 
 impl Node {

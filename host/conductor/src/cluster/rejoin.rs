@@ -47,9 +47,10 @@ pub(crate) async fn check(node: &Arc<Node>, links: &Links, layout: Layout) -> Re
     Ok(())
 }
 
-/// Whether the leader lists this member. `None` if no leader of its cluster was found.
+/// Returns whether the leader's membership includes this member. Returns `None` if no leader of this member's
+/// cluster was found.
 async fn is_listed(node: &Node, running: &Running, links: &Links) -> Option<bool> {
-    // A leader sends its log only to members.
+    // Having heard from a leader proves membership, because a leader sends its log only to members.
     if links.contacts.leader().is_some() || (running.leads() && node.linearize().await.is_ok()) {
         return Some(true);
     }

@@ -36,8 +36,8 @@ impl Service {
 
     async fn answer(&self, peer: &PeerIdentity, request: Request) -> HandlerResult {
         let path = request.path;
-        // Do not refuse an outdated peer's hello. A new disk reports why a join was refused, but not why a
-        // hello failed.
+        // Refuse requests from a peer that cannot read the cluster's data format, except for its hello. A new
+        // disk shows its operator why a join was refused, but not why a hello failed.
         if path != wire::HELLO
             && let Some(problem) = switch::refusal(&self.node, peer)
         {
@@ -89,7 +89,8 @@ impl Service {
             // Only the leader answers. A follower would forward the request, possibly in a circle.
             wire::READ_INDEX if running.leads() => encode(&running.rounds.index().await),
             wire::READ_INDEX => encode(&wire::ReadIndexReply::Err("the leader has changed".to_owned())),
-            // A change of the membership takes several steps, and must go on even if the asking member gives up.
+            // Run the join in its own task. A membership change takes several steps, and must continue even
+            // if the requesting member stops waiting.
             wire::JOIN => {
                 let (node, join): (_, wire::Join) = (self.node.clone(), message(rest)?);
                 if !crate::cluster::members::is_own(peer, from, &join) {
@@ -136,7 +137,8 @@ impl Service {
                 let problem = format!("`{}` is no member of the cluster {ours}", peer.name);
                 return Err(Response::refuse(Refusal::Invalid, problem));
             }
-            // Until this member knows its cluster, it talks only to members on its list.
+            // Until this member knows its cluster's id, it accepts requests only from members on its
+            // configured peer list.
             (_, None) if self.links.config.peers.address(&peer.name).is_none() => {
                 let problem =
                     format!("`{}` is not in this member's list, {}", peer.name, self.links.config.peers);
@@ -200,7 +202,7 @@ impl Handler for Service {
     }
 }
 
-/// Commits a command of another member.
+/// Commits a command that another member has forwarded.
 async fn propose(node: &Node, running: &Running, command: Bytes) -> ProposeReply {
     // Check the command first, because every member will apply whatever this member accepts.
     match Logged::decode(&command).and_then(|logged| logged.check().map(|()| logged.proposal.is_new_work())) {

@@ -82,7 +82,7 @@ impl Node {
 async fn ask_leader(links: &Links, running: &Running, leader: &Target, format: DataFormat) -> SwitchReply {
     let question = Question::new(wire::SWITCH_FORMAT, &format, COMMIT_TIMEOUT);
     links.exchange(running.id, leader, Class::Request, &question).await.unwrap_or_else(|error| match error {
-        // A leader that does not know this request runs a release that reads only data format 2.
+        // A leader that does not know this request runs a release whose newest data format is 2.
         AskError::Peer(error)
             if matches!(error.kind(), ErrorKind::Remote { refusal: Refusal::UnknownPath, .. }) =>
         {

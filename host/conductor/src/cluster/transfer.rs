@@ -22,7 +22,8 @@ use crate::raft::Raft;
 
 /// The timeout for a transfer of leadership.
 const DEADLINE: Duration = Duration::from_secs(5);
-/// Added to the election timeout, so that the leader certainly votes for the successor.
+/// The extra time that the leader waits beyond the election timeout, to be sure that it is allowed to vote
+/// for its successor.
 const MARGIN: Duration = Duration::from_millis(20);
 /// The most voters for which the leader and its successor together are a majority.
 const SMALL_CLUSTER: usize = 3;

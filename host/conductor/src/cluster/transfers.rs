@@ -21,7 +21,7 @@ pub(crate) struct Transfers {
     pub(crate) fetching: Mutex<HashMap<Hash, Arc<tokio::sync::Mutex<()>>>>,
     /// Blobs that a majority holds.
     pub(crate) confirmed: RecentDigests<Hash>,
-    /// Limits the blobs that are sent at a time, for each member.
+    /// A semaphore for each member id, which limits how many blobs are sent to that member at a time.
     pub(crate) giving: Mutex<HashMap<u64, Arc<Semaphore>>>,
 }
 

@@ -46,7 +46,8 @@ pub(crate) enum Proposal {
     /// Sets the cluster's id, unless the cluster already has one. This gets no ledger entry, because the
     /// ledger is about inquiries and not about hosts.
     SetClusterId(Uuid),
-    /// A [`Change::Record`] that renews its own lease.
+    /// A [`Change::Record`] for one round of a continuous inquiry. It also renews the step's lease, so no
+    /// separate command is needed for that.
     Round { executor: String, started: Timestamp, record: Change },
 }
 
@@ -151,7 +152,7 @@ pub(crate) enum Change {
     },
     Push {
         inquiry: InquiryId,
-        /// JSON lines.
+        /// The pushed rows, in JSON Lines format.
         rows: Bytes,
         count: u64,
         at: Timestamp,

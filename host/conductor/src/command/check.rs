@@ -41,8 +41,9 @@ impl Proposal {
         if let Some(change) = change {
             change.check()?;
         }
-        // The encoded size usually proves that the ledger entries fit. It includes all their texts, and JSON
-        // needs at most six bytes for one byte of text.
+        // Fast path: the encoded size of the proposal is usually enough to prove that its ledger entries fit
+        // the size limit. The encoding includes every text of those entries, and JSON needs at most six bytes
+        // for one byte of text.
         let size = postcard::experimental::serialized_size(self)
             .map_err(|error| ConductorError::Command(error.to_string()))?;
         if (size - change.map_or(0, Change::opaque_bytes)) * 6 <= MAX_ENTRY_BYTES - LEDGER_ENTRY_FRAME_BYTES {

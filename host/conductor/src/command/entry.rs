@@ -16,14 +16,15 @@ use crate::command::facts::TenantFacts;
 pub(crate) enum Note {
     /// The ledger entry needs no extra information.
     None,
-    /// The records of this round were removed to make room.
+    /// The number of a round whose records were removed to make room for a newer round.
     Pruned(u32),
-    /// A summary of an inquiry's later rounds since the previous such entry.
+    /// A summary of the entries for an inquiry's rounds that were collected since its previous summary. One
+    /// ledger entry stands for all of them.
     Gathered {
-        /// The number of the first gathered entry.
+        /// The number of the first entry that the summary covers.
         first: u64,
         count: u64,
-        /// The root of the Merkle tree over the gathered entries.
+        /// The root of the Merkle tree over the entries that the summary covers.
         root: Hash,
     },
     /// The id of the alarm that was opened or closed.
@@ -32,7 +33,8 @@ pub(crate) enum Note {
     Removed { keys: u64, plugins: u64 },
 }
 
-/// Builds the ledger entry of an access decision. `inquiry` is empty if the decision is not about an inquiry.
+/// Builds the ledger entry of an access decision. `inquiry` is `None` if the decision is not about an
+/// inquiry.
 pub(crate) fn access_entry(access: &Access, inquiry: Option<&InquiryId>, index: u64) -> Entry {
     let body = json!({
         "action": access.action,
@@ -178,7 +180,7 @@ impl Change {
 fn rounds_entry(note: &Note) -> (&'static str, Value) {
     let body = match note {
         Note::Gathered { first, count, root } => json!({ "first": first, "count": count, "root": root }),
-        // The change itself carries no data for the entry.
+        // The entry's body comes only from the note, because the change itself carries no data for it.
         _ => json!({}),
     };
     ("rounds-recorded", body)

@@ -26,7 +26,7 @@ pub(crate) struct PlanFacts {
     pub(crate) kind: Option<String>,
     pub(crate) tags: Vec<String>,
     pub(crate) steps: u32,
-    /// `None` unless the inquiry is continuous.
+    /// The steps that repeat in rounds. `None` unless the inquiry is continuous.
     pub(crate) rounds: Option<RepeatedSteps>,
     /// The digests of the blobs that the plan refers to, in ascending order. These are its components and any
     /// file that was submitted with it.
@@ -42,7 +42,7 @@ pub(crate) struct PlanFacts {
 /// The facts about a record that the ledger and the search for unused blobs need.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RecordFacts {
-    /// `completed`, the failure's name, or `skipped`.
+    /// The step's outcome: `completed`, `skipped`, or the name of the failure.
     pub(crate) outcome: String,
     /// SHA-256 of the observation's JSON, and the number of readings. The digest is the same whether the readings are in the
     /// record or in a blob. `None` if the step did not complete.
@@ -53,8 +53,8 @@ pub(crate) struct RecordFacts {
     pub(crate) ended: Timestamp,
 }
 
-/// A tenant. The limit from its policy is also stored as a separate field, because the state machine needs
-/// it.
+/// A tenant as a command carries it. The policy's limit on unfinished inquiries is copied into `limit`,
+/// because the state machine needs that limit and does not decode the policy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TenantFacts {
     pub(crate) name: String,
@@ -117,8 +117,9 @@ impl TenantFacts {
     }
 }
 
-/// Encodes a record as JSON. It skips the read-back check if the record has no summary and no files. Its only
-/// floating-point numbers are then its readings, which [`RecordFacts::of`] checks.
+/// Encodes a record as JSON. Unlike [`to_json`], this does not parse the JSON again if the record has no
+/// summary (`memory`) and no files. The only floating-point numbers in such a record are its readings, and
+/// [`RecordFacts::of`] checks that those are finite.
 pub(crate) fn record_json(record: &StepRecord) -> Result<Bytes> {
     if record.memory.is_none()
         && record.files.is_empty()

@@ -1,8 +1,8 @@
-//! Keys as the log and the state store them.
+//! API keys in the form in which the log and the state store them.
 //!
 //! postcard has no field names, so a new field must come last in a command or a row. A key is not the last
-//! field of its command, so the key itself cannot grow. The fields that all data formats share are therefore
-//! a separate type.
+//! field of its command, so no field can be added to the key itself. [`KeyFacts`] therefore holds only the
+//! fields that all data formats share, and newer fields are stored outside it.
 
 use inquisitor_policy::{KeyRecord, Role};
 use inquisitor_values::{Timestamp, default_at_end};
@@ -25,7 +25,7 @@ pub(crate) struct KeyFacts {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct KeyRow {
     pub(crate) key: KeyFacts,
-    /// This field exists since data format 9.
+    /// The key's [`KeyRecord::push_to`]. This field exists since data format 9.
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) push_to: Option<String>,
 }

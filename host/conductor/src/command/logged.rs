@@ -51,7 +51,7 @@ pub(crate) fn with_text(manifest: &str, text: &str, proposal: &[u8]) -> Result<B
     Ok([&[TEXT], length.to_le_bytes().as_slice(), text.as_bytes(), proposal].concat().into())
 }
 
-/// Refuses a text that does not have the manifest's digest.
+/// Checks that the SHA-256 digest of `text` equals the digest `manifest`.
 fn is_named(manifest: Option<&str>, text: &[u8]) -> Result<()> {
     match manifest {
         Some(manifest) if manifest == Hash::digest(text).to_string() => Ok(()),

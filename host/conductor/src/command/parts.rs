@@ -49,7 +49,7 @@ impl RepeatedSteps {
     }
 }
 
-/// The stored form of [`Origin`], which postcard cannot encode.
+/// The stored form of [`Origin`]. A separate type is needed because postcard cannot encode [`Origin`] itself.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum OriginRow {
     Local,

@@ -30,8 +30,8 @@ use crate::storage::blocking::blocking;
 /// The time that requests from other members get to finish when this member stops.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The most concurrent requests on one connection. Each attempt is one request, and attempts that wait for
-/// their turn at a device do not use up an execution slot.
+/// The maximum number of concurrent requests on one connection. The limit is high because each attempt at a
+/// step is one request, and attempts that wait for their turn at a device are not limited by execution slots.
 const MAX_REQUESTS: u32 = 4096;
 
 /// The background tasks of a member of a cluster. They end when this is dropped.
@@ -61,8 +61,8 @@ pub(super) fn listen(address: SocketAddr) -> Result<TcpListener> {
     inquisitor_peer::listen(address).map_err(|source| ConductorError::Listen { address, source })
 }
 
-/// Starts listening for other members and taking part in the cluster. A disk that has taken part before does
-/// so at once. A new disk takes part once it has found the other members.
+/// Starts listening for other members, and starts taking part in the cluster. A member whose disk has been in
+/// the cluster before takes part at once. A member with a new disk must first find the other members.
 pub(super) async fn start(
     node: Arc<Node>,
     links: Arc<Links>,

@@ -33,12 +33,14 @@ impl Conductor {
         self.read_few(|store| lineages::receipts(&View::new(store)?, alarm))
     }
 
-    /// At most `limit` alarms with ids below `before`, newest first. A page looks at no more than [`crate::MAX_PAGE_SCAN`] alarms.
+    /// Returns a page of at most `limit` alarms with ids below `before`, newest first. One call scans at most
+    /// [`crate::MAX_PAGE_SCAN`] alarms.
     pub async fn alarms(&self, filter: AlarmFilter, before: u64, limit: usize) -> Result<Page<StoredAlarm>> {
         self.read(move |store| lineages::list(&View::new(store)?, &filter, before, limit)).await
     }
 
-    /// The pauses of an inquiry's lineage that end after `since`, in the order of their ends.
+    /// Returns the pauses that end after `since`, sorted by their end. This includes the pauses of the
+    /// inquiry's whole lineage (the chain of inquiries that took over from each other).
     pub async fn pauses(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Vec<Pause>, JournalError> {
         self.of_inquiry(inquiry, move |view, id| {
             lineages::pauses(view, &lineages::link(view, id)?.lineage, since)
@@ -63,8 +65,8 @@ impl Conductor {
         self.read(move |store| lineages::expiring(&View::new(store)?, &tenant, before, only_readings)).await
     }
 
-    /// Returns each lineage that has readings outside periods, with its tenant and the time at which the
-    /// oldest of those readings were archived.
+    /// Returns each lineage that has archived readings which belong to no period. Each item holds the
+    /// lineage's id, its tenant, and the time at which the oldest of those readings were archived.
     pub async fn oldest_series(&self) -> Result<Vec<(InquiryId, String, Timestamp)>> {
         self.read(|store| series::oldest(&View::new(store)?)).await
     }

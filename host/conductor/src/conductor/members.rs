@@ -33,7 +33,8 @@ pub struct MemberStatus {
     pub matched_index: Option<u64>,
     /// The number of log entries by which the member is behind the leader. Only the leader knows this.
     pub lag: Option<u64>,
-    /// Milliseconds since this member last answered the member that was asked. `None` if it never answered.
+    /// Milliseconds since the member that was asked last had an answer from the member described here. `None`
+    /// if it never had one.
     pub last_contact_ms: Option<u64>,
     /// The reason why the member has not answered since its last contact.
     pub problem: Option<String>,
@@ -69,7 +70,8 @@ impl Conductor {
         Staleness { last_contact_ms, applied_index }
     }
 
-    /// Milliseconds since this member last knew of a working leader, which may be itself.
+    /// Returns the milliseconds since this member last heard from its leader or, if it is the leader, from a
+    /// majority.
     pub(super) fn last_contact(&self, running: &Running) -> Option<u64> {
         let metrics = running.metrics();
         if running.leads() {
@@ -88,8 +90,8 @@ impl Conductor {
             && self.last_contact(running).is_some_and(|contact| u128::from(contact) <= patience.as_millis())
     }
 
-    /// Returns the id of the leader. A leader that is cut off from its majority is still the leader in Raft's
-    /// view, but does not report itself here.
+    /// Returns the id of the leader, for status reports. If this member is the leader in Raft's view but is
+    /// cut off from its majority, returns `None`.
     pub(super) fn named_leader(&self, running: &Running) -> Option<u64> {
         running.leader().map(|leader| leader.id).filter(|id| *id != running.id || self.has_leader(running))
     }
@@ -119,7 +121,8 @@ impl Conductor {
         is_leaderless && self.node.stage() != MemberStage::Removed && !links.majority_resolves().await
     }
 
-    /// Whether this is a single member, a cluster of one that nobody else can join.
+    /// Returns whether this host runs as a single member, which is a cluster of one that no other host can
+    /// join.
     pub fn is_alone(&self) -> bool {
         self.node.links.is_none()
     }

@@ -1,5 +1,5 @@
-//! Queries in addition to the journal's: lists, the ledger and its proofs, subscriptions, and the status of
-//! this member.
+//! Queries that the `Journal` trait does not cover: lists, the ledger and its proofs, subscriptions, and the
+//! status of this member.
 
 use std::io::Write;
 use std::ops::RangeInclusive;
@@ -110,7 +110,7 @@ pub struct StoreSizes {
     pub inquiries: u64,
     /// The number of inquiries that have not ended.
     pub unfinished: u64,
-    /// The volume of the data directory.
+    /// The size and free space of the volume that holds the data directory.
     pub volume: Volume,
 }
 
@@ -165,8 +165,9 @@ impl Conductor {
         self.node.published.ledger.subscribe()
     }
 
-    /// Subscribes to the gathered entries of continuous inquiries, which record the rounds after the first.
-    /// Each entry is sent when this member applies it. A slow receiver misses some entries.
+    /// Subscribes to gathered entries. A gathered entry records an event in a later round of a continuous
+    /// inquiry, and one ledger entry summarizes many of them. Each entry is sent when this member applies it.
+    /// A slow receiver misses some entries.
     pub fn gathered(&self) -> broadcast::Receiver<Gathered> {
         self.node.published.gathered.subscribe()
     }
@@ -187,9 +188,10 @@ impl Conductor {
 
     /// Returns a page of inquiries that pass the filter, newest first. The page has at most `limit`
     /// inquiries, and at most [`crate::MAX_PAGE`]. With `before`, it has only inquiries that were submitted
-    /// before the one with that sequence number. A page scans at most [`crate::MAX_PAGE_SCAN`] inquiries,
-    /// plus less than one slice. So a page may hold fewer than `limit` inquiries and still have a
-    /// continuation.
+    /// before the one with that sequence number.
+    ///
+    /// Scanning stops after the batch of rows in which [`crate::MAX_PAGE_SCAN`] inquiries have been examined.
+    /// So a page may hold fewer than `limit` inquiries even though there is a next page.
     pub async fn inquiries(
         &self,
         filter: &InquiryFilter,
@@ -219,8 +221,8 @@ impl Conductor {
         self.read_few(|store| read::removed(store, Table::RemovedReadings, id))
     }
 
-    /// Inquiries of a tenant that ended before a time and still have their readings. The oldest first, at
-    /// most `limit`.
+    /// Returns at most `limit` inquiries of a tenant that ended before `before` and still have their
+    /// readings, in the order of submission.
     pub async fn with_old_readings(
         &self,
         tenant: &str,
@@ -249,8 +251,8 @@ impl Conductor {
         self.read(list::declared).await
     }
 
-    /// Returns the newest unfinished inquiry of each of a tenant's manifests, together with the tenant's most
-    /// recent inquiries overall. The result is sorted newest first, and has at most `limit` of each kind.
+    /// Returns up to `limit` of a tenant's most recent inquiries. Also returns the newest unfinished inquiry
+    /// of each of the tenant's manifests, again up to `limit`. The combined list is sorted newest first.
     pub async fn recent(&self, tenant: &str, limit: usize) -> Result<Vec<Summary>> {
         let tenant = tenant.to_owned();
         self.read(move |store| list::recent(store, &tenant, limit)).await

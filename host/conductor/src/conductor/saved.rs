@@ -22,7 +22,8 @@ impl Conductor {
         })
     }
 
-    /// Returns the tenant, name and time of every value of a kind, without the values.
+    /// Returns the tenant, name and time of every saved value of this kind. The values themselves are not
+    /// decoded.
     pub async fn saved_names(&self, kind: SavedKind) -> Result<Vec<Saved<IgnoredAny>>> {
         self.read(move |store| list(&View::new(store)?, kind, &[])).await
     }

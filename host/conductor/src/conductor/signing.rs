@@ -45,8 +45,8 @@ impl Conductor {
         self.read(move |store| read::stored_plan(store, &id)).await
     }
 
-    /// Returns the next stored records of a step that follow the given round and attempt. Pass `(0, 0)` to
-    /// start at the first record.
+    /// Returns the next batch of a step's stored records. The batch starts after the round and attempt in
+    /// `after`. Pass `(0, 0)` to start at the first record.
     ///
     /// # Errors
     /// If the state cannot be read.

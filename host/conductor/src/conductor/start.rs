@@ -23,7 +23,7 @@ use crate::storage::blocking::blocking;
 use crate::storage::database::LITTLE;
 use crate::storage::volume::Volume;
 
-/// The log size that may be kept for lagging members even if the state is very small.
+/// The number of log bytes that may be kept for lagging members even if the state is smaller than this.
 const KEPT_LOG_BYTES: u64 = 64 << 20;
 
 /// The configuration and stores that are needed to start Raft.
@@ -69,9 +69,9 @@ pub(super) async fn initialize(raft: &Raft, members: BTreeMap<u64, Member>) -> R
     }
 }
 
-/// Returns how many bytes of the log are kept for lagging members. There is no point in keeping more than the
-/// size of the state, because a snapshot would then be less to send. The log must not fill a small volume
-/// either.
+/// Returns the maximum number of log bytes to keep for lagging members. Keeping more than the size of the
+/// state is pointless, because a snapshot would then be smaller to send. The result is also capped at an
+/// eighth of the free space, so that the log does not fill a small volume.
 fn most_kept(state: &StateStore) -> u64 {
     let room = Volume::of(state.file().path()).map_or(u64::MAX, |volume| volume.free / 8);
     state.file().size().unwrap_or(0).max(KEPT_LOG_BYTES).min(room)

@@ -14,11 +14,11 @@ use crate::log::Shared;
 use crate::raft::Raft;
 use crate::storage::blocking::blocking;
 
-/// The size of the log entries between two snapshots. The state is flushed to its file about this often
-/// anyway.
+/// The number of bytes by which the log grows between two snapshots. The state is flushed to its file about
+/// this often anyway.
 const SNAPSHOT_BYTES: u64 = 2 << 20;
-/// The log's file is compacted only while it holds at most this many bytes, so that appends wait less than an
-/// election timeout.
+/// The log's file is compacted only while it holds at most this many bytes. Compaction blocks appends, and
+/// this limit keeps that delay below an election timeout.
 const MOVED_ONLINE: u64 = 8 << 20;
 
 /// The log position of a snapshot. The log has not been purged up to this position yet.
@@ -73,8 +73,8 @@ async fn give_space_back(log: Arc<Shared>) {
     }
 }
 
-/// Removes the marks that the slowest member has passed, and the marks whose byte position is before
-/// `oldest_kept`. Returns the last removed mark.
+/// Removes the marks up to which the log can be purged, and returns the last of them. A mark qualifies if the
+/// slowest member has reached its index, or if its byte position is before `oldest_kept`.
 fn take_unneeded(marks: &mut VecDeque<Mark>, slowest: u64, oldest_kept: u64) -> Option<Mark> {
     let unneeded = marks.partition_point(|mark| mark.index <= slowest || mark.appended < oldest_kept);
     marks.drain(..unneeded).next_back()

@@ -1,4 +1,5 @@
-//! Decides when an entry that the leader appends counts as appended. Pure.
+//! Decides whether the leader may report an entry to openraft as appended before the entry is on disk. This
+//! module does no I/O.
 //!
 //! openraft sends entries to followers only once they are on the leader's disk, so a commit would wait for
 //! two disk writes in sequence. To avoid that, the leader's entries count as appended at once whenever every

@@ -41,8 +41,8 @@ use crate::storage::database::{Commit, Store};
 use crate::storage::encoding::{decode, encode};
 
 const FORMAT_KEY: &str = "format";
-/// The format version of the log file. It covers the entries and the facts, but not the commands inside the
-/// entries.
+/// The format version of the log file. It covers the encoding of the entries and of the metadata in the
+/// `facts` table, but not the commands inside the entries.
 const FORMAT: u32 = 1;
 
 /// The size of redb's cache for the log's file. The cache is small, because the file is mostly written and
@@ -70,7 +70,7 @@ pub(crate) struct Shared {
     /// The first index that is not on disk yet, or the error that stopped all further writes.
     durable: watch::Sender<Result<u64, String>>,
     writer: Writer,
-    /// How many of the appended bytes are purged.
+    /// The part of the `appended` byte count that has been purged from the log.
     purged: AtomicU64,
 }
 
@@ -215,7 +215,8 @@ impl Shared {
         self.recent().entries.first_key_value().is_some_and(|(first, _)| *first <= from)
     }
 
-    /// Entries in `from..to` with the sizes of their encodings. `max_bytes` only limits what is read from the file.
+    /// Returns the entries in `from..to`, each with its encoded size. `max_bytes` limits only the entries
+    /// that are read from the file, not those in memory.
     fn entries(&self, from: u64, to: u64, max_bytes: usize) -> Result<Vec<(Entry, usize)>> {
         let mut in_memory = Vec::new();
         let in_file_to = {
@@ -391,7 +392,8 @@ impl RaftLog {
     /// Reads the entries in `from..to`, each with its encoded size. The latest entries are in memory, and are
     /// the ones that are applied and sent to other members. Only older entries need a blocking thread.
     async fn read(&self, from: u64, to: u64, max_bytes: usize) -> Result<Vec<(Entry, usize)>> {
-        // Entries that cannot be written must not be sent either. This error stops openraft.
+        // Fail if the log can no longer be written, so that entries which are not stored are not sent to
+        // other members. This error stops openraft.
         self.shared.check()?;
         let shared = self.shared.clone();
         if shared.is_in_memory(from) {
@@ -499,7 +501,8 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
             }
         }
         self.durable(|done| Op::Truncate { from: log_id.index, done }).await?;
-        // Appends that were in progress may have raised `flushed_next` in the meantime.
+        // Lower `flushed_next` again, because appends that were in progress may have raised it during the
+        // truncation.
         let mut recent = self.shared.recent();
         recent.flushed_next = recent.flushed_next.min(log_id.index);
         self.shared.tell(&recent);

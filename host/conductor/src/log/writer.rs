@@ -28,7 +28,7 @@ pub(crate) enum Op {
     /// Store a named value. If `done` is `None`, no caller waits, and the value is written together with the
     /// next operation.
     Fact { name: &'static str, value: Vec<u8>, done: Option<Done> },
-    /// Remove entries from an index on.
+    /// Remove the entries with index `from` and above.
     Truncate { from: u64, done: Done },
     /// Remove entries up to and including `upto`, and store the purged position.
     Purge { upto: u64, value: Vec<u8>, done: Done },

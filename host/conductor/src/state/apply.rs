@@ -3,7 +3,7 @@
 //!
 //! - this module: the order of operations, and the ledger.
 //! - `submission`: accepting an inquiry; `steps`: leases and records; `ending`: findings and ends.
-//! - `gathered`: one ledger entry for many rounds; `removal`: what retention removes.
+//! - `gathered`: one ledger entry for many rounds; `removal`: removing data for retention.
 //! - `gating`: tenants and their keys, plugins and saved values; `once`: commands that may arrive twice;
 //!   `pushed`: rows that wait for instruments; `lineages`: alarms, pauses, periods and takeovers.
 
@@ -47,8 +47,9 @@ pub(crate) fn apply(rows: &mut RowWriter, progress: &mut Progress, logged: &Logg
     {
         return Ok(answer);
     }
-    // Most commands are accepted submissions. Their answers are not stored, because the existence of the
-    // inquiry shows that the submission was applied.
+    // Check whether a repeated submission was already applied. Accepted submissions are the most common
+    // commands, so their answers are not stored under the request id. The existence of the inquiry shows that
+    // the submission was applied.
     let submission = submission::of(&logged.proposal);
     if logged.request.is_some()
         && let Some((inquiry, facts)) = submission
@@ -75,7 +76,8 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
         Proposal::Plain(change) => (None, change),
         Proposal::Authorized(access, change) => (Some(access), change),
         Proposal::Decided(access) => {
-            // The allowed action does not change the state, but still needs a key that is not revoked.
+            // This proposal only records an access decision. It is still refused if the key that allowed the
+            // access has been revoked.
             if access.allowed
                 && checks_revocation
                 && let Some(id) = gating::revoked(rows, access)?
@@ -129,7 +131,8 @@ fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change
     Ok(effect.applied)
 }
 
-/// Records what a change did: in the ledger, or among the gathered entries of its inquiry.
+/// Records the effect of a change, either in the ledger or among its inquiry's gathered entries (see
+/// [`gathered`]).
 fn tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change, note: &Note) -> Result<()> {
     if let Some(inquiry) = change.inquiry()
         && progress.format >= GATHERS_ROUNDS
@@ -151,8 +154,8 @@ fn tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change, note: &N
     append_to_ledger(rows, &mut progress.ledger, &change.ledger_entry(index, progress.term, note))
 }
 
-/// Appends the ledger entry for the inquiry's gathered entries. It gets the time of the change that triggers
-/// it.
+/// Appends one ledger entry that summarizes the inquiry's pending gathered entries, if there are any. The new
+/// entry gets the time of `change`.
 fn close_before(
     rows: &mut RowWriter,
     progress: &mut Progress,
@@ -222,7 +225,8 @@ fn append_to_ledger(rows: &mut RowWriter, ledger: &mut Frontier, entry: &Entry) 
     if !entry.inquiry.is_empty() {
         rows.put_quietly(Table::Entries, &numbered_key(&[&entry.inquiry], index), &[])?;
     }
-    // Skip the first node, which is the leaf. Its hash can be calculated from the entry.
+    // Skip the first node, which is the leaf. The leaf's hash need not be stored, because it can be
+    // calculated from the entry.
     for node in ledger.append(&bytes).into_iter().skip(1) {
         let key = node_key(node.level, node.index);
         rows.hash(Table::Nodes, &key, &node.hash.0);

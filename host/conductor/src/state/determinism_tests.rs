@@ -191,7 +191,7 @@ fn published(machine: &StateMachine) -> String {
     shown(&machine.published().registry.borrow())
 }
 
-/// The blobs that a walk over all rows finds.
+/// Returns the sorted digests of all blobs that rows refer to, found by scanning every row.
 fn named_by_rows(store: &StateStore) -> Vec<[u8; 32]> {
     let mut named = std::collections::HashSet::new();
     let file = store.flushed().unwrap();

@@ -104,8 +104,8 @@ impl FileReader {
     ) -> Result<impl DoubleEndedIterator<Item = Result<Row>> + use<'_>> {
         let range = |open: &ReadTable| {
             let mut end = Bound::Excluded(to.to_vec());
-            // A pack is stored under the key of its last row. So a pack whose key is after the range may
-            // still begin within the range.
+            // A pack (a group of rows that is stored as one value) has the key of its last row. So a pack
+            // whose key is after the range may still begin within the range.
             if table.is_packed()
                 && let Some(entry) = open.range(to..).map_err(self.error())?.next()
             {
@@ -190,8 +190,8 @@ pub(crate) struct FileWriter<'txn> {
     transaction: &'txn WriteTransaction,
     // Each table is opened on first use, because every open table makes the commit slower.
     tables: [Option<WriteTable<'txn>>; Table::ALL.len()],
-    /// The writers of the tables that can be packed. A value is `None` while the data format does not allow
-    /// packs.
+    /// The writer of each table whose rows can be grouped into packs. The writer is `None` while the data
+    /// format does not allow packs.
     packed: BTreeMap<Table, Option<PackWriter<'txn>>>,
     compressor: Compressor,
     /// The change in each blob's reference count.
@@ -229,7 +229,8 @@ impl<'txn> FileWriter<'txn> {
         self.write(table, key, Some(value))
     }
 
-    /// Writes or removes a row. The rows of [`Table::Meta`] must come first, because they state the data format.
+    /// Writes a row, or removes it if `value` is `None`. The rows of [`Table::Meta`] must be written before
+    /// all others, because they state the data format.
     pub(crate) fn write(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<()> {
         let before = match self.packs(table)? {
             Some(packs) => packs.write(key, value)?,

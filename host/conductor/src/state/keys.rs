@@ -53,8 +53,8 @@ pub(crate) fn numbered_key(texts: &[&str], number: u64) -> Vec<u8> {
     key
 }
 
-/// Returns the key of a lineage's row for something that ends at `time`, such as a period. Times before 1970
-/// are treated as 1970.
+/// Returns the key of a row that belongs to `lineage` and is sorted by its end `time`, such as the row of a
+/// period. Times before 1970 are treated as 1970.
 pub(crate) fn timed_key(lineage: &str, time: Timestamp) -> Vec<u8> {
     numbered_key(&[lineage], u64::try_from(time.as_nanos()).unwrap_or(0))
 }
@@ -63,8 +63,8 @@ pub(crate) fn pause_key(lineage: &str, pause: &Pause) -> Vec<u8> {
     [timed_key(lineage, pause.until).as_slice(), &pause.id.to_be_bytes()].concat()
 }
 
-/// Returns the key of a topic. The topic's names come from manifests and may be long, so the key contains
-/// their digest instead.
+/// Returns the row key for an alarm topic, which is a combination of requirement, subject and cause. The
+/// names come from manifests and may be long, so the key contains their digest instead.
 pub(crate) fn topic_key(lineage: &str, topic: &Topic) -> Vec<u8> {
     let names = text_key(&[&topic.requirement, &topic.subject, topic.cause.name()]);
     [text_key(&[lineage]).as_slice(), &Hash::digest(&names).0].concat()
@@ -95,8 +95,9 @@ pub(crate) fn plugin_key(tenant: Option<&str>, digest: &str) -> Vec<u8> {
     key
 }
 
-/// The lowest level of the ledger's tree whose hashes are stored. Subtrees of fewer than eight entries are
-/// hashed again when a proof needs them, because they would make up three quarters of the rows.
+/// The lowest level of the ledger's Merkle tree whose hashes are stored. The hashes of subtrees with fewer
+/// than eight entries would make up three quarters of the rows, so they are recomputed when a proof needs
+/// them.
 pub(crate) const LOWEST_STORED_LEVEL: u8 = 3;
 
 /// Key of a subtree of the ledger.
@@ -125,6 +126,7 @@ pub(crate) fn prefix_end(prefix: &[u8]) -> Vec<u8> {
         }
         end.pop();
     }
-    // No prefix end exists, so return a bound that sorts after every key.
+    // The prefix is empty or consists only of `0xff` bytes, so it cannot be incremented. Return a bound that
+    // sorts after every key.
     vec![u8::MAX; 256]
 }

@@ -1,4 +1,5 @@
-//! Reads lineages: their links, alarms, pauses and periods.
+//! Reads lineages: their links, alarms, pauses and periods. A lineage is a chain of inquiries in which each
+//! one took over from the one before.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -39,7 +40,7 @@ pub struct Unsettled {
     pub stored: StoredAlarm,
     /// The notices that each receiver has accepted, keyed by the digest of the receiver's address.
     pub deliveries: BTreeMap<String, Delivery>,
-    /// Whether this is the latest alarm of its topic.
+    /// Whether this is the latest alarm of its topic, that is, for its requirement, subject and cause.
     pub is_latest: bool,
 }
 
@@ -197,7 +198,7 @@ pub(crate) fn periods(
     decoded(Table::Periods, rows.range(Table::Periods, &from, &to, limit, true)?)
 }
 
-/// The row of the period that ends at `until`.
+/// Reads from `table` the row of the period that ends at `until` in the inquiry's lineage.
 pub(crate) fn of_period<T: DeserializeOwned>(
     view: &View,
     table: Table,
@@ -207,8 +208,9 @@ pub(crate) fn of_period<T: DeserializeOwned>(
     view.row(table, &timed_key(&link(view, inquiry)?.lineage, until))
 }
 
-/// Returns the time before which a lineage's rows expire. The newest period never expires, because its end
-/// defines the start of the next one.
+/// Returns the time before which a lineage's rows expire. This is `before`, or the end of the newest closed
+/// period if that is earlier. The newest period must never expire, because its end defines the start of the
+/// next one.
 pub(crate) fn expiry(lineage: &Lineage, before: Timestamp) -> Timestamp {
     lineage.closed.as_ref().map_or(before, |(_, until)| before.min(*until))
 }

@@ -56,9 +56,10 @@ pub struct Summary {
     pub steps: u32,
     /// The number of steps that have a final record.
     pub recorded: u32,
-    /// The number of rounds, over all steps, that were never leased because their time had passed.
+    /// The number of missed rounds, summed over all steps. A round is missed if its time passed before it was
+    /// leased.
     pub missed: u64,
-    /// Whether the inquiry is waiting for its turn, so that no step has begun.
+    /// Whether the inquiry is still queued, which means that none of its steps has begun.
     pub queued: bool,
     /// Whether the inquiry is running, concluded or aborted.
     pub stage: SummaryStage,
@@ -285,8 +286,8 @@ pub(crate) fn declared(store: &StateStore) -> Result<Vec<Summary>> {
     Ok(found)
 }
 
-/// Returns the newest unfinished inquiry of each of a tenant's manifests, together with the tenant's most
-/// recent inquiries overall. The result is sorted newest first, and has at most `limit` of each kind.
+/// Returns up to `limit` of a tenant's most recent inquiries. Also returns the newest unfinished inquiry of
+/// each of the tenant's manifests, again up to `limit`. The combined list is sorted newest first.
 pub(crate) fn recent(store: &StateStore, tenant: &str, limit: usize) -> Result<Vec<Summary>> {
     let view = View::new(store)?;
     let prefix = text_key(&[tenant]);
@@ -316,8 +317,8 @@ pub(crate) fn expired(
     limit: usize,
 ) -> Result<Vec<InquiryId>> {
     let view = View::new(store)?;
-    // If the tenant has at most `keep` inquiries, ignore that limit. This avoids reading all of the tenant's
-    // inquiries.
+    // If the tenant has at most `keep` inquiries, none can expire by count, so ignore `keep`. This avoids
+    // reading all of the tenant's inquiries.
     let all =
         |keep: usize| view.starting_with(Table::TenantOrder, &text_key(&[tenant]), keep.saturating_add(1));
     let keep = match keep {

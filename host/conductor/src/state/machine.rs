@@ -1,8 +1,9 @@
 //! The state machine: applies the entries of the log to the state. Nothing else changes the state.
 //!
 //! # Durability
-//! Entries that come together are applied in one write, which includes the position in the log. Applied rows are in memory
-//! first ([`crate::state::store`]); once there are enough, they go to the state's file in the background.
+//! Entries that openraft delivers together are applied in one write, which includes the position in the log.
+//! Applied rows are in memory first ([`crate::state::store`]); once there are enough, they go to the state's
+//! file in the background.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
@@ -47,8 +48,8 @@ pub(crate) struct StateMachine {
     flush: Option<JoinHandle<Result<()>>>,
 }
 
-/// The channels through which other tasks watch the applied state. A value changes only once the rows behind
-/// it can be read.
+/// The channels through which other tasks watch the applied state. A channel is updated only after the
+/// corresponding rows can be read.
 #[derive(Clone)]
 pub(crate) struct Published {
     /// Number of ledger entries.

@@ -25,13 +25,14 @@ struct Key {
 }
 
 impl Key {
-    /// Returns the search key for the newest version of a row that is not newer than `version`.
+    /// Builds the key of a row at `version`. A lower-bound search for this key finds the newest version of
+    /// the row that is not newer than `version`.
     fn new(table: Table, key: &[u8], version: u64) -> Self {
         Self { table, key: key.to_vec(), version: Reverse(version) }
     }
 }
 
-/// Versions of rows; `None` marks a deleted row.
+/// An in-memory sorted map that holds all recent versions of rows. A value of `None` marks a deleted row.
 #[derive(Default)]
 pub(crate) struct Memtable {
     rows: SkipMap<Key, Option<Vec<u8>>>,

@@ -41,7 +41,7 @@ impl<'a> Stored<'a> {
         Ok(Self { table, first, is_pack: pack.is_some(), bytes })
     }
 
-    /// The rows whose keys are `wanted`, in order.
+    /// Returns the rows whose keys pass the filter `wanted`, in key order.
     pub(super) fn rows(&self, wanted: impl Fn(&[u8]) -> bool) -> Result<Vec<Row>> {
         let bytes = if self.is_pack { decompress(self.bytes)? } else { self.table.value_of(self.bytes)? };
         if !self.is_pack {
@@ -56,8 +56,9 @@ impl<'a> Stored<'a> {
     }
 }
 
-/// Returns the owner of a key, which is the key without its last eight bytes (a number, or a round and an
-/// attempt). A pack holds the rows of only one owner, so that new rows sort after the pack.
+/// Returns the part of a key that identifies its owner, such as an inquiry or a step. This is the key without
+/// its last eight bytes, which hold a number, or a round and an attempt. A pack holds the rows of only one
+/// owner, so that the owner's new rows sort after the pack.
 fn owner(key: &[u8]) -> &[u8] {
     &key[..key.len().saturating_sub(8)]
 }
@@ -109,7 +110,7 @@ impl<'txn> PackWriter<'txn> {
         })
     }
 
-    /// Returns by how many bytes the table has grown.
+    /// Writes the buffered rows to the file, and returns by how many bytes the table has grown.
     pub(super) fn finish(mut self) -> Result<i64> {
         self.pack().map(|()| self.grown)
     }

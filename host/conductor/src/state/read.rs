@@ -34,12 +34,13 @@ use crate::storage::encoding::{decode, decode_json};
 /// position where the last call ended.
 pub const MAX_PAGE: usize = 1000;
 
-/// An inquiry with up to this many steps is read without a blocking thread: that takes well below a millisecond.
+/// The maximum number of steps of an inquiry that is read without a blocking thread. Such a read takes well
+/// below a millisecond.
 const SMALL_STEPS: u32 = 8;
-/// The most bytes of a finding for the inquiry to be read without a blocking thread. A finding lists up to
-/// 100,000 moments.
+/// The maximum size in bytes of the finding of an inquiry that is read without a blocking thread. The limit
+/// is needed because a finding can be large: it lists up to 100,000 moments.
 const SMALL_END: usize = 64 << 10;
-/// The most memory that a plan may need for the inquiry to be read without a blocking thread.
+/// The maximum memory in bytes for the plan of an inquiry that is read without a blocking thread.
 const SMALL_PLAN: usize = 256 << 10;
 
 /// An entry's index and canonical bytes.
@@ -200,7 +201,7 @@ pub(crate) fn artifacts(store: &StateStore, id: &InquiryId) -> Result<Vec<(Strin
     })
 }
 
-/// Returns the artifacts that are reports, leaving out the finding's basis.
+/// Filters an inquiry's artifacts down to its reports, by removing the artifact named [`BASIS`].
 pub(crate) fn reports(mut artifacts: Vec<(String, Digest)>) -> Vec<(String, Digest)> {
     artifacts.retain(|(name, _)| name != BASIS);
     artifacts
@@ -241,7 +242,7 @@ pub(crate) fn made_by(store: &StateStore, key: &[u8]) -> Result<Option<MadeRow>>
     View::new(store)?.row(Table::Idempotency, key)
 }
 
-/// The steps that failed to read pushed rows, and have not caught up.
+/// Returns the indexes of the steps that failed to read pushed rows and have not caught up since.
 pub(crate) fn behind(store: &StateStore, id: &InquiryId) -> Result<Vec<usize>> {
     let row: Option<PushCursorRow> = View::new(store)?.row(Table::PushCursor, id.as_bytes())?;
     Ok(row.into_iter().flat_map(|row| row.behind.into_keys()).map(|step| step as usize).collect())
@@ -283,7 +284,7 @@ pub(crate) fn removed(store: &StateStore, table: Table, id: &InquiryId) -> Resul
     View::new(store)?.row(table, id.as_bytes())
 }
 
-/// Whether the inquiry's submission is applied here.
+/// Returns whether the inquiry exists in this member's applied state.
 pub(crate) fn has_inquiry(store: &StateStore, id: &InquiryId) -> Result<bool> {
     View::new(store)?.has(Table::Inquiries, id.as_bytes())
 }

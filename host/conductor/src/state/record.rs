@@ -27,7 +27,7 @@ pub(crate) struct InquiryRow {
     pub(crate) steps: u32,
     /// How many steps have the final record of their first round.
     pub(crate) recorded: u32,
-    /// The number of rounds, over all steps, that were never leased.
+    /// The number of missed rounds, summed over all steps. A missed round is one that was never leased.
     pub(crate) missed: u64,
     pub(crate) manifest_id: String,
     pub(crate) name: String,
@@ -80,7 +80,7 @@ pub(crate) struct UnfinishedRow {
     pub(crate) plugins: Vec<RawDigest>,
 }
 
-/// The inquiry that currently holds a manifest id or an idempotency key.
+/// A reference to the inquiry that currently uses a manifest id or an idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct MadeRow {
     /// The SHA-256 of the manifest's text, as recorded in the plan.
@@ -97,7 +97,7 @@ pub(crate) struct TenantUseRow {
     pub(crate) limit: Option<u32>,
 }
 
-/// A tenant; its name is the key.
+/// A row of the table of tenants. The tenant's name is the row's key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TenantRow {
     pub(crate) created: Timestamp,
@@ -143,7 +143,8 @@ pub(crate) struct StepRow {
     pub(crate) executor: String,
     /// The round that was leased.
     pub(crate) round: u32,
-    /// The attempt that has the final record of this round.
+    /// The number of the attempt whose record is final for this round, or `None` while the round has no final
+    /// record.
     pub(crate) final_attempt: Option<u32>,
     /// The number of rounds that were never leased.
     pub(crate) missed: u64,
@@ -152,7 +153,8 @@ pub(crate) struct StepRow {
     /// The time at which the lease was granted.
     #[serde(deserialize_with = "default_at_end")]
     pub(crate) leased: Option<Timestamp>,
-    /// The last round whose records were removed, from data format 9 on. The search for the oldest round begins after it.
+    /// The last round whose records were removed. The search for the oldest stored round begins after this
+    /// round. This field exists since data format 9.
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) pruned: Option<u32>,
 }
@@ -167,7 +169,7 @@ pub(crate) struct PushCursorRow {
     /// One entry for each step that reads pushed rows: the step's index, the number of its first unread push,
     /// and the exclusive end of the pushes that its current round reads.
     pub(crate) steps: Vec<(u32, u64, u64)>,
-    /// The steps that failed to read rows.
+    /// The backlog of each step that failed to read pushed rows, by step index.
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) behind: BTreeMap<u32, Backlog>,
 }
@@ -189,20 +191,21 @@ pub(crate) struct Backlog {
 pub(crate) struct GatheredRow {
     /// The number of the oldest gathered entry that is still stored.
     pub(crate) oldest: u64,
-    /// The first entry that the latest `rounds-recorded` ledger entry covers.
+    /// The number of the first gathered entry that the latest `rounds-recorded` ledger entry covers.
     pub(crate) before: u64,
-    /// The first entry that the ledger does not cover yet.
+    /// The number of the first gathered entry that the ledger does not cover yet.
     pub(crate) first: u64,
     /// Number of the next entry.
     pub(crate) next: u64,
-    /// The peaks of the Merkle tree over the entries that the ledger does not cover yet.
+    /// The Merkle tree over the entries that the ledger does not cover yet, stored as the root hashes of its
+    /// complete subtrees.
     pub(crate) peaks: Vec<RawDigest>,
     /// The last verdict that got its own ledger entry. `verdict_at` is the time at which it was computed.
     pub(crate) verdict: String,
     pub(crate) verdict_at: Timestamp,
 }
 
-/// The latest alarm of a topic.
+/// The latest alarm of a topic, which is a combination of requirement, subject and cause.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TopicRow {
     pub(crate) topic: Topic,
@@ -230,7 +233,7 @@ pub(crate) struct RecordRow {
 #[derive(Serialize, Deserialize)]
 pub(crate) struct PluginRow {
     pub(crate) plugin: PluginRecord,
-    /// This field exists since data format 9.
+    /// The details of the pull, if the plugin came from a registry. This field exists since data format 9.
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) pulled: Option<Pulled>,
 }

@@ -19,7 +19,7 @@ pub struct Registry {
     /// The number of ledger entries that were applied when this registry was built. It grows with every
     /// change.
     pub version: u64,
-    // Successive snapshots share each part until that part changes.
+    // Each of the following fields is in an `Arc`, so that successive snapshots share it until it changes.
     tenants: Arc<BTreeMap<String, Arc<Tenant>>>,
     keys: Arc<Keys>,
     plugins: Arc<BTreeMap<Vec<u8>, Arc<PluginRecord>>>,
@@ -32,12 +32,12 @@ struct Keys {
 }
 
 impl Registry {
-    /// The tenant of this name. [`DEFAULT_TENANT`] always exists.
+    /// Returns the tenant called `name`. [`DEFAULT_TENANT`] always exists.
     pub fn tenant(&self, name: &str) -> Option<&Tenant> {
         self.tenants.get(name).map(Arc::as_ref)
     }
 
-    /// All tenants by name.
+    /// Iterates over all tenants, sorted by name.
     pub fn tenants(&self) -> impl ExactSizeIterator<Item = &Tenant> {
         self.tenants.values().map(Arc::as_ref)
     }
@@ -53,7 +53,7 @@ impl Registry {
         self.keys.by_id.get(id).map(Arc::as_ref)
     }
 
-    /// All keys by id, expired and revoked ones included.
+    /// Iterates over all keys, sorted by id. Expired and revoked keys are included.
     pub fn keys(&self) -> impl ExactSizeIterator<Item = &KeyRecord> {
         self.keys.by_id.values().map(Arc::as_ref)
     }
@@ -103,8 +103,8 @@ impl Registry {
     }
 }
 
-/// Returns the default tenant as it is before anybody changes it. It may read the host's whole substrate
-/// folder, just as people who work on the host machine can.
+/// Returns the default tenant with its initial settings. Its policy allows reading the host's whole folder of
+/// data files (the substrate folder), as people who work on the host machine can.
 fn default_tenant() -> Tenant {
     Tenant {
         name: DEFAULT_TENANT.to_owned(),

@@ -1,7 +1,7 @@
 //! The tables of the applied state, and reading and writing their rows.
 //!
-//! Every table has byte strings as keys and values, so that a snapshot and the state's hash treat all alike.
-//! [`crate::state::store`] keeps the rows, in memory and in a file.
+//! Every table has byte strings as keys and values, so that snapshots and the state hash can treat all tables
+//! in the same way. [`crate::state::store`] keeps the rows, in memory and in a file.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -33,7 +33,8 @@ pub(crate) trait ReadRows {
     /// Returns the row counts of the tables in [`Table::COUNTED`].
     fn counts(&self) -> Counts;
 
-    /// Number of rows. Reads them all if the table is not one of [`Table::COUNTED`].
+    /// Returns the number of rows in a table. If the table is not in [`Table::COUNTED`], this reads all of
+    /// its rows.
     fn count(&self, table: Table) -> Result<u64> {
         match table.counted() {
             Some(place) => Ok(self.counts()[place]),
@@ -93,7 +94,7 @@ impl View {
         Ok(Self { recent, file })
     }
 
-    /// The rows of the file, without those in memory.
+    /// Creates a view of only the rows in the file, without the unflushed rows in memory.
     pub(crate) fn of_file(file: Arc<FileReader>) -> Result<Self> {
         Ok(Self { recent: Unflushed::none(file.counts()?), file })
     }
@@ -173,7 +174,8 @@ impl RowWriter {
         self.put(table, key, &encode(row)?)
     }
 
-    /// Writes a derived row, which is left out of the entry's hash.
+    /// Writes a row without adding it to the hash of the current log entry's writes. Use this for rows that
+    /// are derived from other data.
     pub(crate) fn put_quietly(&mut self, table: Table, key: &[u8], value: &[u8]) -> Result<()> {
         self.write(table, key, Some(value.to_vec()))
     }
@@ -211,7 +213,7 @@ impl RowWriter {
         Ok(())
     }
 
-    /// The hash over what was written since the last call.
+    /// Returns the hash of all writes since the last call, and resets the hash.
     pub(crate) fn take_hash(&mut self) -> Hash {
         Hash(self.hasher.finalize_reset().into())
     }

@@ -36,7 +36,8 @@ pub(crate) fn list<T: DeserializeOwned>(
         .collect()
 }
 
-/// Adds the values of the saved secrets that the bounds allow.
+/// Looks up the tenant's saved secrets that `bounds` allows, and returns `bounds` with their values filled
+/// in.
 pub(crate) fn with_secrets(view: &View, mut bounds: Bounds) -> Result<Bounds> {
     for name in bounds.secrets.iter().flatten().filter(|name| name.starts_with(SECRET_PREFIX)) {
         let found = list::<SavedSecret>(view, SavedKind::Secret, &[&bounds.tenant, name])?;

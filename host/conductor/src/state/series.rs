@@ -54,7 +54,8 @@ pub(crate) fn unsealed(view: &View, inquiry: &InquiryId) -> Result<Vec<SeriesChu
     Ok(found)
 }
 
-/// Each lineage with chunks outside periods, its tenant, and the time at which its oldest chunk was archived.
+/// Returns each lineage that has chunks which belong to no period. Each item holds the lineage's id, its
+/// tenant, and the time at which its oldest such chunk was archived.
 pub(crate) fn oldest(view: &View) -> Result<Vec<(InquiryId, String, Timestamp)>> {
     let mut from = Vec::new();
     let mut found = Vec::new();

@@ -16,7 +16,7 @@
 //! # Crashes
 //! openraft purges the log up to a snapshot from another member before the snapshot's rows are in the state's
 //! file. So the whole snapshot is synced to `snapshots/received.snap` before it is passed to openraft. If a
-//! crash follows, the next start installs it if the log no longer has its entries.
+//! crash follows, the next start installs that file, provided that the log has been purged beyond the state.
 
 use std::fs::File;
 use std::io::{BufReader, Read, Write};
@@ -61,8 +61,8 @@ impl RaftSnapshotBuilder<TypeConfig> for Builder {
     }
 }
 
-/// Returns the state file's content as a snapshot. Rows that are only in memory are left out, because the log
-/// may be purged up to a snapshot, so the snapshot must be durable.
+/// Returns the state file's content as a snapshot. Rows that are only in memory are left out. A snapshot must
+/// contain only durable rows, because the log may be purged up to it.
 pub(crate) fn of(file: FileReader) -> Result<Snapshot> {
     let file = Arc::new(file);
     let meta = meta(&file)?;
@@ -184,7 +184,7 @@ impl<R: Read> Reader<R> {
         Ok(part)
     }
 
-    /// The next row. `None` at the end, once the number of rows and the hash are checked.
+    /// Returns the next row. After the last row, verifies the row count and the hash, and returns `None`.
     pub(crate) fn row(&mut self) -> Result<Option<(Table, Row)>> {
         let mut tag = [0];
         self.input.read_exact(&mut tag).map_err(damaged)?;

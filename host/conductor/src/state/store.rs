@@ -42,7 +42,8 @@ pub(crate) struct StateStore {
     writing: Mutex<()>,
     /// Held while the file is written.
     flushing: Mutex<()>,
-    /// The blobs that lost their last reference. `None` if that is unknown, so that any blob may have.
+    /// The blobs that lost their last reference since the last [`Self::take_released`]. `None` means that
+    /// this is unknown, so any blob may be unreferenced.
     released: Mutex<Option<HashSet<RawDigest>>>,
 }
 
@@ -77,7 +78,7 @@ impl Unflushed {
         Self { counts, ..Self::default() }
     }
 
-    /// Returns the latest row version that is visible through this value.
+    /// Returns the latest row version that readers of these memtables may see.
     pub(crate) fn version(&self) -> u64 {
         self.version
     }
@@ -124,8 +125,8 @@ impl StateStore {
         FileReader::new(&self.file)
     }
 
-    /// The blobs that lost their last reference since the last call. `None` if that is not known: at the first call, and
-    /// after all rows were replaced.
+    /// Returns the blobs that lost their last reference since the previous call, and clears the set. Returns
+    /// `None` if they are unknown, which is the case at the first call and after all rows were replaced.
     pub(crate) fn take_released(&self) -> Option<HashSet<RawDigest>> {
         lock(&self.released).replace(HashSet::new())
     }
@@ -135,7 +136,8 @@ impl StateStore {
         *lock(&self.released) = None;
     }
 
-    /// Returns the file, for access to the data in it that are not rows of the state.
+    /// Returns the underlying database, which also holds data outside the replicated state, such as the
+    /// member's identity.
     pub(crate) fn file(&self) -> &Store {
         &self.file
     }

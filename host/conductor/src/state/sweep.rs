@@ -1,5 +1,5 @@
-//! Deletes the blobs that the state does not refer to. These come from pruned records, from removed uploads,
-//! and from puts whose command was never proposed.
+//! Deletes the blobs that the state does not refer to, in a pass that is called a sweep. Such blobs come from
+//! pruned records, from removed uploads, and from puts whose command was never proposed.
 //!
 //! The first sweep after a start checks every file. Later sweeps check only the blobs that were put, or lost
 //! their last reference ([`crate::state::file`]), since the previous sweep.
@@ -27,7 +27,8 @@ use crate::storage::blobs::{Blobs, RENEW_AFTER};
 /// The minimum age of a blob that a sweep may delete. It is much longer than the time between a command
 /// referring to a blob and that command being applied.
 pub const MIN_SWEEP_AGE: Duration = Duration::from_secs(600);
-// A blob that a command in flight refers to is younger than this sum, so it cannot be swept.
+// The file of a blob that a command in flight refers to is at most `RENEW_AFTER + COUNTS_FOR` old. That must
+// be less than `MIN_SWEEP_AGE`, so that a sweep cannot delete the blob.
 const _: () = assert!(RENEW_AFTER.as_secs() + COUNTS_FOR.as_secs() < MIN_SWEEP_AGE.as_secs());
 
 /// The totals of the files that a sweep deleted.

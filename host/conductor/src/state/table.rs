@@ -1,6 +1,7 @@
 //! The tables of the applied state.
 //!
-//! Every table has byte strings as keys and values, so that a snapshot and the state's hash treat all alike.
+//! Every table has byte strings as keys and values, so that snapshots and the state hash can treat all tables
+//! in the same way.
 
 use std::borrow::Cow;
 
@@ -15,11 +16,13 @@ use crate::storage::compression::{Compressor, decompress};
 #[strum(serialize_all = "kebab-case")]
 #[repr(u8)]
 pub(crate) enum Table {
-    /// The position in the log, the membership, the ledger's frontier and the state hash; by name.
+    /// The position in the log, the membership, the ledger's frontier and the state hash. Each row is keyed
+    /// by a fixed name.
     Meta = 0,
     /// The fields of each inquiry that change or that lists show, keyed by inquiry id.
     Inquiries = 1,
-    /// Plans as JSON, and the other parts of submissions that are needed only to run them; by id.
+    /// Plans as JSON, and the other parts of submissions that are needed only to run them. Keyed by inquiry
+    /// id.
     Plans = 2,
     /// The finding or abort reason of each ended inquiry, and the latest finding of each continuous one.
     /// Keyed by inquiry id.
@@ -40,9 +43,9 @@ pub(crate) enum Table {
     Entries = 10,
     /// Inquiry ids in the order of submission, keyed by tenant and sequence number.
     TenantOrder = 11,
-    /// The number of unfinished inquiries, and their limit; by tenant.
+    /// The number of each tenant's unfinished inquiries, and the limit on that number. Keyed by tenant.
     TenantUse = 12,
-    /// Unfinished inquiries; by tenant, the manifest's id and sequence number.
+    /// An index of the unfinished inquiries, keyed by tenant, manifest id and sequence number.
     ManifestUse = 13,
     /// The unfinished inquiries that use each plugin, keyed by plugin, tenant and sequence number.
     PluginUse = 14,
@@ -53,7 +56,7 @@ pub(crate) enum Table {
     Tenants = 16,
     /// The keys that clients authenticate with, by key id.
     Keys = 17,
-    /// Ids of keys; by the hash of the secret.
+    /// The id of each API key, keyed by the hash of its secret.
     KeyHashes = 18,
     /// Uploaded plugins; by tenant and digest.
     Plugins = 19,
@@ -80,16 +83,17 @@ pub(crate) enum Table {
     /// The number of inquiries that use each manifest text stored in the state; by SHA-256. Texts that an
     /// earlier release stored have no row here, and are never removed.
     ManifestInquiries = 28,
-    /// Why the readings of an inquiry were removed; by id.
+    /// The reason why the readings of an inquiry were removed, keyed by inquiry id.
     RemovedReadings = 29,
     /// The gathered entries of continuous inquiries, keyed by inquiry id and number. They describe the rounds
     /// after the first, and many of them share one ledger entry.
     Gathered = 30,
-    /// Which gathered entries the ledger already covers; by id.
+    /// The record of which gathered entries the ledger already covers, keyed by inquiry id.
     GatheredUntil = 31,
-    /// The position of each inquiry in its lineage; by id. An inquiry without a row is alone in its lineage.
+    /// The position of each inquiry in its lineage, keyed by inquiry id. A lineage is a chain of inquiries in
+    /// which each one took over from the one before. An inquiry without a row is alone in its lineage.
     Links = 32,
-    /// The states of lineages; by lineage.
+    /// The state of each lineage, keyed by lineage id.
     #[strum(serialize = "threads")]
     Lineages = 33,
     /// Alarms; by their id.
@@ -106,7 +110,8 @@ pub(crate) enum Table {
     Outbox = 38,
     /// Pauses, keyed by lineage, end time and pause id.
     Pauses = 39,
-    /// Archived readings that are in no closed period; by lineage and number.
+    /// Chunks of archived readings that do not belong to a closed period yet, keyed by lineage and chunk
+    /// number.
     Chunks = 40,
     /// Closed periods, keyed by lineage and end time.
     Periods = 41,
@@ -114,7 +119,7 @@ pub(crate) enum Table {
     PeriodFindings = 42,
     /// The readings of closed periods, keyed by lineage and end time.
     PeriodReadings = 43,
-    /// Archived readings of inquiries without periods; by lineage and number.
+    /// Chunks of archived readings of inquiries that have no periods, keyed by lineage and chunk number.
     Series = 44,
     /// The saved values of tenants, each with its time. Keyed by kind, tenant and name.
     Saved = 45,

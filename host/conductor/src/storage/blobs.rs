@@ -19,9 +19,9 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::error::{ConductorError, Result, chain};
 use crate::storage::volume::Volume;
 
-/// The age from which a blob's modification time is renewed when the blob is put again or a command refers to
-/// it. Renewing protects the blob from a sweep. Younger files are left alone, so a blob that was just put
-/// needs no extra work.
+/// The minimum age at which a blob's modification time is renewed. It is renewed when the blob is put again
+/// or a command refers to it, which protects the blob from being deleted as unused. Younger files are left
+/// alone, so a blob that was just put needs no extra work.
 pub(crate) const RENEW_AFTER: Duration = Duration::from_secs(60);
 /// Prefix of the name of a blob's file while it is written.
 const INCOMING: &str = ".incoming-";
@@ -36,8 +36,9 @@ pub(crate) struct Blobs {
     recent: Arc<RecentDigests<Hash>>,
     /// Blobs whose directory entries were synced to disk when they were looked up.
     synced: Arc<RecentDigests<Hash>>,
-    /// Folders whose own directory entries are known to be durable. A folder is created only for its first
-    /// blob, because a short run would spend a tenth of its time on creating and removing all 256.
+    /// The subfolders whose own directory entries are known to be durable. Each of the 256 subfolders is
+    /// created only when its first blob arrives. Otherwise a short run would spend a tenth of its time on
+    /// creating and removing them.
     durable_folders: Arc<Mutex<HashSet<PathBuf>>>,
     /// The blobs that the next sweep must check: new blobs, and blobs that were too recent for the last sweep
     /// to delete.
@@ -108,12 +109,14 @@ impl Blobs {
         self.candidates.lock()
     }
 
-    /// The blobs that were written since the last call, or were too young to be removed.
+    /// Returns the blobs that the next sweep must check, and clears that set. These are the blobs that were
+    /// written since the last call, or were too recent to be removed.
     pub(crate) fn take_candidates(&self) -> HashSet<Hash> {
         std::mem::take(&mut self.candidates())
     }
 
-    /// Removes a blob if its file is at least this old. Returns its size if it did.
+    /// Removes a blob if its file is at least `than` old and the blob was not put recently. Returns the
+    /// blob's size if it was removed.
     pub(crate) fn remove_older(&self, digest: &Hash, than: Duration) -> Result<Option<u64>> {
         let mut totals = self.lock();
         let path = self.path(digest);
@@ -160,7 +163,8 @@ impl Blobs {
         self.put_as(Hash::digest(bytes), bytes)
     }
 
-    /// Stores bytes that another member sent as this blob; `false` if they do not match the digest. Blocking.
+    /// Stores bytes that another member sent as the blob `digest`. Returns `false` and stores nothing if the
+    /// bytes do not match the digest. Blocking.
     pub(crate) fn put_sent(&self, digest: Hash, bytes: &[u8]) -> Result<bool, JournalError> {
         if Hash::digest(bytes) != digest {
             return Ok(false);
@@ -234,7 +238,8 @@ impl Blobs {
         Ok((file, path))
     }
 
-    /// A temporary file in the folder where the blob will be.
+    /// Creates a temporary file in the folder of the blob's final `path`. Creates that folder first if
+    /// necessary.
     fn incoming(&self, path: &Path) -> std::io::Result<tempfile::NamedTempFile> {
         let folder = path.parent().unwrap_or(&self.dir);
         let durable = || self.durable_folders.lock();

@@ -24,7 +24,7 @@ pub(crate) fn ended<T>(work: Result<Result<T>, JoinError>) -> Result<T> {
     }
 }
 
-/// The error for a panic while reading.
+/// Converts a caught panic into an error that reports a damaged file.
 pub(crate) fn panicked(panic: &(dyn Any + Send)) -> ConductorError {
     let said = panic.downcast_ref::<String>().map(String::as_str);
     let said = said.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("reading it failed");

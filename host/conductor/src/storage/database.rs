@@ -23,8 +23,8 @@ pub(crate) const LARGE: u64 = 64 << 20;
 /// A redb database, with the path of its file for error messages.
 pub(crate) struct Store {
     path: PathBuf,
-    // openraft's tasks may still hold the `Store` after a shutdown, when the file's lock must be released. So
-    // closing takes the database out of the `Option`.
+    // openraft's tasks may still hold the `Store` after a shutdown, but the file's lock must be released at
+    // shutdown. So closing takes the database out of the `Option`.
     database: RwLock<Option<Database>>,
     /// The first I/O error. After it, redb refuses all work until the file is opened again.
     failure: SetOnce<String>,
@@ -80,7 +80,8 @@ impl Store {
         work(guard.as_ref().ok_or(ConductorError::Closed)?)
     }
 
-    /// Reads one table; `None` if it does not exist yet.
+    /// Opens a table in a read transaction and passes it to `work`. Returns `None` if the table does not
+    /// exist yet.
     pub(crate) fn read<K: redb::Key + 'static, V: redb::Value + 'static, T>(
         &self,
         table: TableDefinition<'_, K, V>,
@@ -153,8 +154,9 @@ impl Store {
 /// The kind of commit, which decides what a transaction writes in addition to its rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Commit {
-    /// No additional data.
+    /// A durable commit that writes no additional data.
     Durable,
-    /// Also the data that let redb open the file after an unclean stop without scanning it.
+    /// A durable commit that also writes the data with which redb can open the file after an unclean stop
+    /// without scanning it.
     DurableQuickRepair,
 }

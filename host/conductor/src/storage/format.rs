@@ -1,9 +1,9 @@
-//! The data format on disk: the marker file of a data directory, and the version number that each part has in
-//! each data format.
+//! The data format on disk: the marker file of a data directory, and the version numbers that belong to each
+//! data format.
 //!
-//! Up to data format 2, log entries, snapshots, backups and the protocol have independent version numbers.
-//! From there on, each number rises by one with each data format. So an older program refuses each newer part
-//! through a version check that it already has.
+//! Four parts have their own version numbers: log entries, snapshots, backups and the protocol. Up to data
+//! format 2, these numbers are independent. From there on, each number rises by one with each data format. So
+//! an older program refuses each newer part through a version check that it already has.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -20,14 +20,15 @@ pub(crate) const MARKER: &str = "inquisitor-data";
 pub(crate) const MARKER_DRAFT: &str = ".inquisitor-data-";
 const MARKER_PREFIX: &str = "inquisitor data directory, format ";
 
-/// The version numbering of one part. The value is the part's version in data format 2.
+/// Maps data formats to the version numbers of one part, such as snapshots or backups. The value is the
+/// part's version number in data format 2.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Numbering(u16);
 
 /// The versions of log entries. Version 2 added the texts of manifests, 3 pushed rows, and 4 the removal of
 /// inquiries. Version 5 added small attachments inside records, the removal of readings, and the count of
 /// inquiries by manifest. Version 6 added one ledger entry for many rounds. Version 7 added small reports
-/// inside the conclusion, and the last two rules in [`crate::raft`].
+/// inside the conclusion, and the rules `WEIGHS_PLANS` and `TRACKS_UNREAD_ROWS` in [`crate::raft`].
 pub(crate) const LOG_ENTRY: Numbering = Numbering(7);
 /// The versions of snapshots. Version 2 added the table of manifests, and 3 the tables of pushed rows.
 /// Version 4 added the tables of inquiries by manifest and of removed readings, and 5 the tables of gathered
@@ -64,7 +65,7 @@ impl Numbering {
     }
 }
 
-/// The format that a directory's marker names; `None` if there is no marker.
+/// Reads the data format from a directory's marker file. Returns `None` if there is no marker file.
 pub(crate) fn marked(dir: &Path) -> Result<Option<DataFormat>> {
     let marker = dir.join(MARKER);
     let text =

@@ -162,7 +162,7 @@ async fn every_changed_or_missing_byte_is_noticed_and_says_where() {
     assert!(named(sums).contains("SHA256SUMS"), "{}", named(sums));
     let entry = find(b"INQSNAP") + 1000;
     assert!(named(entry).contains("state.snap"), "{}", named(entry));
-    // Find the blob's content, not a place that merely mentions it.
+    // Search for the blob's content followed by padding, so that other occurrences of the word do not match.
     let blob = bytes.windows(9).position(|window| window == b"manifest\0").unwrap();
     assert!(named(blob).contains("blobs/"), "{}", named(blob));
 }
@@ -254,7 +254,7 @@ async fn a_stopped_host_is_backed_up_with_what_only_its_log_has() {
     assert!(missing.to_string().contains("name the directory that a host ran on"), "{missing}");
 }
 
-/// Copies the files of a host that runs, as a volume's snapshot would.
+/// Copies the files of a running host, as a snapshot of its volume would.
 fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {

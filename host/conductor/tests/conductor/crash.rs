@@ -119,7 +119,8 @@ async fn what_was_acknowledged_survives_kill_9() {
         assert_eq!(conductor.checkpoint().await.unwrap().size, checkpoint.size);
         assert_eq!(conductor.inquiries(&InquiryFilter::default(), None, 1000).await.unwrap(), listed);
         let again = conductor.status().await.unwrap();
-        // A member that becomes the leader in a new term adds an empty entry, which changes the hash.
+        // Compare the hashes only if no entry was added. A member that becomes the leader in a new term adds
+        // an empty entry, which changes the hash.
         if again.applied_index == status.applied_index {
             assert_eq!(again.state_hash, status.state_hash);
         }

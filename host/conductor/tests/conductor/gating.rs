@@ -10,7 +10,7 @@ use crate::support::*;
 fn update_tenant(name: &str, description: &str) -> Command {
     let mut changed = tenant(name, Some(1));
     changed.description = description.into();
-    // An update must not change when the tenant was created.
+    // Send a different creation time, which the update must ignore.
     changed.created = Timestamp::from_nanos(999);
     Command::UpdateTenant { tenant: Box::new(changed), at: Timestamp::from_nanos(1) }
 }

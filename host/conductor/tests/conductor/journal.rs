@@ -118,7 +118,8 @@ async fn leases_follow_one_another_and_fence_the_earlier_ones() {
     let Command::Lease { inquiry, step, round, attempt, at, .. } = lease("q", 0, 1) else { unreachable!() };
     let other = Command::Lease { inquiry, step, round, attempt, executor: "other".into(), at };
     assert_eq!(refusal(&conductor, other).await, Refusal::AttemptOutOfOrder { asked: 1, last: 1 });
-    // The first executor was presumed dead, and its successor now holds the lease.
+    // Lease a second attempt, as if the first executor were presumed dead. Only the new token is valid from
+    // now on.
     let held = leased(&conductor, "q", 0, 2).await;
     assert_eq!(refusal(&conductor, record("q", 0, lost, readings(1.0), true)).await, Refusal::LeaseLost);
     let forged = Token { term: held.term + 1, attempt: held.attempt };

@@ -19,7 +19,8 @@ fn age(data: &Path, digest: &str) {
     file.set_modified(SystemTime::now() - Duration::from_secs(86_400)).unwrap();
 }
 
-/// Opens the directory again, so that no recent blobs are remembered.
+/// Shuts the conductor down and reopens its data directory, so that the conductor forgets which blobs are
+/// recent.
 async fn reopened(conductor: Conductor, data: &Path) -> Conductor {
     conductor.shutdown().await;
     open(data).await

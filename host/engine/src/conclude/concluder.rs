@@ -69,7 +69,8 @@ impl Concluder {
         is_continuous: bool,
         signals: &Signals,
     ) -> Result<Option<Stop>, EngineError> {
-        // Take a slot before loading the readings, because many inquiries may end at once.
+        // Take a slot before loading the readings. Many inquiries may end at once, and the slots limit how
+        // many of them load their readings at the same time.
         let slot = tokio::select! {
             biased;
             stop = signals.stopped() => return Ok(Some(stop)),
@@ -118,8 +119,8 @@ impl Concluder {
         };
         let pauses = log.as_ref().map(|log| log.pauses.clone()).unwrap_or_default();
         let occasion = Occasion { now: self.clock.now(), has_ended: true, behind, watch: None, pauses };
-        // Use a subfolder, because a successor has the same destinations and must not overwrite these
-        // reports.
+        // Use a subfolder, because the inquiry that takes over after an edit has the same destinations and
+        // must not overwrite these reports.
         let subfolder = log.as_ref().map(|_| inquiry.id.as_str());
         let checkpoint = self.journal.checkpoint().await?;
         let signer = self.journal.verifier_key();
@@ -151,8 +152,8 @@ impl Concluder {
             (!stop.load(Ordering::Relaxed)).then(|| done.map(|()| finding))
         };
         let keep = reports::store(self.journal.as_ref(), reports);
-        // On a stop, return without waiting for the thread to notice, because nothing that it holds is
-        // needed.
+        // If the inquiry is stopped, return without waiting for the thread that computes the finding, because
+        // none of that thread's results are needed.
         let (drawn, kept) = tokio::select! {
             biased;
             stop = signals.stopped() => return Ok(Some(stop)),
@@ -185,7 +186,7 @@ impl Concluder {
         }
     }
 
-    /// The alarms and pauses for a report. `until` is exclusive.
+    /// Returns the alarms and pauses between `from` and `until`, for a report. `until` is exclusive.
     pub(crate) async fn alarm_log(
         &self,
         id: &InquiryId,
@@ -197,7 +198,8 @@ impl Concluder {
         Ok(AlarmLog { period, alarms, pauses })
     }
 
-    /// Tells the crash guard that the computation of a finding begins. An error ends the inquiry.
+    /// Notifies the crash guard that the computation of a finding begins. Fails if the host has crashed too
+    /// often while computing this finding. That error ends the inquiry.
     pub(super) async fn begin_drawing(&self, tenant: &str, id: &InquiryId) -> Result<Guarded, Stop> {
         self.executor.crash_guard().begin(tenant, &["finding", id], 0).await.map_err(|times| {
             tracing::error!(times, "the host died while this finding was drawn");

@@ -144,7 +144,7 @@ impl Destinations {
         })
     }
 
-    /// Put a report into an object store. An upload is retried if the store fails or is busy.
+    /// Uploads a report to an object store. The upload is retried if the store fails or is busy.
     async fn upload(
         &self,
         inquiry: &Inquiry,

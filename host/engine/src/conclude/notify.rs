@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 
 use crate::error::EngineError;
 
-/// Notices that are held in memory because they cannot be saved yet. Saving them requires every member of the
-/// cluster to read data format 9.
+/// Notices that are held in memory because they cannot be saved yet. They can be saved only when every member
+/// of the cluster supports data format 9.
 pub type UnsavedNotices = Mutex<Vec<Saved<VerdictNotice>>>;
 
 /// Queues the verdict notices of one inquiry.

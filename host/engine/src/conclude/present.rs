@@ -19,8 +19,8 @@ use crate::error::EngineError;
 use crate::history::load::{behind, catch_up, keep_history, read_history, readings_memory};
 use crate::history::{History, HistoryLocation, Occasion};
 
-/// The minimum time for which a computed finding is reused. If [`REUSE`] times the computation's duration is
-/// longer, the finding is reused for that time instead.
+/// The minimum time for which a computed finding is reused. A finding that was slow to compute is reused for
+/// longer: the duration of its computation multiplied by [`REUSE`].
 const FRESH: TimeSpan = TimeSpan::SECOND;
 const REUSE: u64 = 10;
 /// A cache entry is dropped if it was not requested for this long. Prometheus scrapes once a minute by
@@ -96,8 +96,8 @@ impl Presents {
         if inquiry.status != Status::Running {
             return Ok(None);
         }
-        // Check which steps are behind before reading the rounds, because a step may catch up with its rows
-        // in between.
+        // Check which steps still have unread rows before reading the rounds. In the opposite order, a step
+        // could catch up in between, and the history would lack that round.
         let occasion = concluder
             .occasion(&inquiry, behind(journal, concluder.executor.sources(), &inquiry, false).await?)
             .await?;

@@ -14,8 +14,8 @@ use crate::error::EngineError;
 /// A report: file name and bytes.
 pub(crate) type Report = (String, Vec<u8>);
 
-/// The most bytes of an inquiry's reports that are stored inline with its finding. Further reports are stored
-/// as blobs.
+/// The maximum total size, in bytes, of the reports that are stored inline with an inquiry's finding. Further
+/// reports are stored as blobs.
 const MAX_INLINE_REPORT_BYTES: usize = 32 << 10;
 
 /// The reports of an inquiry, as the journal keeps them.
@@ -88,7 +88,7 @@ pub(crate) fn render(
     Ok(())
 }
 
-/// Sends the basis of a finding after its reports.
+/// Sends the basis of a finding through the report channel, as a JSON file that follows the reports.
 pub(crate) fn send_basis(basis: &impl Serialize, to: &mpsc::Sender<Report>) -> Result<(), EngineError> {
     let failed =
         |error: serde_json::Error| EngineError::Report { name: BASIS.to_owned(), message: error.to_string() };

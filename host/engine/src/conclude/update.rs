@@ -63,11 +63,12 @@ impl Concluder {
         let unchanged = |history| Ok(Ok(UpdateOutcome { history, updated: None }));
         let (intervals, least, most) = STORE_AGAIN;
         let fresh = (plan.longest_interval() * intervals).clamp(least, most);
-        // Skip storing an unchanged finding only if the cluster's format keeps series. Members of older
-        // releases can show only stored findings.
+        // An unchanged finding need not be stored again, but only if the cluster's data format supports
+        // series. Otherwise the cluster may have members of older releases, which can show only stored
+        // findings.
         let recent = last.filter(|last| journal.keeps_series() && Timestamp::now().abs_diff(last.at) < fresh);
-        // Check which steps are behind before waiting. A step may catch up during the wait, and this history
-        // would lack that round.
+        // Check which steps still have unread rows before waiting for a slot and memory. A step may catch up
+        // during the wait, and this history would lack the round that read those rows.
         let behind = behind(journal, self.executor.sources(), inquiry, false).await?;
         if let Some(own) =
             history.take_if(|own| recent.is_some() && behind.is_empty() && own.has_lookout(self.clock.now()))

@@ -20,13 +20,14 @@ use crate::history::load::behind;
 use crate::run::{Progress, Recorded, Run};
 use crate::signals::{Signals, Stop};
 
-/// The time limit for the last rounds that read pushed rows or messages. Nothing else stops those rounds.
+/// The time limit for the last rounds, which read the remaining pushed rows or messages. No other stop signal
+/// applies to those rounds.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
-/// The time limit for the last rounds if the host must fetch the rows. Without those rows, the record simply
-/// ends with an ordinary gap.
+/// The time limit for the last rounds if the host must fetch the rows. If the fetch times out, the readings
+/// simply end with an ordinary gap.
 const LAST_FETCH_TIMEOUT: Duration = Duration::from_secs(10);
-/// The most rounds that a step gets at the end. It needs several if more rows are waiting than one round can
-/// read.
+/// The maximum number of extra rounds that a step runs when the inquiry ends. A step needs several if more
+/// rows are waiting than one round can read.
 const MAX_DRAIN_ROUNDS: usize = 5;
 
 /// Ends a continuous inquiry. Returns `None` if every step has its record and the inquiry can conclude. The
@@ -120,8 +121,8 @@ pub(super) async fn hand_over(run: &mut Run<'_>, progress: &Progress) -> Result<
     one_more_round(run, progress, |position| keeps_listening(plan, &plan.steps[position])).await.map(drop)
 }
 
-/// Returns once [`DRAIN_TIMEOUT`] has passed with room on the disk and with a host that accepts steps.
-/// Otherwise the wait starts again, because the delay is then the cluster's fault and not the instruments'.
+/// Waits until [`DRAIN_TIMEOUT`] has passed. The wait restarts if the disk fills up or no host accepts steps,
+/// because the delay is then the cluster's fault and not the instruments'.
 async fn drain_deadline(run: &Run<'_>) {
     loop {
         run.executor.disk().wait_for_room().await;
@@ -174,7 +175,8 @@ async fn read_last_rows(
         for &position in &readers {
             let step = &plan.steps[position];
             if !progress.done.contains_key(&position) {
-                // Skip the first round, because it could wait for a whole window.
+                // Record the step's first round as skipped, because running it could take a whole observation
+                // window.
                 let mut recorded =
                     run.skip(position, 0, progress.of_step(position), SkipReason::InquiryStopped).await?;
                 progress.note(step, &mut recorded);
@@ -199,7 +201,7 @@ async fn read_last_rows(
     Ok(None)
 }
 
-/// End a continuous inquiry: record the steps that never ran as skipped, then run the final phases.
+/// Ends a continuous inquiry: records the steps that never ran as skipped, then runs the final phases.
 async fn wind_up(run: &Run<'_>, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
     // Reload the progress from the journal, because an attempt that was in flight has already taken the next
     // attempt number.

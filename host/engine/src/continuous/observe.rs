@@ -20,8 +20,9 @@ use crate::run::{Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
 use crate::series::Archiver;
 use crate::signals::{Stop, past};
 
-/// The number of waiting readings from which their ledger entry is written early. The ledger is never pruned,
-/// so one entry covers many rounds. The time between two entries stays within `LEDGER_INTERVAL`.
+/// A ledger entry is written early once this many readings are waiting for one. The ledger is never pruned,
+/// so one entry covers many rounds to save space. The time between two entries stays within
+/// `LEDGER_INTERVAL`.
 const LEDGER_READINGS: usize = 200;
 const LEDGER_INTERVAL: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::from_secs(1200);
 /// The time that rounds in progress get to finish when the inquiry ends.
@@ -43,8 +44,8 @@ pub(super) async fn observe(
     let plan = &run.inquiry.plan;
     let (mut waiting, mut busy): (BTreeMap<usize, Rounds>, BTreeMap<usize, Rounds>) =
         repeated(run).into_iter().partition(|(position, _)| progress.done.contains_key(position));
-    // No listener has run for these steps since the last driver stopped, so their next round starts at once
-    // instead of at its scheduled time.
+    // These steps listen for messages between rounds, but nothing has listened since the previous driver
+    // stopped. So their next round starts at once instead of at its scheduled time.
     let mut hurried: BTreeSet<usize> =
         waiting.keys().copied().filter(|position| keeps_listening(plan, &plan.steps[*position])).collect();
     // The previous driver may have recorded rounds that are not in the ledger yet.

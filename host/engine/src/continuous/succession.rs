@@ -134,7 +134,8 @@ pub(super) async fn pass_on(
     Ok(unchanged.into_keys().collect())
 }
 
-/// Whether a plan opens the instrument of a step for a self-test.
+/// Returns whether the plan opens the step's instrument for a self-test or for a preflight availability
+/// check.
 fn is_tested(plan: &Plan, step: &PlannedStep) -> bool {
     plan.preflight.contains(&PreflightCheck::InstrumentAvailability)
         || plan.steps.iter().any(|other| {

@@ -109,7 +109,7 @@ async fn a_round_that_was_interrupted_is_recorded_as_such_when_its_time_is_over(
     let (journal, engine) = engine(cache.path());
     let more = "execution: { retry_policy: { max_attempts: 2, backoff_factor: 2.0 } }";
     submit(&journal, ", probeInterval: 5s", more);
-    // At 6 s, round 1 waits for its second attempt.
+    // Hand the inquiry back at 6 s, while round 1 is waiting for its second attempt.
     let left = drive_for(&engine, 6, |drive| drive.hand_back.cancel()).await;
     assert_eq!((left.steps[&OBSERVED].round, left.steps[&OBSERVED].record.is_some()), (1, false));
     tokio::time::sleep(Duration::from_secs(27)).await;

@@ -21,8 +21,8 @@ use crate::signals::Stop;
 /// The shortest time between two findings of one inquiry.
 const MIN_UPDATE: Duration = Duration::from_secs(1);
 
-/// The time between two updates is at least this many times the duration of the last one. So a long history
-/// cannot keep a processor and the log busy.
+/// The time between two updates is at least the duration of the last update multiplied by this factor. This
+/// prevents a long history from keeping a processor and the log busy.
 const UPDATE_SHARE: u32 = 20;
 /// The factor that replaces [`UPDATE_SHARE`] while most updates only check the latest rounds and compute no
 /// finding.
@@ -47,8 +47,8 @@ pub(super) struct Updates<'a> {
     /// keeps. So each round is evaluated and added to the summary of dropped rounds before the history drops
     /// it.
     max_unseen: u32,
-    /// Whether it is too early for a finding, which would only report instruments as silent that have not
-    /// been called yet.
+    /// Whether it is too early for a finding. An early finding would report instruments as silent although
+    /// they have not been called yet.
     pub(super) is_early: bool,
     drawing: Option<Drawing<'a>>,
     /// Cancelled when the finding that is being computed is not needed any more.
@@ -140,8 +140,8 @@ impl<'a> Updates<'a> {
             Ok(drawn) => drawn,
             Err(stop) => return Ok(Some(stop)),
         };
-        // Use the shorter pause if the next update will probably only check the latest rounds, however long
-        // this one took.
+        // If the next update will probably only check the latest rounds, use the smaller factor for the
+        // delay, even if this update was slow.
         let looks = history
             .as_ref()
             .is_some_and(|history| run.journal.keeps_series() && history.has_lookout(run.clock.now()));
@@ -180,8 +180,8 @@ impl<'a> Updates<'a> {
         }
     }
 
-    /// Stops the running update. That update owns the history, so with `needs_history` this waits for it and
-    /// returns the history to `progress`.
+    /// Stops the running update, which owns the history. If `needs_history` is true, waits for the update to
+    /// end and moves the history back into `progress`.
     pub(super) async fn finish(
         mut self,
         progress: &mut Progress,

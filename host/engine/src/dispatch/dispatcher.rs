@@ -20,8 +20,8 @@ use crate::drive::Drive;
 use crate::engine::Engine;
 use crate::error::EngineError;
 
-/// An inquiry takes one extra slot for each multiple of this many bytes that its plan occupies in memory
-/// while it is driven.
+/// The amount of plan memory that costs one extra slot. While an inquiry is driven, it takes one extra slot
+/// for each multiple of this size that its plan occupies.
 const BYTES_PER_SLOT: usize = 100 << 10;
 
 /// The longest wait before an inquiry is driven again after the journal failed.
@@ -297,7 +297,7 @@ impl Shared {
         !state.knows(&waiting.inquiry) && state.line_up(continuous, waiting)
     }
 
-    /// Start inquiries that wait, as long as there are slots.
+    /// Starts waiting inquiries while slots are free.
     fn admit(self: &Arc<Self>) {
         let mut state = self.state();
         if state.stage != DispatcherState::Driving {
@@ -343,7 +343,8 @@ impl Shared {
         let began = tokio::time::Instant::now();
         let driven = AssertUnwindSafe(self.engine.drive(&inquiry, observer, drive)).catch_unwind().await;
         drop(ending);
-        // A drive that ran this long counts as recovered, so its earlier failures are forgotten.
+        // If the inquiry was driven for at least `MAX_BACKOFF`, it counts as recovered, and its failure count
+        // is reset.
         let failures = if began.elapsed() >= MAX_BACKOFF { 0 } else { failures };
         let again = match driven {
             Ok(Ok(_)) => false,

@@ -29,7 +29,7 @@ impl Queue {
         self.tenants.len()
     }
 
-    /// How many inquiries of a tenant wait.
+    /// Returns the number of inquiries that the tenant has in the queue.
     pub(super) fn of(&self, tenant: &str) -> usize {
         self.by_tenant.get(tenant).map_or(0, VecDeque::len)
     }

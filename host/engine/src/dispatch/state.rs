@@ -59,7 +59,8 @@ pub(super) struct Active {
     pub(super) task: AbortHandle,
 }
 
-/// Records when an inquiry last made progress, and forwards its events.
+/// An observer that records when an inquiry last made progress, and forwards the inquiry's events to
+/// `observer`.
 pub(super) struct Activity {
     pub(super) observer: Arc<dyn Observer>,
     pub(super) last: Mutex<Instant>,

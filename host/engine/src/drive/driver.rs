@@ -38,12 +38,13 @@ pub struct Drive {
 }
 
 impl Drive {
-    /// Runs every step once.
+    /// Returns a `Drive` that runs every step once.
     pub fn once() -> Self {
         Self::default()
     }
 
-    /// Follows the manifest: instruments with a probe interval are observed continuously.
+    /// Returns a `Drive` that follows the manifest: instruments with a probe interval are observed
+    /// continuously.
     pub fn continuous() -> Self {
         Self { continuous: true, ..Self::default() }
     }
@@ -109,8 +110,8 @@ impl Driver {
         // memory first.
         let mut progress = Progress::new(&inquiry, HistoryLocation::Stored);
         for (position, step) in &mut inquiry.steps {
-            // A listening step keeps its last completed record, which shows since when its messages have gone
-            // unread.
+            // Drop each step's history, except the last completed record of a step that listens for messages.
+            // That record shows when the step last read its messages.
             let listens = keeps_listening(&inquiry.plan, &inquiry.plan.steps[*position]);
             let mut history = std::mem::take(&mut step.history).into_iter();
             step.history.extend(history.rfind(|(_, record)| listens && record.result.is_completed()));
@@ -120,9 +121,9 @@ impl Driver {
             end.cancel();
         }
         let deadline = inquiry.plan.execution.timeout.map(|seconds| {
-            // Time in the queue does not count, so the timeout starts at the first attempt. For a continuous
-            // inquiry the timeout starts at submission, because it forgets its first attempts and spends
-            // little time in the queue.
+            // The timeout starts at the first attempt, so that time in the queue does not count. For a
+            // continuous inquiry it starts at submission, because such an inquiry discards the records of its
+            // first attempts and spends little time in the queue.
             let now = clock.now();
             let begun = if continuous { inquiry.submitted } else { first_attempt(&inquiry).unwrap_or(now) };
 

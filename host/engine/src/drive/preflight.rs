@@ -26,7 +26,7 @@ pub(super) async fn preflight(
     Ok(())
 }
 
-/// Check that every instrument opens and calibrates, in a sandbox like that of its steps.
+/// Checks that every instrument opens and calibrates, in a sandbox like that of its steps.
 async fn instruments_open(
     executor: &LocalExecutor,
     inquiry: &Inquiry,

@@ -22,7 +22,8 @@ pub(crate) struct Occasion {
     pub(crate) now: Timestamp,
     /// Whether this is the inquiry's final finding.
     pub(crate) has_ended: bool,
-    /// Positions of the steps that have unread rows, from [`super::load::behind`].
+    /// The positions of the steps that have not yet read all rows that reached the host. See
+    /// [`super::load::behind`].
     pub(crate) behind: Vec<usize>,
     /// The current state of the alarms, or `None` if this finding does not open or close alarms.
     pub(crate) watch: Option<Watch>,
@@ -64,10 +65,11 @@ impl History {
         let since = self.since?;
         let (finding, mut next) = self.draw(plan, occasion, stop)?;
         self.transitions = std::mem::take(&mut next.transitions);
-        // Replace the summary when the new one extends it by more than a third of the time that the kept
-        // rounds span. That is rare enough to spare the journal, and early enough that no round is forgotten
-        // before it is summarized. A larger fraction might never settle in a short history. If steps have
-        // different intervals, the step that forgets its rounds first decides.
+        // Replace the summary when the new summary extends it by more than a third of the time that the kept
+        // rounds span. This is rare enough to keep journal writes low, and early enough that every round is
+        // summarized before the history drops it. In a short history, a larger fraction might never be
+        // reached. If steps have different intervals, the step whose kept rounds span the shortest time is
+        // used.
         let mut oldest: BTreeMap<usize, Timestamp> = BTreeMap::new();
         for ((step, _), observed) in self.rounds.iter().zip(&self.observed) {
             oldest.entry(*step).and_modify(|time| *time = observed.time.min(*time)).or_insert(observed.time);
@@ -76,8 +78,8 @@ impl History {
         let signed =
             |later: Timestamp, earlier: Timestamp| later.as_nanos().saturating_sub(earlier.as_nanos());
         let third = signed(now, oldest.into_values().max().unwrap_or(since)) / 3;
-        // Measure from the summary and not from the oldest round, whose time jumps to the present when a
-        // silent instrument comes back.
+        // Measure the gain from the end of the current summary. The oldest round is no good reference,
+        // because its time jumps to the present when a silent instrument comes back.
         let more = signed(next.settled().unwrap_or(since), self.memory.settled().unwrap_or(since));
         let is_judged = !plan.requirements.is_empty() || plan.belief.is_some();
         if is_judged && more > third {
@@ -90,8 +92,8 @@ impl History {
         Some(finding)
     }
 
-    /// Returns whether a lookout is valid at `now`, which [`Self::is_unchanged`] needs to give a useful
-    /// answer.
+    /// Returns whether the history has a [`Lookout`] that is still valid at `now`. Without a lookout,
+    /// [`Self::is_unchanged`] cannot give a useful answer.
     pub(crate) fn has_lookout(&self, now: Timestamp) -> bool {
         self.lookout.as_ref().is_some_and(|lookout| now < lookout.until)
     }
@@ -128,7 +130,8 @@ impl History {
 
     /// Returns the initial summary for a successor inquiry that took over at the time `at`.
     pub(super) fn hand_over(mut self, before: &Plan, after: &Plan, at: Timestamp) -> Carryover {
-        // Set the clock far enough ahead that all readings up to the takeover have settled.
+        // Set the clock ahead by the plan's settling time, so that the summary covers all readings up to the
+        // takeover.
         let clock = Clock { since: self.since.unwrap_or(at), now: at + before.settling(), has_ended: false };
         conclude_running(before, self.observed.make_contiguous(), &[], clock, &self.memory)
             .1

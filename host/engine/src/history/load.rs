@@ -22,8 +22,8 @@ fn failed_on_rows(plan: &Plan, step: &PlannedStep, record: &StepRecord) -> bool 
     let StepResult::Failed(failure) = &record.result else { return false };
     let rows_came =
         record.usage.peak_memory > 0 || plan.source_of_step(step).is_some_and(Substrate::is_read_once);
-    // An instrument that has its own capabilities probably failed because of its device, unless it has read
-    // rows.
+    // If an instrument has capabilities of its own and has read no rows, its failure was probably caused by
+    // its device and not by the rows.
     let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
     let is_reader = record.usage.rows > 0 || instrument.is_some_and(|own| own.capabilities.is_empty());
     record.has_unreadable_row() || (!failure.is_transient() && rows_came && is_reader)
@@ -76,8 +76,8 @@ pub(crate) fn keep_history(memory: &Shares, tenant: &str, mut history: Box<Histo
     }
 }
 
-/// Returns the positions of the steps that have not read rows which reached the host. The messages of a round
-/// in progress also look unread, so messages count only once the inquiry `has_ended`.
+/// Returns the positions of the steps that have not yet read all rows that reached the host. Unread broker
+/// messages count only if `has_ended` is true, because the messages of a round in progress also look unread.
 pub(crate) async fn behind(
     journal: &dyn Journal,
     sources: &Sources,
@@ -201,7 +201,7 @@ pub(crate) async fn add_rounds(
     Ok(())
 }
 
-/// Returns what the record of a round adds to the history of a continuous inquiry.
+/// Converts the record of a round into an addition to the history of a continuous inquiry.
 pub(crate) async fn added(
     journal: &dyn Journal,
     plan: &Plan,
@@ -212,8 +212,8 @@ pub(crate) async fn added(
     if !counts(&plan.steps[position]) {
         return Ok(Added::Nothing);
     }
-    // This limit is generous because rows of a series take less memory between findings.
-    // `HistoryLocation::add` counts them more exactly.
+    // Allow four times `MAX_HELD` here, because the rows of a series take less memory between findings than
+    // this estimate. `HistoryLocation::add` counts them more exactly.
     if record.result.memory() > 4 * MAX_HELD {
         return Ok(Added::InJournal);
     }
@@ -247,7 +247,7 @@ pub(crate) fn round_of(
     }
 }
 
-/// The readings of a record, or why it has none.
+/// Returns the readings of a record, or the reason why it has none.
 ///
 /// # Errors
 /// If the readings are in a blob that is missing or damaged.

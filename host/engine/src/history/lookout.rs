@@ -16,8 +16,8 @@ use inquisitor_findings::{Advanced, Carryover, Clock, advance};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-/// The maximum total memory, in bytes, of the rounds that a lookout accepts. More could push unsettled rounds
-/// out of the history.
+/// The maximum total memory, in bytes, of the rounds that a lookout accepts. More rounds could make the
+/// history drop rounds that its summary does not cover yet.
 const MAX_MEMORY: usize = super::MAX_KEPT / 4;
 
 /// A summary of a finding that is used to detect changes. It holds the decision and the state of each
@@ -34,7 +34,7 @@ impl Outlook {
 }
 
 pub(super) struct Lookout {
-    /// The time at which the history's own summary must be advanced.
+    /// The time at which this lookout expires, because the history's own summary must then be advanced.
     pub(super) until: Timestamp,
     outlook: Outlook,
     /// The lookout's own summary. Unlike the history's summary, it advances at every check.
@@ -45,8 +45,8 @@ pub(super) struct Lookout {
 }
 
 impl Lookout {
-    /// Creates a lookout from a finding and the `summary` that was computed with it. Returns `None` if only a
-    /// full finding can detect changes.
+    /// Creates a lookout from a finding and the `summary` that was computed with it. Returns `None` if
+    /// changes cannot be detected incrementally, so that a full finding is always needed.
     pub(super) fn new(
         plan: &Plan,
         finding: &Finding,
@@ -72,8 +72,8 @@ impl Lookout {
         self.rounds.iter().map(|round| round.observation.len()).sum()
     }
 
-    /// Adds a round and returns true, unless the round is too large or has a reading from a time that has
-    /// already settled.
+    /// Adds a round and returns true. Returns false instead if the accepted rounds would exceed
+    /// [`MAX_MEMORY`], or if the round has a reading from a time that the summary already covers.
     pub(super) fn takes(&mut self, round: &Observed) -> bool {
         self.memory += round.observation.memory();
         let fits = self.memory <= MAX_MEMORY && round.times().all(|time| Some(time) > self.summary.settled());
@@ -104,8 +104,10 @@ impl Lookout {
     }
 }
 
-/// Returns the rounds that are still needed: the rounds that the summary does not cover, the earlier rounds
-/// that axioms compare them with, and each step's last round before these.
+/// Returns the rounds that are still needed:
+/// - the rounds that the summary does not cover,
+/// - the earlier rounds that axioms compare them with,
+/// - each step's last round before all of these.
 fn needed<R: Borrow<Observed>>(plan: &Plan, summary: &Carryover, mut rounds: Vec<R>) -> Vec<R> {
     let lead = if plan.falsification.axioms.is_empty() { TimeSpan::ZERO } else { plan.settling() };
     let from = summary.settled().map(|settled| settled - lead);

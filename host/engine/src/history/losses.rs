@@ -19,7 +19,7 @@ pub(super) struct Reported {
     pub(super) is_of_file: bool,
 }
 
-/// The state of a step between two rounds.
+/// The losses of one step that are carried from one round to the next.
 #[derive(Default)]
 pub(super) struct StepLosses {
     /// The start time of the last round that read a complete response, and whether that response had
@@ -42,8 +42,8 @@ struct Unreadable {
 }
 
 impl StepLosses {
-    /// Returns, with their instrument, the losses that currently count but that a later round may still
-    /// recover.
+    /// Returns the losses that count against the finding for now, but that a later round may still recover.
+    /// Each item includes the name of the instrument.
     pub(super) fn pending(&self) -> impl Iterator<Item = (&str, Vec<Loss>)> {
         let rest =
             self.recoverable.iter().map(|(instrument, loss)| (instrument.as_str(), vec![loss.clone()]));
@@ -63,8 +63,8 @@ impl StepLosses {
         if let Some(observation) =
             observation.filter(|_| round.losses.iter().all(|loss| loss.what != Part::Page))
         {
-            // Only a lost page is checked here. A listener knows whether its broker kept the messages, and
-            // reports the loss again if the broker did not.
+            // Only a lost page of a response is checked here. Lost messages need no check: the listener knows
+            // whether its broker kept them, and reports the loss again if the broker did not.
             let page = self.recoverable.take().map(|(_, loss)| loss).filter(|loss| loss.what == Part::Page);
             let page = page.filter(|page| !is_read_again(page, observation, had_readings));
             lost.extend(page.map(|page| Loss { is_recoverable: false, ..page }));
@@ -76,7 +76,8 @@ impl StepLosses {
         lost.extend(self.next_of_file(&round.instrument, rows, file, depth));
         for mut loss in others {
             if matches!(loss.what, Part::Page | Part::Round) {
-                // The rows may be of any time since the last successful round.
+                // Extend the loss back to the last successful round, because the lost rows may date from any
+                // time since then.
                 loss.from = loss.from.min(since);
             }
             if !loss.is_recoverable {
@@ -95,8 +96,9 @@ impl StepLosses {
         lost
     }
 
-    /// Tracks the unreadable rows of a file. While the file keeps growing, only the latest round determines
-    /// which rows are unreadable. The rows are lost permanently once the file is started afresh.
+    /// Tracks the unreadable rows of a file, and returns those that are lost for good. While the file keeps
+    /// growing, only the latest round determines which rows are unreadable. The rows are lost for good once
+    /// the file is replaced by a new one.
     fn next_of_file(
         &mut self,
         instrument: &str,

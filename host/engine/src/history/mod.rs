@@ -43,8 +43,8 @@ pub(crate) struct Round {
     number: u32,
     /// The readings, or why there are none.
     outcome: Result<Observed, String>,
-    /// The start time of the round, if it failed on rows that had reached the host and would fail on them
-    /// again.
+    /// The start time of the round if the round is broken, or else `None`. A round is broken if it failed on
+    /// rows that had reached the host, and a retry would fail on the same rows.
     broken_at: Option<Timestamp>,
     reported: Reported,
 }
@@ -75,11 +75,11 @@ pub(crate) struct History {
     next: BTreeMap<usize, u32>,
     /// Tracks the rounds since the last finding, for as long as they do not require a new finding.
     lookout: Option<Lookout>,
-    /// For each step that had a broken round: the time of its first broken round, and how the file began in
-    /// the round before the break.
+    /// For each step that had a broken round (see [`Round::broken_at`]): the time of its first broken round,
+    /// and a fingerprint of the file from the round before.
     broken: BTreeMap<usize, (Timestamp, Beginning)>,
-    /// For each broken step that has had a good round since: true if the file was repaired, false if it was
-    /// started afresh.
+    /// For each step in `broken` that has since completed a round: true if the file was repaired, false if it
+    /// was replaced by a new file.
     mended: BTreeMap<usize, bool>,
     losses: BTreeMap<usize, StepLosses>,
     /// For each step, the time of the latest forgotten round that had readings.
@@ -113,7 +113,8 @@ pub(crate) struct History {
 }
 
 impl History {
-    /// An empty history. `since` is when a continuous inquiry began; `None` if every step runs once.
+    /// Creates an empty history. `since` is the start time of a continuous inquiry, or `None` if every step
+    /// runs once.
     pub(crate) fn new(plan: &Plan, since: Option<Timestamp>) -> Self {
         let depth = usize::try_from(plan.execution.history).unwrap_or(usize::MAX).max(1);
         Self {
@@ -236,7 +237,7 @@ impl History {
         self.next.get(&position).copied().unwrap_or(0)
     }
 
-    /// Forget the oldest round of a step.
+    /// Removes the oldest round of a step from the history.
     fn forget_first(&mut self, position: usize) {
         let observed = self.rounds.iter().position(|(step, _)| *step == position);
         let failed = self.failed.iter().position(|(step, ..)| *step == position);
@@ -315,7 +316,8 @@ impl History {
         unread
     }
 
-    /// Records in the summary which data reached the host but cannot be included in any finding.
+    /// Records in the summary which instruments have data that reached the host but that no finding can
+    /// include.
     fn note_unjudged(&mut self, plan: &Plan, behind: &[usize]) {
         let instrument = |position: &usize| {
             let step = plan.steps.get(*position).filter(|step| counts(step))?;
@@ -349,7 +351,8 @@ impl History {
         self.memory.behind = behind.iter().chain(unread).filter_map(instrument).collect();
     }
 
-    /// One failure for each step with failed rounds. If the step has several rounds, the message says how many failed.
+    /// Returns one failure for each step that has failed rounds. If the step has several rounds, the message
+    /// says how many failed.
     fn failures(&self, plan: &Plan) -> Vec<StepFailure> {
         let mut by_step: BTreeMap<usize, Vec<&str>> = BTreeMap::new();
         for (position, _, message) in &self.failed {

@@ -3,7 +3,8 @@
 use inquisitor_findings::reading::{Observation, Series};
 use inquisitor_values::Timestamp;
 
-/// The number of distinct values from which a repeat of the same values in the same order cannot be chance.
+/// The minimum number of distinct values that a series needs before an exact repeat of it is treated as a
+/// re-read and not as a coincidence.
 const MIN_DISTINCT: usize = 8;
 
 /// A fingerprint of a round's readings, which identifies the round's file even after more rows were added to
@@ -26,8 +27,8 @@ impl Beginning {
         Self { readings: observation.len(), time, value }
     }
 
-    /// Returns whether a later observation comes from the same file that could not be read at `broken_at`,
-    /// and not from a file that was started afresh.
+    /// Returns whether `later` was read from the same file that was unreadable at `broken_at`. Returns false
+    /// if that file was replaced by a new one.
     pub(super) fn goes_on_in(&self, later: &Observation, broken_at: Timestamp) -> bool {
         let later = Self::of(later);
         if self.readings == 0 {

@@ -16,7 +16,8 @@ use crate::error::EngineError;
 use crate::series::spans::{Span, Spans};
 use crate::series::{Revisions, SeriesReader};
 
-/// A selection from a lineage's series: a range of time, and optionally one instrument.
+/// A selection from the readings of an inquiry and its predecessors: a range of time, and optionally one
+/// instrument.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SeriesRange {
     /// The name of the range in reports.

@@ -15,8 +15,8 @@ use crate::series::SeriesReader;
 use crate::series::chunks::{Encoded, problem};
 use crate::series::spans::Span;
 
-/// Closes a span by storing its finding, reports and readings. Readings between the span's end and `horizon`
-/// are kept for the next period.
+/// Closes the period `span` by storing its finding, reports and readings. Readings between the span's end and
+/// `horizon` are kept for the next period.
 pub(super) async fn close(
     concluder: &Concluder,
     id: &InquiryId,

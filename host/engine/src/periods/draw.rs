@@ -34,8 +34,8 @@ use crate::series::spans::Span;
 /// The maximum number of readings in a period. A period with more readings closes early, and continues in a
 /// new part.
 const MAX_READINGS: u64 = 3_000_000;
-/// The bytes of memory that one reading takes while the finding of its period is computed, including its
-/// share of the lead-in.
+/// The memory, in bytes, that is needed for each reading of a period while its finding is computed. This
+/// includes an allowance for the lead-in (the readings just before the period).
 const READING_BYTES: u64 = 512;
 /// The maximum number of earlier periods from which the lead-in (the readings just before a span) is read.
 const MAX_LEAD_IN_PERIODS: usize = 400;
@@ -81,7 +81,8 @@ pub struct DrawnPeriod {
     pub readings: Archive,
 }
 
-/// Computes the finding, and sends the wanted reports to `rendered`. `id` is any inquiry of the lineage.
+/// Computes the finding, and sends the wanted reports to `rendered`. `id` may be any inquiry of the lineage,
+/// which is the chain of inquiries that edits of one manifest created.
 pub(super) async fn draw(
     concluder: &Concluder,
     id: &InquiryId,
@@ -263,7 +264,7 @@ async fn earlier_readings(
     Ok((lead, earlier))
 }
 
-/// Returns the unread data that concern the span. Rows that made a round fail have no timestamps, so they
+/// Narrows the summary of unread data to the span. Rows that made a round fail have no timestamps, so they
 /// count only for instruments with failed rounds in the span.
 fn unread_in(mut unread: Carryover, span: &Span, plan: &Plan, own: &Archive) -> Carryover {
     let failed: BTreeSet<&str> = own.failures().map(|(step, ..)| step).collect();
@@ -275,7 +276,7 @@ fn unread_in(mut unread: Carryover, span: &Span, plan: &Plan, own: &Archive) -> 
     unread
 }
 
-/// The steps that had readings or failures in the period.
+/// Returns the outcomes of the steps that had readings or failures in the period.
 fn steps_of(steps: Vec<StepOutcome>, own: &Archive) -> Vec<StepOutcome> {
     let mut readings: BTreeMap<&str, usize> = BTreeMap::new();
     own.entries().for_each(|entry| *readings.entry(&entry.shape.step).or_default() += 1);

@@ -1,4 +1,4 @@
-//! Computes the finding of a span of time from its readings. Pure.
+//! Computes the finding of a span of time from its readings. This module does no I/O.
 
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
@@ -18,8 +18,8 @@ pub(crate) struct Judged {
     pub(crate) own: Vec<Observed>,
 }
 
-/// Returns the combined plan with its requirements limited to the span. A requirement's `until` is inclusive,
-/// so it is set to one nanosecond before the next period.
+/// Combines the `newest` plan with the `replaced` plans, and limits the requirements to the span. A
+/// requirement's `until` is inclusive, so it is set to at most one nanosecond before the span's end.
 pub(crate) fn question(newest: &Plan, replaced: &[Replaced], span: &Range<Timestamp>) -> Combined {
     let mut question = Combined::of(newest, replaced);
     let plan = &mut question.plan;

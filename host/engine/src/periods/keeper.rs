@@ -89,9 +89,9 @@ impl Keeper<'_> {
         Ok(Duration::ZERO)
     }
 
-    /// Returns whether to keep waiting for an upload: an instrument has no reading from after the span yet,
-    /// and `max_gap` has not passed. A logger that uploads in batches may then still hold the last readings
-    /// of the span.
+    /// Returns whether closing the span should wait for an upload. This is the case if an instrument has no
+    /// reading from after the span yet, and `max_gap` has not passed since the span's end. A logger that
+    /// uploads in batches may then still hold the last readings of the span.
     async fn awaits_upload(&self, span: &Span, now: Timestamp) -> Result<bool, EngineError> {
         let max_gap = span.revisions.newest.plan.requirements.iter().filter_map(|asked| asked.max_gap).max();
         if now >= span.until + max_gap.unwrap_or(TimeSpan::ZERO) {

@@ -1,5 +1,5 @@
 //! Adapts an inquiry's combined plan for the finding of a range, optionally limiting it to one instrument.
-//! Pure.
+//! This module does no I/O.
 
 use inquisitor_codec::archive::Archive;
 use inquisitor_findings::revisions::Combined;

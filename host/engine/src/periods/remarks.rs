@@ -16,7 +16,7 @@ use crate::error::EngineError;
 use crate::series::spans::Span;
 
 /// Returns remarks that list the manifest edits within the span, and that note an edit which begins or ends
-/// the span. `judged` may be narrowed to one instrument.
+/// the span. `judged` is the plan that the finding uses, which may be limited to one instrument.
 pub(super) async fn edits(
     store: &dyn LineageStore,
     span: &Span,
@@ -55,7 +55,8 @@ pub(super) async fn edits(
     Ok(remarks)
 }
 
-/// Returns the names that descriptions of changes use for the plan's instruments and requirements.
+/// Returns the plan's instruments and requirements under the names that descriptions of edits use:
+/// `instruments.ID` and `requirements.ID`.
 fn entries(plan: &Plan) -> impl Iterator<Item = String> {
     let instruments = plan.instruments.keys().map(|id| format!("instruments.{id}"));
     instruments.chain(plan.requirements.iter().map(|asked| format!("requirements.{}", asked.id)))

@@ -10,7 +10,8 @@ pub(super) struct Candidate<'a> {
     /// The executor's name, or `None` for this host.
     pub(super) name: Option<&'a str>,
     pub(super) free: usize,
-    /// The number of continuous steps whose home is this executor.
+    /// The number of continuous steps that prefer this executor for all their rounds. The executor is called
+    /// their home.
     pub(super) homes: usize,
     /// The sequence number of the last attempt that this executor was chosen for. Later choices have greater
     /// numbers.

@@ -49,7 +49,8 @@ struct State {
     /// For each executor, the sequence number of the last choice that selected it.
     chosen_at: BTreeMap<String, u64>,
     choices: u64,
-    /// The executor that schedules access to exclusive addresses, if this host runs no steps.
+    /// The executor that runs all attempts which need exclusive access to an address. It is used only if this
+    /// host runs no steps.
     turn_keeper: Option<String>,
     /// The number of attempts in progress at the `turn_keeper`.
     at_turn_keeper: usize,
@@ -64,8 +65,8 @@ pub struct Capacity {
     pub waiting: usize,
 }
 
-/// The executor that runs the rounds of a continuous step. The step counts towards that executor's homes
-/// until this value is dropped.
+/// The assignment of a continuous step to the executor that runs its rounds. The step is included in that
+/// executor's count in `State::homes` until this value is dropped.
 pub(crate) struct Home {
     pool: Arc<Pool>,
     /// The name of the executor, or `None` for this host.
@@ -96,9 +97,10 @@ pub(crate) struct Slot {
 /// The limit that a slot counts against.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Counted {
-    /// The slots of its executor, and its tenant's share.
+    /// The slot counts against the slots of its executor, and against its tenant's share.
     Slots,
-    /// Only the number of attempts at the executor that schedules exclusive access (`turn_keeper`).
+    /// The slot counts only towards the number of attempts at the executor that schedules exclusive access
+    /// (`turn_keeper`).
     Turns,
     /// The slot counts against no limit. An attempt that may wait for its turn at a device must not block
     /// other attempts while it waits.
@@ -178,10 +180,9 @@ impl Pool {
         }
     }
 
-    /// Places an attempt that needs its turn at an exclusive address. Each host schedules turns
-    /// independently, so all such attempts must run on a single host. That is this host if it runs steps, and
-    /// otherwise one other executor. A different executor takes over only after all attempts at the previous
-    /// one have ended.
+    /// Returns a slot for an attempt that needs exclusive access to an address. Each host schedules such
+    /// access independently, so all these attempts must run on a single host. This host is used if it runs
+    /// steps. Otherwise one other executor is used, and is replaced only after all its attempts have ended.
     pub(crate) async fn in_turn(self: &Arc<Self>, own: OwnSlots) -> Slot {
         if own.slots > 0 {
             return self.uncounted(None, None);
@@ -249,7 +250,7 @@ impl Pool {
 
     /// Waits for a slot by the rules of [`choose`]. If there are several tenants, none may take more than
     /// three quarters of the slots. If this host is the only one that runs steps, a local slot is returned at
-    /// once, and the attempt waits for its turn later.
+    /// once, and the attempt later waits in the local executor.
     pub(crate) async fn slot(
         self: &Arc<Self>,
         tenant: &str,
@@ -259,8 +260,8 @@ impl Pool {
         self.wait_for(|| self.try_slot(tenant, own(), affinity)).await
     }
 
-    /// Waits until the named executor makes an offer, and returns a slot there even if none is free. Returns
-    /// `None` if the executor turns out to run no steps.
+    /// Waits until the named executor announces its slots, and returns a slot there even if none is free.
+    /// Returns `None` if the executor turns out to run no steps.
     pub(crate) async fn slot_at(self: &Arc<Self>, tenant: &str, name: &str) -> Option<Slot> {
         self.wait_for(|| {
             let mut state = self.state();
@@ -346,7 +347,7 @@ impl State {
     }
 }
 
-/// Lowers a count, and removes it at 0.
+/// Decrements the count for `name`, and removes the entry when it reaches 0.
 fn count_down(counts: &mut BTreeMap<String, usize>, name: &str) {
     match counts.get_mut(name) {
         Some(count) if *count > 1 => *count -= 1,

@@ -28,7 +28,8 @@ pub(crate) struct Suspect {
 }
 
 impl Suspects {
-    /// Creates the suspects for a new driver: every step whose last attempt left no record.
+    /// Creates the list of suspects for a new driver. A step is a suspect if its last attempt left no record,
+    /// or if its record reports crashes of the host.
     pub(crate) fn new(inquiry: &Inquiry) -> Self {
         let until = Instant::now() + RESTART_TIMEOUT;
         let steps = inquiry.steps.iter();
@@ -54,7 +55,8 @@ impl Suspects {
         suspect.crashes += u32::from(suspect.executor.take().is_some());
     }
 
-    /// Notes that the step's executor returned a record.
+    /// Notes that the step's executor returned a record. This clears the suspicion, unless the record reports
+    /// crashes of the host.
     pub(crate) fn recorded(&self, position: usize, record: &StepRecord) {
         match crashes(record) {
             Some(crashes) => self.all().insert(position, Suspect { executor: None, crashes }),
@@ -78,7 +80,7 @@ fn suspect(step: &StepState, until: Instant) -> Option<Suspect> {
     }
 }
 
-/// The number of crashes, if the step was given up because of them.
+/// Returns the number of host crashes if the record says that the step was abandoned because of them.
 fn crashes(record: &StepRecord) -> Option<u32> {
     match &record.result {
         StepResult::Failed(Failure::HostDied { times }) => Some(*times),

@@ -54,7 +54,7 @@ impl Run<'_> {
         self.observer.event(&self.inquiry.id, event);
     }
 
-    /// Put this summary into the next final record.
+    /// Saves a summary of dropped rounds, to be stored with the next final record.
     pub(crate) fn remember(&self, memory: Box<Carryover>) {
         *self.memory.lock() = Some(memory);
     }

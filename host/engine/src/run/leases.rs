@@ -10,22 +10,24 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// The rounds of all inquiries are proposed at multiples of this time, so that they share a commit.
+/// Round records are proposed to the journal only at multiples of this interval, so that the rounds of all
+/// inquiries can share one commit.
 const TICK: TimeSpan = TimeSpan::from_millis(500);
 
 #[derive(Default)]
 pub(crate) struct Leases {
-    /// The term of each step's lease, by position.
+    /// The Raft term in which each step's lease was granted, by step position.
     terms: Mutex<BTreeMap<usize, u64>>,
     /// Counts the rounds that wait for their tick. Each waiting round holds a clone of this `Arc`.
     waiting: Arc<()>,
     freed: Notify,
 }
 
-/// Returns whether the step is a poll, whose rounds may run before the journal knows of them. Losing such a
-/// round must cost no more than a missed poll. Other steps need a lease for each round, because the lease
-/// fixes which pushed rows the round reads, and proves that its host may use a broker's session or an
-/// exclusive device.
+/// Returns whether the step is a poll, which may run a round before the journal knows of it. A step qualifies
+/// only if losing such a round costs no more than one missed poll.
+///
+/// Other steps need a lease for each round. The lease fixes which pushed rows the round reads, and proves
+/// that the host may use a broker's session or an exclusive device.
 pub(super) fn is_poll(plan: &Plan, step: &PlannedStep) -> bool {
     plan.probe_interval(step).is_some()
         && !step.at_most_once
@@ -42,7 +44,8 @@ impl Leases {
         self.terms.lock().insert(position, term);
     }
 
-    /// Waits for the next tick, unless the step's next round is due soon after it.
+    /// Waits until the next multiple of [`TICK`]. Returns at once if the step's next round is due before that
+    /// time or shortly after it.
     pub(super) async fn tick(&self, now: Timestamp, next_round: Timestamp) {
         let wait = TICK - now.since(now.round_down(TICK));
         if now + wait + TICK / 4 <= next_round {

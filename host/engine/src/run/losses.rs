@@ -8,8 +8,8 @@ use inquisitor_sources::keeps_listening;
 use inquisitor_values::Timestamp;
 
 pub(super) struct RoundLosses {
-    /// Whether each attempt listens to a broker during its own time window. A later attempt cannot receive
-    /// the messages of that window.
+    /// Whether each attempt listens to a broker for a limited time window. A later attempt cannot receive the
+    /// messages of an earlier attempt's window.
     has_windows: bool,
     submitted: Timestamp,
     earlier: Vec<Loss>,

@@ -16,9 +16,10 @@ pub(crate) struct StepProgress {
     pub(crate) round: u32,
     /// Attempts made, over all rounds.
     pub(crate) attempts: u32,
-    /// The round that was leased last, and how many of its attempts failed without a final record.
+    /// The number of the round that was leased last, and the number of failed attempts at it that were not
+    /// final.
     pub(crate) leased: (u32, u32),
-    /// Whether an earlier driver leased that round and left no final record.
+    /// Whether an earlier driver leased the round in `leased` and left no final record.
     pub(crate) is_unrecorded: bool,
     /// The end time of the step's last record.
     pub(crate) ended: Timestamp,

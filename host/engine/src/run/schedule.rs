@@ -65,7 +65,7 @@ impl Run<'_> {
         }
     }
 
-    /// Tracks the steps that are `wanted` and not done.
+    /// Returns a [`ReadySteps`] tracker for the steps that are `wanted` and not done.
     pub(crate) fn ready_steps(
         &self,
         progress: &Progress,

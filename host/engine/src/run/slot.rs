@@ -11,7 +11,7 @@ use crate::placement::{Affinity, OwnSlots, Slot};
 /// After this many consecutive attempts were lost with their executors, the next attempt runs on this host.
 const MAX_LOST: u32 = 3;
 /// If this host runs no steps, a step fails after this many consecutive lost attempts. The limit is higher
-/// because a rollout may hand a long step back several times.
+/// than [`MAX_LOST`], because a rolling update may interrupt a long step several times.
 const MAX_LOST_ELSEWHERE: u32 = 10;
 
 impl Run<'_> {
@@ -56,8 +56,8 @@ impl Run<'_> {
             .get(&position)
             .map_or(Affinity::NewHome, |home| Affinity::Home(home.executor.clone()));
         let slot = self.pool.slot(tenant, || self.own_slots(), &affinity).await;
-        // A step keeps its home on a worker. It keeps its home on a member only if its instrument may still
-        // have a connection open.
+        // Decide whether later rounds of the step should return to this executor. They do if the executor is
+        // a worker. If it is a member, they do only if the instrument may still have a connection open there.
         let stays = granted.may_connect() || slot.elsewhere.as_ref().is_some_and(|(name, _)| is_worker(name));
         let mut homes = self.homes.lock();
         match stays {

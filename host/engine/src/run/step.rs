@@ -71,7 +71,8 @@ impl Run<'_> {
             let attempt = self.attempt(position, round, (number, kept), state.clone(), slot);
             let Attempted { mut token, executor, outcome } =
                 tracing::Instrument::instrument(attempt, span).await?;
-            // An attempt that may be retried gets its own lease, so that the journal counts the attempt.
+            // The existing lease is renewed only for a completed attempt. Any other attempt may be retried,
+            // so it gets its own lease, which makes the journal count it.
             let renews = kept.is_some() && outcome.as_ref().is_ok_and(|record| record.result.is_completed());
             if kept.is_some() && !renews {
                 token = self.lease(position, round, number, executor.clone()).await?;
@@ -125,8 +126,9 @@ impl Run<'_> {
                 _ => None,
             };
             let wait = wait.filter(|wait| until.is_none_or(|until| self.begins_before(*wait, until)));
-            // Refer to the earlier state again in this record. The round that saved the state may be
-            // forgotten soon, and a blob that no record refers to is deleted.
+            // If this attempt saved no instrument state, refer to the earlier state in this record. The
+            // history may soon drop the round that saved the state, and a blob that no record refers to is
+            // deleted.
             let named = record
                 .state
                 .clone()
@@ -239,7 +241,7 @@ impl Run<'_> {
             }
         };
         if outcome.is_err() {
-            // The executor may be at fault, so it gets no more attempts until its next offer.
+            // The executor may be at fault, so it gets no more attempts until it offers its slots again.
             self.pool.withdraw(&executor);
         }
         Ok(Attempted { token, executor, outcome })
@@ -363,8 +365,8 @@ impl Run<'_> {
         commit(self.journal, "recording a step", command).await.map(|_| ())
     }
 
-    /// Attaches the pending summary to a final record. Only steps that count get it, because a history is
-    /// read from those steps only.
+    /// Attaches the pending summary to a final record. Only steps whose readings enter the finding get the
+    /// summary, because a history is read from those steps only.
     fn with_summary(&self, position: usize, mut record: StepRecord) -> Box<StepRecord> {
         if counts(&self.inquiry.plan.steps[position]) {
             record.memory = self.memory.lock().take();

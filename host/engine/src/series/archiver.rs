@@ -1,4 +1,5 @@
-//! Copies the rounds of an inquiry into chunks before its history drops them, and merges the chunks that no period will merge.
+//! Copies the rounds of an inquiry into chunks before its history drops them. For an inquiry without periods,
+//! this module also merges the chunks.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};

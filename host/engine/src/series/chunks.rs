@@ -15,8 +15,8 @@ use crate::error::EngineError;
 use crate::history::counts;
 use crate::history::load::outcome;
 
-/// The largest chunk that is stored inline. A larger chunk is stored as a blob. As a blob, a smaller chunk
-/// would waste most of its file's last block.
+/// The largest chunk, in bytes, that is stored inline. A larger chunk is stored as a blob. Small chunks are
+/// not stored as blobs, because each would waste much of a file system block.
 const MAX_INLINE_BYTES: usize = 32 << 10;
 /// Collecting stops after the round that takes the total above this many readings.
 const READINGS_AT_ONCE: usize = 1_000_000;

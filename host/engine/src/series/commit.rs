@@ -1,5 +1,5 @@
-//! Prepares a batch of readings so that each period's bundle can present the part of the batch that belongs
-//! to that period.
+//! Splits a batch of readings by period and computes a commitment (a digest for the ledger) for each part, so
+//! that each period's bundle can present its own part of the batch.
 
 use inquisitor_codec::archive::{Archive, Commitment};
 use inquisitor_journal::Inquiry;
@@ -26,8 +26,8 @@ pub(super) async fn prepare(
     let (journal, Some((first, last))) = (concluder.journal.as_ref(), batch.span()) else {
         return Ok((batch, Vec::new()));
     };
-    // A period stores a re-read row only once, so leave out the rows that an earlier batch has already
-    // committed to.
+    // Some sources return the same rows in every round, but a period stores each row only once. So leave out
+    // the rows that an earlier batch already covers.
     if inquiry.plan.sources().any(Substrate::is_read_again) {
         for chunk in journal
             .lineages()?

@@ -13,7 +13,8 @@ use super::chunks::{Collected, collect, problem, read_chunk};
 use super::revisions::Revisions;
 use crate::error::EngineError;
 
-/// The approximate number of readings in one window. A window is larger if a single chunk has more.
+/// The approximate number of readings in each part that [`SeriesReader::windows`] returns. A part is larger
+/// if a single chunk has more readings.
 const WINDOW: u64 = 250_000;
 /// The number of chunks that are read and unpacked concurrently.
 const CHUNKS_AT_ONCE: usize = 2;

@@ -20,8 +20,8 @@ pub struct Revisions {
 }
 
 impl Revisions {
-    /// Loads the inquiry `id` and those of its stored predecessors that ran within `times`. If no inquiry ran
-    /// within `times`, the result holds the oldest one.
+    /// Loads the inquiry `id` and its stored predecessors, and keeps those that ran within `times`. If none
+    /// ran within `times`, the result holds the oldest inquiry.
     ///
     /// # Errors
     /// If the journal cannot be read, or has no such inquiry.

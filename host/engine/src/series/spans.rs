@@ -88,8 +88,9 @@ impl Iterator for Spans {
     }
 }
 
-/// Returns the name of a period: its date, or the previous period's date with the next part number. A change
-/// of time zone may set the date back, and names must not repeat.
+/// Returns the name of a period, which is normally `date`. If `date` is not later than the date of the
+/// previous period `before`, returns that period's date with the next part number. This keeps names unique
+/// even if a change of time zone sets the date back.
 fn numbered(date: String, before: Option<&str>) -> String {
     let (earlier, part) = before.map_or(("", ""), |before| before.split_once('.').unwrap_or((before, "1")));
     match part.parse::<u32>() {

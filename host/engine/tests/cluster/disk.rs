@@ -119,6 +119,6 @@ fn a_hundred_sensors_take_less_than_a_gigabyte_a_year() {
     println!(
         "ten such watches, in MB a year: {rows} of rows, including {ledger} of the ledger, and {blobs} of blobs"
     );
-    // Pages of the state's file may be half empty.
+    // Count the rows twice, because the pages of the state file may be half empty.
     assert!(2 * rows + blobs < 1000);
 }

@@ -38,7 +38,8 @@ const LOGGERS: [&str; 4] = ["probe", "b", "c", "d"];
 const CYCLE: i64 = 4 * 1440;
 /// The simulated incidents. Each has a logger index, a cause, a first minute and a length in minutes.
 const INCIDENTS: [(usize, AlarmCause, i64, i64); 5] = [
-    // This incident spans midnight, and its part on each day is shorter than the allowance.
+    // This incident spans midnight. Its part on each day is shorter than the excursion time that the
+    // requirement allows.
     (0, AlarmCause::Above, 1420, 45),
     (1, AlarmCause::Below, 1900, 120),
     // The value hovers around the limit for an hour before it returns to normal.
@@ -72,7 +73,7 @@ fn minute_of(time: Timestamp) -> i64 {
 }
 
 /// Returns a logger's reading at this minute, with one decimal. Each logger sees a defrost of 20 minutes a
-/// day, which is within the allowance.
+/// day, which is shorter than the excursion time that the requirement allows.
 fn value(logger: usize, minute: i64) -> Option<f64> {
     let lasts = |(of, _, first, length): &&(usize, AlarmCause, i64, i64)| {
         *of == logger && (*first..first + length).contains(&(minute % CYCLE))
@@ -114,7 +115,8 @@ pub(crate) fn drawn(seed: u64, occasion: i64, end: i64) -> i64 {
     ((mixed ^ mixed >> 29).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 33) as i64 % end
 }
 
-/// Simulated loggers. The id of each edited inquiry is the hour of its first round.
+/// Simulated loggers. An inquiry that an edit created has the hour of its first round as its id, so the
+/// loggers can derive the time from the id and the round.
 struct Loggers(Plan, Option<u64>);
 
 #[async_trait]
@@ -231,7 +233,8 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
     (cluster, last)
 }
 
-/// Returns the finding that `run` would compute from the whole record, with the period's `from` and `until`.
+/// Returns the finding that `inquisitor run` would compute from all readings, with the requirement limited to
+/// the period's `from` and `until`.
 fn as_run(record: &[Observed], period: &Period) -> Finding {
     let mut plan = plan();
     (plan.requirements[0].from, plan.requirements[0].until) =

@@ -45,7 +45,7 @@ pub fn read_component(path: &Path) -> Result<Vec<u8>, ComponentError> {
     Ok(bytes)
 }
 
-/// The components of a folder, in order of name.
+/// Returns the paths of the `.wasm` files in a folder, sorted by name.
 pub(super) fn components(folder: &Path) -> Result<Vec<PathBuf>, String> {
     let entries = std::fs::read_dir(folder).map_err(|error| format!("cannot read the folder: {error}"))?;
     let mut paths: Vec<PathBuf> = entries

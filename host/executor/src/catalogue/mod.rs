@@ -1,4 +1,5 @@
-//! The plugins that manifests may name, and those that running inquiries were planned with.
+//! The catalogue of plugins: the installed plugins that manifests may name, and the plugins that running
+//! inquiries still use.
 //!
 //! If a file is not a valid plugin, the catalogue stores the error and reports it when the plugin is
 //! requested. A bad file therefore never stops the host. Uploaded plugins can be added and removed while the
@@ -62,13 +63,13 @@ pub struct Catalogue {
     plugins: RwLock<Arc<Plugins>>,
     /// Plugins of running inquiries that are not installed here, loaded from the journal's blobs.
     planned: Mutex<LruCache<String, Arc<OnceCell<Plugin>>>>,
-    /// Held while large components are loaded.
+    /// A lock that is held while large components are loaded, so that only one caller loads them at a time.
     loading_large: tokio::sync::Mutex<()>,
 }
 
 impl Catalogue {
-    /// Loads a catalogue for a single command. This is like [`Catalogue::load_files`], but a built-in plugin
-    /// is not compiled until [`Catalogue::load_built_in`] asks for it.
+    /// Loads a catalogue for a single command-line run. This is like [`Catalogue::load_files`], but a
+    /// built-in plugin is not compiled until [`Catalogue::load_built_in`] asks for it.
     pub async fn load(runtime: &Runtime, sources: &PluginFiles) -> Self {
         Self::from(shipped::load(runtime, sources, BuiltIns::Later, |_, _| {}).await)
     }
@@ -149,8 +150,8 @@ impl Catalogue {
         Self::of_all([(plugin, path)])
     }
 
-    /// Creates a catalogue of one plugin, with the given schemas for the plugin's parameters and for a step's
-    /// parameters. This lets an interpreter stand in for a project.
+    /// Creates a catalogue of one plugin, and replaces the plugin's schemas for its own parameters and for a
+    /// step's parameters. This lets an interpreter plugin act as the plugin project whose code it runs.
     pub fn standing_in(plugin: Plugin, [parameters, of_step]: [serde_json::Value; 2]) -> Self {
         let mut plugins = Plugins::default();
         let mut installed = Installed::new(plugin, Source::File(PathBuf::new()));
@@ -201,9 +202,9 @@ impl Catalogue {
         View::of_everything(self.now())
     }
 
-    /// Has the plugins check the scripts in the manifest, and adds their diagnostics. The checks use the
-    /// tenant's memory allowance and get no capabilities. A check that takes too long is not an error, but a
-    /// diagnostic reports that the script was not checked.
+    /// Asks each script's plugin to check the script, and adds the diagnostics to `validated`. The checks use
+    /// the tenant's memory allowance and get no capabilities. A check that takes too long is not an error,
+    /// but a diagnostic reports that the script was not checked.
     pub async fn check_scripts(&self, runtime: &Runtime, tenant: &str, validated: Validated) -> Validated {
         scripts::check(&self.visible_to(tenant), runtime, tenant, validated).await
     }

@@ -59,7 +59,7 @@ impl Plugins {
         self.uploads.contains_key(key)
     }
 
-    /// Add a file's plugin at the end, unless it is already there.
+    /// Appends a plugin to `files`, unless a plugin with the same digest is already there.
     pub(super) fn add_file(&mut self, plugin: Plugin, source: Source) {
         if !self.files.iter().any(|installed| installed.plugin.digest() == plugin.digest()) {
             self.files.push(Installed::new(plugin, source));

@@ -30,7 +30,7 @@ pub struct View {
 /// Whose view this is.
 #[derive(Clone)]
 enum Viewer {
-    /// Sees the uploads of every tenant.
+    /// A viewer that sees the uploads of every tenant.
     Everybody,
     /// A tenant, which sees its own uploads and the uploads for all tenants.
     Tenant(String),

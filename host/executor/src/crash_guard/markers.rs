@@ -19,10 +19,10 @@ const MAX_AGE: TimeSpan = TimeSpan::from_days(30);
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Marker {
-    /// The number of hosts that crashed while running the work. The count includes this host, in case it
-    /// crashes.
+    /// The number of hosts that crashed while running the work. This host is counted in advance, because it
+    /// cannot update the marker after a crash.
     pub(super) crashes: u32,
-    /// Whether the work ran without any other suspect running at the same time.
+    /// Whether the work ran while no other work that is suspected of crashing the host was running.
     pub(super) was_alone: bool,
 }
 

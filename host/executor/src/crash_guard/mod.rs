@@ -25,12 +25,12 @@ use self::markers::{Marker, Markers};
 const MAX_CRASHES: u32 = 2;
 /// How long work that is suspected of crashing the host runs alone after the first crash.
 const ALONE: Duration = Duration::from_secs(2);
-/// The maximum number of times that a suspect's time to run alone is doubled.
+/// The time for which a suspect runs alone doubles after each crash, up to this many times.
 const MAX_DOUBLINGS: u32 = 10;
 
 /// Detects work that crashes this host, and gives up on work that crashes it repeatedly.
 pub struct CrashGuard {
-    /// `None` if this host is not restarted automatically.
+    /// The file of markers for running work, or `None` if this host is not restarted automatically.
     markers: Option<Arc<Mutex<Markers>>>,
     /// A single slot, held by the suspected work while it runs alone.
     alone: Shares,

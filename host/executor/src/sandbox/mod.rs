@@ -30,9 +30,9 @@ use crate::secrets::redact_report;
 /// client at a time, so a device that is rarely polled should be free for other clients between rounds.
 pub const LONGEST_IDLE: TimeSpan = TimeSpan::MINUTE;
 
-/// A round may be this late, or one interval if that is longer, and still find its session open. Closing
-/// sooner would make a busy host reconnect in every round. Waiting longer would block the device for another
-/// host that the step has moved to.
+/// An idle session stays open for this long after its next round is due, or for one interval if that is
+/// longer. Closing sooner would make a busy host reconnect in every round. Waiting longer would block the
+/// device if the step has moved to another host.
 const MAX_LATENESS: Duration = Duration::from_secs(10);
 
 /// The WebAssembly runtime, and the state that the host keeps between calls.
@@ -46,10 +46,11 @@ pub(crate) struct Sandbox {
     turns: Turns,
 }
 
-/// The data that a call hands to its attempt in addition to the report.
+/// The values that a sandbox call returns to its attempt in addition to the report.
 #[derive(Default)]
 pub(crate) struct Running {
-    /// The call's memory. It is held until the readings are stored, because they occupy memory too.
+    /// The memory reservation of the call. It is held until the readings are stored, because they occupy
+    /// memory too.
     memory: Option<Share>,
     /// When the plugin was called. Time spent waiting before the call does not count as the plugin's time.
     pub(crate) since: Option<Instant>,
@@ -216,7 +217,7 @@ impl Sandbox {
         report
     }
 
-    /// Keep a session for the next round, if there is room for it.
+    /// Keeps a session open for the next round, if there is room for it.
     fn keep_open(&self, attempt: &Attempt<'_>, mut open: Session, limit: u64, used: &Usage, rounds: Rounds) {
         let tenant = attempt.inquiry.bounds.tenant.as_str();
         let memory = usize::try_from(used.peak_memory >> 10).unwrap_or(usize::MAX).saturating_add(idle::HELD);
@@ -265,7 +266,7 @@ fn kept_rounds(attempt: &Attempt<'_>) -> Option<Rounds> {
     Some(Rounds { anchor: attempt.inquiry.submitted, interval })
 }
 
-/// How long a session waits for the next round, if `round` ends at the time `now`.
+/// Returns how long a session stays open for the next round, given that `round` ends at `now`.
 fn idle_time(rounds: Rounds, round: u32, now: Timestamp) -> Duration {
     let until_due = rounds.start(round.saturating_add(1)).since(now);
     Duration::from(until_due) + Duration::from(rounds.interval).max(MAX_LATENESS)

@@ -28,14 +28,15 @@ impl Default for SmallFirst {
 }
 
 impl SmallFirst {
-    /// Returns the limits for a first run with little memory. Returns `None` if that run would fail anyway,
-    /// or if the call's own limit is no higher.
+    /// Returns the limits for a first run with little memory. Returns `None` if that run is likely to fail,
+    /// or if the call's own memory limit is not above the small limit. `minimum` is the plugin's minimum
+    /// memory in bytes.
     pub(super) fn limits(&self, of: &PluginUse, minimum: u64, limits: &Limits) -> Option<Limits> {
         let is_possible = limits.memory > MEMORY && minimum <= MEMORY / 2 && self.0.lock().get(of).is_none();
         is_possible.then(|| limits.clone().within(MEMORY))
     }
 
-    /// Remembers that this use of a plugin needs more memory, if a call with its full limit exceeded the
+    /// Remembers that this plugin and tenant pair needs more memory, if the call's peak memory exceeded the
     /// small limit.
     pub(super) fn learn(&self, of: PluginUse, report: &Report) {
         if report.usage.peak_memory > MEMORY {

@@ -9,7 +9,7 @@ use crate::arithmetic::{self, Spread, Squared, count};
 use crate::distributions::fisher_tail;
 use crate::finding::{TestConclusion, TestRefusal};
 
-/// Compare the means of two or more groups.
+/// Compares the means of two or more groups.
 ///
 /// # Errors
 /// When there are fewer than two groups, one is empty, no group has more than one value, or all values in each
@@ -70,8 +70,8 @@ pub fn one_way(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRe
     })
 }
 
-/// Welch's test of means whose uncertainties differ, for readings that are correlated in time (B. L. Welch 1951, "On
-/// the comparison of several mean values", Biometrika 38, 330–336).
+/// Runs Welch's test for means with unequal uncertainties. It is used for readings that are correlated in
+/// time (B. L. Welch 1951, "On the comparison of several mean values", Biometrika 38, 330–336).
 fn with_memory(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRefusal> {
     let errors = groups.iter().map(NamedValues::standard_error).collect::<Result<Vec<_>, _>>()?;
     let means: Vec<f64> = groups.iter().filter_map(|group| arithmetic::mean(&group.values)).collect();

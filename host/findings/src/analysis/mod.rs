@@ -201,8 +201,8 @@ impl NamedValues {
     }
 }
 
-/// Returns the uncertainty of a mean: s/√n, or more if the values are correlated in time. `of` identifies the
-/// values in the error.
+/// Returns the uncertainty of a mean: s/√n, or more if the values are correlated in time. `of` names the
+/// values if an error is returned.
 fn standard_error(values: &[f64], in_time: bool, of: TestedValues) -> Result<Uncertainty, TestRefusal> {
     match series::of_mean(values, in_time) {
         Ok(Some(error)) => Ok(error),
@@ -239,7 +239,7 @@ fn critical_t(alpha: f64, degrees_of_freedom: f64) -> Result<f64, TestRefusal> {
     Ok(student::quantile(1.0 - alpha / 2.0, checked(degrees_of_freedom)?))
 }
 
-/// The degrees of freedom, if a test can be run with them.
+/// Returns the degrees of freedom unchanged, or an error if they are not valid for a test.
 fn checked(degrees_of_freedom: f64) -> Result<f64, TestRefusal> {
     if distributions::is_valid(degrees_of_freedom) {
         Ok(degrees_of_freedom)

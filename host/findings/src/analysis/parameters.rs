@@ -11,7 +11,7 @@ fn unknown(test: &str, name: &str, known: &[&str]) -> TestParameterError {
     TestParameterError::Unknown { test: test.to_owned(), name: name.to_owned(), known }
 }
 
-/// The parameters that a manifest gives.
+/// The parameters that a manifest gives to a statistical test.
 pub(super) struct TestParameters<'p>(&'p Parameters);
 
 impl<'p> TestParameters<'p> {

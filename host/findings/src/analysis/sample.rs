@@ -1,9 +1,9 @@
 //! Selects the numbers that enter a test.
 //!
 //! The values come from the readings that were not excluded, in the quantity's unit, ordered by step and
-//! position. If both sides have at least two timestamps, pairs are formed for each moment (see the module
-//! `groups`) from each side's mean at that moment. Otherwise pairs are formed by position, and both sides
-//! must have the same number of values.
+//! position. If both sides of a paired test have at least two timestamps, pairs are formed for each moment
+//! (see the module `groups`) from each side's mean at that moment. Otherwise pairs are formed by position,
+//! and both sides must have the same number of values.
 
 use std::collections::BTreeMap;
 

@@ -44,7 +44,7 @@ pub fn two_samples(
     let mean = |group: &NamedValues| arithmetic::mean(&group.values).unwrap_or(f64::NAN);
     let na = count(a.values.len());
     let nb = count(b.values.len());
-    // Pooling presumes independent readings.
+    // Pool the variances only if the readings are independent, because pooling assumes that.
     let error = if equal_variance && a.is_independent() && b.is_independent() {
         let squares = ea.standard.squared() * na * (na - 1.0) + eb.standard.squared() * nb * (nb - 1.0);
         let free = na + nb - 2.0;

@@ -85,8 +85,8 @@ mod tests {
 
     #[test]
     fn copper_in_flour() {
-        // With k = 1.5 and the scale of the median absolute deviation, Venables and Ripley ("Modern applied
-        // statistics with S", section 5.5) give 3.2067; the mean of these is 4.28.
+        // Venables and Ripley ("Modern applied statistics with S", section 5.5) give 3.2067 for k = 1.5 and a
+        // scale from the median absolute deviation. The plain mean of the data is 4.28.
         let combined = combine_with(&inputs(&COPPER), 1.5).unwrap();
         assert!((combined.value - 3.206_724).abs() < 5e-7, "{}", combined.value);
         assert!(combined.uncertainty.standard < 0.2, "{combined:?}");

@@ -14,7 +14,7 @@ pub(super) struct Region {
     pub(super) covered_by: usize,
 }
 
-/// The interval of each input, value ± 2u.
+/// Returns the interval value ± 2u of each input, where u is its standard uncertainty.
 pub(super) fn of(inputs: &[Input], method: Method) -> Result<Vec<(f64, f64)>, Refusal> {
     if !inputs.iter().any(|input| input.states_accuracy) {
         return Err(Refusal::AccuracyNeeded { method });
@@ -28,8 +28,9 @@ pub(super) fn of(inputs: &[Input], method: Method) -> Result<Vec<(f64, f64)>, Re
         .collect()
 }
 
-/// Uncertainty of an estimate with these weights: the widest of the propagated uncertainty, the scatter of the inputs,
-/// and half the width of the result, each taken as an interval of 95 %.
+/// Returns the uncertainty of an estimate with these weights. It is the widest of three values, compared as
+/// 95 % intervals: the propagated uncertainty, the scatter of the inputs, and half the width of the interval
+/// from `lower` to `upper`.
 pub(super) fn uncertainty(inputs: &[Input], weights: &[f64], (lower, upper): (f64, f64)) -> Uncertainty {
     let carrying: Vec<(Input, f64)> =
         inputs.iter().copied().zip(weights.iter().copied()).filter(|(_, weight)| *weight > 0.0).collect();

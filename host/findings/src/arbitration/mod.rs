@@ -125,15 +125,15 @@ impl Difference {
 /// The instruments that measure a quantity, and how many of them may be silent, excluded or wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Quorum {
-    /// Instruments that measure the quantity.
+    /// The number of instruments that measure the quantity.
     pub listed: usize,
     /// The number of instruments that may be silent, excluded or wrong. Formulas call it f.
     pub max_faulty: u32,
 }
 
 impl Quorum {
-    /// Creates a quorum. A single instrument cannot be outvoted, so `max_faulty` is set to 0 and its value is
-    /// used as it is. `too_few` decides whether such a value proves anything.
+    /// Creates a quorum. If only one instrument is listed, it cannot be outvoted, so `max_faulty` is set to 0
+    /// and its value is used as it is. `too_few` decides whether such a value proves anything.
     pub fn new(listed: usize, max_faulty: u32) -> Self {
         Self { listed, max_faulty: if listed > 1 { max_faulty } else { 0 } }
     }
@@ -265,8 +265,9 @@ pub(crate) fn agreement(
     Some(Heterogeneity { tau_squared, tau_squared_by_detail: Some(by), ..all })
 }
 
-/// Widens the uncertainty of each instrument that states no accuracy, because it may have any systematic
-/// error. If other instruments state an accuracy, it counts as no better than the worst of them.
+/// Widens the uncertainty of each instrument that states no accuracy, because its systematic error is
+/// unknown. If other instruments state an accuracy, such an instrument is treated as no more accurate than
+/// the worst of them.
 fn with_unknown_accuracy(inputs: &[Input]) -> Vec<Input> {
     let stated = inputs.iter().filter(|input| input.states_accuracy).filter_map(Input::weighing);
     let widest = stated.fold(0.0, f64::max);
@@ -418,8 +419,8 @@ fn propagated(inputs: &[Input], weights: &[f64]) -> Option<Uncertainty> {
     Some(Uncertainty::combined(parts.collect::<Option<Vec<_>>>()?))
 }
 
-/// The uncertainty of `value` from the scatter of the inputs: √(Σ wᵢ (xᵢ − x̂)² / (n − 1)) for weights that sum to 1.
-/// For equal weights this is s/√n, for inverse variances the formula of Birge.
+/// Returns the uncertainty of `value` from the scatter of the inputs: √(Σ wᵢ (xᵢ − x̂)² / (n − 1)) for
+/// weights that sum to 1. For equal weights this is s/√n. For inverse-variance weights it is Birge's formula.
 fn scattered(inputs: &[Input], weights: &[f64], value: f64) -> Uncertainty {
     let free = count(inputs.len() - 1);
     let squares = arithmetic::sum(inputs.iter().zip(weights).map(|(i, w)| w * (i.value - value).squared()));
@@ -436,8 +437,8 @@ fn at_least(propagated: Option<Uncertainty>, scattered: Uncertainty) -> Result<U
     }
 }
 
-/// Returns the inverse variances, scaled so that they sum to 1. Returns `None` if any input lacks a positive
-/// uncertainty.
+/// Returns the inverse variances 1 / (uᵢ² + `between`²), scaled so that they sum to 1. `between` is the
+/// standard deviation between instruments. Returns `None` if any input lacks a positive uncertainty.
 fn precisions(inputs: &[Input], between: f64) -> Option<Vec<f64>> {
     let totals: Vec<f64> =
         inputs.iter().map(|input| Some(libm::hypot(input.weighing()?, between))).collect::<Option<_>>()?;

@@ -165,8 +165,8 @@ proptest! {
             let combined = combine_all(method, &inputs, f).unwrap();
             let (low, high) = combined.interval.unwrap();
             prop_assert!(low <= 1e-12 && high >= -1e-12, "{method:?}: [{low}, {high}] lost the truth");
-            // Each end lies within an honest interval, so the result lies within the hull of the honest
-            // intervals.
+            // Each end of the result lies within an honest interval, so the result lies between the lowest
+            // and the highest end of the honest intervals.
             let reach = |input: &Input| INTERVAL_COVERAGE * input.uncertainty.unwrap().standard;
             let lowest = honest.iter().map(|i| i.value - reach(i)).fold(f64::INFINITY, f64::min);
             let highest = honest.iter().map(|i| i.value + reach(i)).fold(f64::NEG_INFINITY, f64::max);

@@ -27,7 +27,7 @@ const MAX_STEPS: usize = 50;
 /// If no uncertainty can be derived from the inputs.
 pub fn mandel_paule(inputs: &[Input]) -> Result<Combined, Refusal> {
     if inputs.iter().any(|input| input.weighing().is_none()) {
-        // Without uncertainties, τ² alone gives the weights, so all are equal.
+        // If an uncertainty is missing, the weights depend only on τ², so they are all equal.
         return combine(inputs, &equal(inputs.len()), 0.0);
     }
     let between = between(inputs);

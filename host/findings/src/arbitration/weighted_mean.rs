@@ -39,8 +39,8 @@ pub fn combine(inputs: &[Input]) -> Result<Combined, Refusal> {
     })
 }
 
-/// The Type A uncertainty of a weighted mean of values of one population, s²(x̂) = Σwᵢ² · Σwᵢ (xᵢ − x̂)² / (1 − Σwᵢ²), which for
-/// equal weights is s²/n (GUM 4.2.3).
+/// Returns the Type A uncertainty of a weighted mean of values from one population: s²(x̂) = Σwᵢ² · Σwᵢ (xᵢ −
+/// x̂)² / (1 − Σwᵢ²). For equal weights this is s²/n (GUM 4.2.3).
 fn by_confidence(inputs: &[Input], weights: &[f64]) -> Result<Uncertainty, Refusal> {
     let concentration = arithmetic::sum(weights.iter().map(|w| w * w));
     if concentration > 1.0 - 1e-12 {

@@ -22,7 +22,7 @@ use crate::arithmetic;
 use crate::groups::{Moments, by_instrument, mean_value};
 use crate::table::{Row, Table};
 
-/// The agreement that is required.
+/// The settings of an agreement axiom: how close the instruments must be to their centre.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Demand {
     /// Largest distance from the centre, zero or more.
@@ -111,7 +111,8 @@ mod tests {
 
     #[test]
     fn a_liar_does_not_take_honest_instruments_along() {
-        // Compared with the mean of all four values, 28.9, every value would be excluded.
+        // If the values were compared only once, with the mean of all four (28.9), every value would be
+        // excluded.
         assert_eq!(positions(&[5.0, 5.5, 5.2, 100.0], MEAN), [3]);
         assert_eq!(positions(&[5.0, 5.2, 9.0, 20.0], Demand { within: 2.0, of: Center::Median }), [2, 3]);
     }

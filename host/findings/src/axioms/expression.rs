@@ -29,8 +29,8 @@ const MAX_ERROR_CHARS: usize = 200;
 /// or two steps for each reading.
 const MAX_STEPS_IN_ALL: u64 = 1_000_000_000;
 
-/// Exclude readings for which an expression is not true. Once `stop` is set, this returns early, and `judged` must not
-/// be used.
+/// Excludes the readings for which an expression is not true. If `stop` is set, this returns early, and
+/// `judged` must not be used.
 pub(super) fn judge(
     table: &Table<'_>,
     units: &[Option<&str>],
@@ -168,7 +168,8 @@ fn evaluate(compiled: &Compiled, scope: &Scope<'_, '_>) -> Result<bool, Evaluati
 struct Neighbour<'g> {
     name: &'g str,
     group: Option<&'g Group>,
-    /// Half of the median interval between its readings, or zero if it has only one timestamp.
+    /// The maximum time difference at which a reading counts as simultaneous. It is half the median interval
+    /// between the readings of `group`, or zero if the group has only one timestamp.
     tolerance: TimeSpan,
 }
 
@@ -180,9 +181,10 @@ impl<'g> Neighbour<'g> {
         Self { name, group, tolerance }
     }
 
-    /// Returns the reading at the same moment as `row`. That is a reading with the same time, or else the
-    /// nearest reading within the tolerance. Failing that, it is the group's only reading, if that comes from
-    /// the same step.
+    /// Returns this quantity's reading at the same moment as `row`. The first match of these is used:
+    /// 1. a reading with the same time,
+    /// 2. the nearest reading within the tolerance,
+    /// 3. the group's only reading, if it comes from the same step as `row`.
     fn at(&self, table: &Table<'_>, row: Row) -> Option<Row> {
         let group = self.group?;
         group.nearest(table, table.time[row as usize], self.tolerance).or_else(|| {
@@ -194,7 +196,7 @@ impl<'g> Neighbour<'g> {
     }
 }
 
-/// The value of each instrument for a quantity at each moment.
+/// The data behind the `others` variable: each instrument's value of one quantity at each moment.
 struct Others {
     moments: Vec<Vec<(u32, MomentValue)>>,
     /// The index of each row's moment. It is set only for rows of this quantity.

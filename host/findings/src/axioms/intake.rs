@@ -12,8 +12,8 @@ use crate::finding::{EvaluationError, Rule};
 use crate::table::{MAX_MAGNITUDE, Place, Row, Table};
 use crate::units::check_unit;
 
-/// Excludes malformed readings, and converts the other readings to the quantity's unit. Runs that pass
-/// [`is_final`] are skipped, so any new check must also be added to that function.
+/// Excludes malformed readings, and converts the other readings to the quantity's unit. A series for which
+/// [`is_final`] returns true is skipped, so any new check must also be added to that function.
 pub(super) fn intake<'a>(
     plan: &Plan,
     table: &mut Table<'a>,
@@ -50,7 +50,7 @@ pub(super) fn intake<'a>(
         if crate::reading::is_overload(table.raw[i]) {
             let rule = judged.rule(None, Rule::NoOverload);
             judged.exclude(row, rule, None);
-            // The overload value is beyond the limits in any unit, so it needs no conversion.
+            // A value that signals an overload is beyond the limits in any unit, so it needs no conversion.
             return Some((table.raw[i], f64::NAN, 0.0));
         }
         let stated = table.raw_uncertainty[i];
@@ -70,8 +70,8 @@ pub(super) fn intake<'a>(
             judged.exclude(row, rule, None);
             return None;
         }
-        // Check for future timestamps only in live readings. An inquiry that runs once may examine a record
-        // from any time, which arrives as a series or from the data source.
+        // Check for future timestamps only in live readings. An inquiry that runs once may examine recorded
+        // data from any time. Such data arrive as a series or from the data source.
         let is_single = table.position(row) < table.observed(row).observation.readings.len();
         let is_of_now = is_continuous || is_single && !table.reads_record[table.instrument(row) as usize];
         if is_of_now && nature::is_of_the_future(table.time[i], table.observed(row).time) {
@@ -131,8 +131,8 @@ pub(super) fn intake<'a>(
     }
 }
 
-/// Returns whether the run that begins at this row is a series in which [`intake`] has nothing to exclude,
-/// convert or correct. That is true of most records, and checking it is much faster than processing their
+/// Returns whether the rows that begin at `first` are a series in which [`intake`] has nothing to exclude,
+/// convert or correct. That is true of most series, and checking it is much faster than processing their
 /// readings one by one.
 fn is_final(table: &Table<'_>, first: Row, units: &[Option<&str>], calibrations: &Calibrations<'_>) -> bool {
     const BELOW_OVERLOAD: f64 = 1e37;

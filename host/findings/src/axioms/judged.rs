@@ -37,21 +37,22 @@ impl RuleKey {
             Rule::HasUnit { unit }
             | Rule::ConvertsToDeclaredUnit { unit }
             | Rule::ExpressibleInUnit { unit } => (None, Some(unit.clone())),
-            // The other rules of the host are the same for all readings of a finding.
+            // The host's other rules need no quantity or unit in their key, because each is the same for all
+            // readings of a finding.
             _ => (None, None),
         };
         Self::Host { kind: discriminant(rule), quantity, unit }
     }
 }
 
-/// An exclusion, small enough to keep for each of millions of readings.
+/// The exclusion of one reading, in a form that is compact enough to store for millions of readings.
 #[derive(Debug, Clone, Copy)]
 struct Ruling {
     row: Row,
     rule: u32,
     /// How far the reading is beyond the rule's limit. NaN if the rule has no such distance.
     margin: f64,
-    /// Position in `errors`, or `NO_ERROR`.
+    /// The index of the evaluation error in `Judged::errors`, or `NO_ERROR`.
     error: u32,
 }
 
@@ -112,12 +113,14 @@ impl Judged {
         found.map(|(_, instrument)| table.instruments[*instrument as usize]).collect()
     }
 
-    /// The excluded readings, each with the position of the axiom that excluded it; `None` for a rule of the host.
+    /// Returns the excluded readings, each with the position of the axiom that excluded it. The position is
+    /// `None` if a built-in rule of the host excluded the reading.
     pub(crate) fn excluded(&self) -> impl Iterator<Item = (Row, Option<usize>)> {
         self.rulings.iter().map(|ruling| (ruling.row, self.rules[ruling.rule as usize].axiom))
     }
 
-    /// The number of a rule, for [`Self::exclude`]. Rules are numbered in the order of their first use.
+    /// Registers a rule if it is new, and returns its number for [`Self::exclude`]. Rules are numbered in the
+    /// order of their first use.
     pub(super) fn rule(&mut self, axiom: Option<usize>, rule: Rule) -> u32 {
         let key = RuleKey::of(axiom, &rule);
         if let Some(number) = self.rule_numbers.get(&key) {
@@ -129,12 +132,12 @@ impl Judged {
         number
     }
 
-    /// Exclude a reading. If several rules exclude it, the first one is kept.
+    /// Excludes a reading. If several rules exclude the same reading, only the first is recorded.
     pub(super) fn exclude(&mut self, row: Row, rule: u32, margin: Option<f64>) {
         self.exclude_with(row, rule, margin, NO_ERROR);
     }
 
-    /// Exclude a reading for which the rule could not be evaluated.
+    /// Excludes a reading for which the rule could not be evaluated.
     pub(super) fn exclude_unevaluated(&mut self, row: Row, rule: u32, error: &EvaluationError) {
         let at = self.errors.iter().position(|known| known == error).unwrap_or_else(|| {
             if self.errors.len() < MAX_ERRORS {
@@ -156,7 +159,7 @@ impl Judged {
         }
     }
 
-    /// The exclusions in order of instrument, step and position, at most [`MAX_LISTED_EXCLUSIONS`].
+    /// Returns the first [`MAX_LISTED_EXCLUSIONS`] exclusions, in order of instrument, step and position.
     pub(crate) fn listed(&mut self, table: &Table<'_>) -> Vec<Exclusion> {
         // Rows are stored in the plan's order of steps, so within an instrument, sorting by row sorts by step
         // and position.

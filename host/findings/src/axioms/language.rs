@@ -17,7 +17,8 @@
 //! Every number is a double, even if the instrument gave an integer. Arithmetic therefore needs doubles, too:
 //! `value * 2.0`, not `value * 2`. Comparisons take both.
 //!
-//! # Which readings an expression applies to Some expressions name quantities, and otherwise use only names
+//! # Which readings an expression applies to
+//! Some expressions name quantities, and otherwise use only names
 //! that describe a reading's context (`unit`, `time`, `instrument`, `step`, `attributes`). They apply to
 //! readings of these quantities: `humidity <= 100` does not apply to a temperature reading. Every other
 //! expression applies to every reading. In both cases all names must have a value: the first reading of a
@@ -66,8 +67,8 @@ pub const OWN_NAMES: [&str; 11] = [
     "others",
 ];
 
-/// Names that give a reading's context, and not its measured value. An expression that uses only these names
-/// and quantities still applies only to those quantities.
+/// The variables that describe a reading's context and not its measured value. If an expression names
+/// quantities and otherwise uses only these variables, it applies only to readings of those quantities.
 const PLACING_NAMES: [&str; 5] = ["unit", "time", "instrument", "step", "attributes"];
 
 /// Checks that an axiom's expression is valid.
@@ -159,7 +160,7 @@ impl Compiled {
     }
 }
 
-/// A sample value for each of these names.
+/// A variable resolver that gives a sample value for each of these names, for a trial evaluation.
 struct Sample<'a>(&'a BTreeSet<String>);
 
 impl VariableResolver for Sample<'_> {
@@ -180,9 +181,9 @@ fn mixes_numbers(types: &[String]) -> bool {
     matches!(types, [a, b] if (a == "double" && b == "int") || (a == "int" && b == "double"))
 }
 
-/// Refuses an expression that could be too deep for the parser, just by counting characters. Characters
-/// inside strings count too. The limit is generous enough for that, and a count that parses quotes could be
-/// tricked.
+/// Rejects an expression that could be too deep for the parser, by counting characters. Characters inside
+/// strings are counted too, because a count that skipped strings could be tricked with quotes. The limits are
+/// generous enough to allow for this.
 pub(crate) fn measure(text: &str) -> Result<(), ExpressionError> {
     if text.trim().is_empty() {
         return Err(ExpressionError::Empty);

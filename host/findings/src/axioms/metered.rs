@@ -30,8 +30,8 @@ const MAX_AUTOMATON_BYTES: usize = 512 << 10;
 
 /// Bytes of text that are read in one step.
 const STEP_BYTES: usize = 16;
-/// The cost of pattern matching is the text length times the pattern length, in bytes. This much of that cost
-/// counts as one step.
+/// The number of byte comparisons in pattern matching that count as one step. A match is assumed to take the
+/// text length times the pattern length in comparisons.
 const STEP_COMPARISONS: usize = 64;
 
 /// Internal names. They begin with `@`, so no expression can refer to them.
@@ -61,9 +61,10 @@ pub(super) enum Unevaluated {
     Error(ExecutionError),
 }
 
-/// The interpreter's message for an error, the same in every run.
+/// Returns the interpreter's message for an error, in a form that is the same in every run.
 pub(super) fn stable_message(error: &ExecutionError) -> String {
-    // The interpreter prints the entries of a map in an order that changes from run to run.
+    // Cut the message off at a printed map, because the interpreter prints map entries in an order that
+    // changes from run to run.
     let message = error.to_string();
     match message.split_once("Map(Map {") {
         Some((before, _)) => format!("{before}a map"),
@@ -181,7 +182,8 @@ fn ordered<'b, 'v>(mut arguments: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>,
     Ok(CowVal::owned(CelList::from(keys)))
 }
 
-/// `@matches(@meter, text, position of the pattern)`.
+/// Implements `@matches(@meter, text, position)`, which matches the text against the compiled pattern at
+/// `position` in the meter.
 fn matches<'b, 'v>(arguments: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, ExecutionError> {
     let Ok([meter, text, position]) = <[CowVal<'b, 'v>; 3]>::try_from(arguments) else {
         return Err(ExecutionError::invalid_argument_count(3, 0));

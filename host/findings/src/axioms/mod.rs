@@ -37,7 +37,8 @@ use crate::calibration::Calibrations;
 use crate::finding::{NotApplied, Rule};
 use crate::table::Table;
 
-/// Judge all readings, and fill in their values in the quantities' units.
+/// Applies the axioms to all readings and returns the exclusions. Also fills in `table` with each reading's
+/// value in the unit of its quantity.
 pub(crate) fn judge<'a>(
     plan: &'a Plan,
     table: &mut Table<'a>,

@@ -21,8 +21,8 @@ impl Range {
     pub(super) fn of(quantity: &str, unit: &str) -> Option<Self> {
         let is_humidity = matches!(quantity, "humidity" | "relative_humidity");
         let (least, greatest) = match unit {
-            // Temperature differences are also written in kelvin, and only the quantity's name distinguishes
-            // them from temperatures.
+            // A negative value in kelvin is impossible only for an absolute temperature. Temperature
+            // differences also use kelvin, so the quantity's name must tell the two apart.
             "K" if matches!(quantity, "temperature" | "air_temperature" | "room_temperature") => {
                 (-1e-6, f64::INFINITY)
             }

@@ -29,8 +29,8 @@ use super::judged::Judged;
 use crate::arithmetic::mean;
 use crate::table::{Row, Table};
 
-/// The number of consecutive suspects that are accepted as a segment of their own. A burst of up to four is
-/// still treated as a fault.
+/// The number of consecutive, mutually consistent suspect readings that are accepted as a new level of the
+/// signal. A burst of up to four is still treated as a fault.
 pub const REANCHOR: usize = 5;
 
 /// A limit on change.
@@ -110,8 +110,8 @@ struct Walk {
     limit: Limit,
     /// Time and value of the last accepted reading.
     anchor: Option<(Timestamp, f64)>,
-    /// The readings that support the anchor, since the walk began or was last re-anchored. At most
-    /// [`REANCHOR`] are kept, because that many can no longer be outvoted.
+    /// The readings that support the anchor: those accepted since the walk began or was last re-anchored. At
+    /// most [`REANCHOR`] are kept, because a run of suspects cannot outvote that many.
     accepted: Vec<Instant>,
     suspects: Vec<Instant>,
     excluded: Vec<(usize, f64)>,
@@ -165,7 +165,8 @@ impl Walk {
 
     fn exclude(&mut self, points: &[(Timestamp, f64)], instant: Instant, against: (Timestamp, f64)) {
         for (i, point) in points.iter().enumerate().take(instant.until).skip(instant.from) {
-            // Use the reading's own margin, or else the margin of the mean that it was judged by.
+            // Use the reading's own margin. If the reading alone is within the limit, use the margin of the
+            // mean of all readings with its timestamp.
             let margin = self.limit.exceeded(against, *point).or(self.limit.exceeded(against, instant.at));
             self.excluded.push((i, margin.unwrap_or(0.0)));
         }

@@ -1,5 +1,6 @@
 //! The departures from the asserted state that a running inquiry remembers. Once a different state has been
-//! decided for a time that has settled, that decision stays, even after its readings are forgotten.
+//! decided for a time whose readings are final, that decision stays, even after the history drops those
+//! readings.
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -17,8 +18,8 @@ pub(crate) struct Departures {
     more: usize,
 }
 
-/// The times that the carryovers cover: the old one up to `known_until`, and the next one up to `settled`.
-/// `asserted` is the range of the asserted state.
+/// The time that a running inquiry's summaries (carryovers) cover. The previous summary reaches up to
+/// `known_until`, and the next one up to `settled`. `asserted` is the range of values of the asserted state.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Covered {
     pub(crate) known_until: Option<Timestamp>,

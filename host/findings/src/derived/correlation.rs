@@ -31,7 +31,8 @@ pub(super) struct Measured<'a> {
     pub(super) estimate: &'a Estimate,
     /// The uncertainty of the estimate, or `None` if no interval can be stated.
     pub(super) uncertainty: Option<Uncertainty>,
-    /// The uncertainty without the scatter over the record.
+    /// The uncertainty of the errors that persist over the whole record. It excludes the scatter of the
+    /// readings.
     pub(super) lasting: Uncertainty,
     errors: &'a Estimated,
     /// The part of the uncertainty that is scatter.

@@ -1,6 +1,6 @@
-//! Evaluates a formula over the common course of its quantities. The result is the mean of the results at
-//! each moment. For a nonlinear formula, this differs from the formula applied to the means (GUM 4.1.4,
-//! note).
+//! Evaluates a formula over the time series (courses) of its quantities, at their common moments. The result
+//! is the mean of the results at each moment. For a nonlinear formula, this differs from the formula applied
+//! to the means (GUM 4.1.4, note).
 //!
 //! An instrument's systematic error is the same at all moments, so it shifts the whole course. For a formula
 //! such as `max(0, temperature - 8)`, the shift affects the mean of the results differently than it affects
@@ -18,10 +18,11 @@ use crate::trace::LONGEST_GAP;
 
 /// The maximum number of cells (bins) into which the moments of a course are grouped.
 const CELLS: usize = 64;
-/// The maximum number of operations for one result, over all cells. It is limited because a result is
-/// calculated up to a million times.
+/// The maximum number of formula operations for one result, summed over all cells. The limit is needed
+/// because a result is calculated up to a million times.
 const MOST_WORK: usize = 2_000;
-/// Size of the errors for which the formula is tested for nonlinearity, in standard uncertainties.
+/// The distance, in standard uncertainties, by which the inputs are shifted to test whether the formula is
+/// nonlinear.
 const FAR: f64 = 2.0;
 /// The tolerated error from evaluating the formula only at the means, as a fraction of the change in the
 /// result.
@@ -105,7 +106,7 @@ fn cells(rows: &[Vec<f64>], means: &[f64], weights: &[f64], operations: usize) -
     let place = |row: &Vec<f64>| {
         row.iter().zip(&ranges).fold(0, |place, (value, (least, greatest))| {
             let share = if greatest > least { (value - least) / (greatest - least) } else { 0.0 };
-            // Between 0 and `parts`.
+            // The cast is safe, because the value is between 0 and `parts`.
             #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
             let part = (share * arithmetic::count(parts)) as usize;
             place * parts + part.min(parts - 1)

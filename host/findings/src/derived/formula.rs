@@ -184,9 +184,9 @@ impl Formula {
         stack.pop().unwrap_or(f64::NAN)
     }
 
-    /// Returns the conversion factors for the formula's units. The values in each of `units` are multiplied
-    /// by their factor, and the formula's result is divided by the last factor to give it in the unit
-    /// `result`. Returns `None` if the dimensions of the terms do not match.
+    /// Returns the conversion factors for the formula's units: one for each of `units`, and one for `result`.
+    /// Multiply each input by its factor, and divide the formula's value by the result's factor to get the
+    /// value in the unit `result`. Returns `None` if the dimensions of the terms do not match.
     pub(crate) fn scales(&self, units: &[&str], result: &str) -> Option<(Vec<f64>, f64)> {
         let of = |unit: &str| {
             let analysis = ucum::analyze(unit).ok()?;

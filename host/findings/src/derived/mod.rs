@@ -53,7 +53,7 @@ struct Known<'a> {
     /// The zero point of the quantity's scale in the base unit, such as 273.15 K for °C. It is 0 for a
     /// temperature difference in any unit.
     zero: f64,
-    /// The quantity in terms of measured quantities.
+    /// A formula that computes this quantity from measured quantities only.
     formula: Formula,
 }
 
@@ -389,7 +389,8 @@ fn components(correlations: &[Vec<f64>]) -> Vec<Vec<usize>> {
     components
 }
 
-/// The lower triangle L with L Lᵀ = R. If rounding makes R slightly indefinite, negative remainders count as zero.
+/// Returns the Cholesky factor of the correlation matrix R: the lower triangular matrix L with L Lᵀ = R. If
+/// rounding makes R slightly indefinite, negative remainders count as zero.
 fn cholesky(correlations: &[Vec<f64>]) -> Vec<Vec<f64>> {
     let n = correlations.len();
     let mut lower = vec![vec![0.0; n]; n];

@@ -95,8 +95,8 @@ pub(super) fn propagate(
     let of_results = summary(&mut results)?;
     let of_line = summary(&mut straight)?;
     let [value, standard_uncertainty, lower, upper] = of_results;
-    // Only the ends of the interval are compared. If the tails are long, a few extreme draws decide the mean and the
-    // deviation.
+    // Compare the formula with its linear model only at the ends of the interval. With long tails, a few
+    // extreme draws would dominate the mean and the standard deviation.
     let expanded = (upper - lower) / 2.0;
     let is_near = |end: usize| (of_results[end] - of_line[end]).abs() <= 5.0 * STABLE * expanded;
     let agrees = is_near(2) && is_near(3);
@@ -125,7 +125,7 @@ fn mean(blocks: &[[f64; 4]]) -> [f64; 4] {
     std::array::from_fn(|i| blocks.iter().map(|block| block[i]).sum::<f64>() / count(blocks.len()))
 }
 
-/// Standard deviation of the mean of a figure over the blocks.
+/// Returns the standard error, over all blocks, of the summary statistic at index `figure`.
 fn error(blocks: &[[f64; 4]], figure: usize) -> f64 {
     let figures: Vec<f64> = blocks.iter().map(|block| block[figure]).collect();
     Spread::of(&figures).and_then(|spread| spread.standard_error()).unwrap_or(f64::INFINITY)
@@ -136,7 +136,7 @@ struct Random(ChaCha8Rng);
 impl Random {
     /// Uniform between −1 and 1.
     fn uniform(&mut self) -> f64 {
-        // 53 bits, which is what the fraction of a double holds.
+        // The casts are exact, because an `f64` holds 53 significant bits.
         #[allow(clippy::cast_precision_loss)]
         let unit = (self.0.next_u64() >> 11) as f64 / (1_u64 << 53) as f64;
         2.0 * unit - 1.0

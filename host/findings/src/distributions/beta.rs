@@ -24,7 +24,7 @@ pub(super) struct Incomplete {
 pub(super) fn incomplete(a: f64, b: f64, odds: f64) -> Incomplete {
     let (x, y) = (1.0 / (1.0 + odds), 1.0 / (1.0 + 1.0 / odds));
     let (sum, lambda) = (a + b, a * y - b * x);
-    // The large terms of Stirling's formula are cancelled beforehand.
+    // Use Stirling's formula with its large terms cancelled algebraically, so that no precision is lost.
     let ln_factor = a * ln_ratio(x * sum / a, -lambda / a)
         + b * ln_ratio(y * sum / b, lambda / b)
         + 0.5 * libm::log(a / sum * b / TAU)
@@ -38,7 +38,7 @@ pub(super) fn incomplete(a: f64, b: f64, odds: f64) -> Incomplete {
     Incomplete { ln_value, ln_factor }
 }
 
-/// xᵃ yᵇ / B(a, b), divided by Iₓ(a, b).
+/// Returns the ratio of xᵃ yᵇ / B(a, b) to Iₓ(a, b), evaluated as a continued fraction.
 fn divisor(a: f64, b: f64, x: f64, lambda: f64) -> f64 {
     fraction::evaluate(a * (lambda + 1.0) / (a + 1.0), |m| {
         let below = a + (2.0 * m - 1.0);

@@ -10,7 +10,8 @@ mod gamma;
 pub(crate) mod normal;
 pub(crate) mod student;
 
-/// The degrees of freedom from which a distribution equals its limit to double precision.
+/// At or above this many degrees of freedom, a distribution equals its limit for infinite degrees of freedom,
+/// to double precision.
 const AS_INFINITE: f64 = 1e22;
 
 /// The probability that χ² exceeds `x`.

@@ -24,7 +24,7 @@ pub(crate) fn quantile(probability: f64) -> f64 {
     if probability < 0.5 { -exceeded_with(probability) } else { exceeded_with(1.0 - probability) }
 }
 
-/// The value whose tail is `p`, for `p` from zero to one half.
+/// Returns the value that is exceeded with probability `p`, for `p` from zero to one half.
 fn exceeded_with(p: f64) -> f64 {
     if p == 0.0 {
         return f64::INFINITY;

@@ -8,8 +8,8 @@ use super::{AS_INFINITE, beta, is_valid, normal};
 const POWER_FROM: f64 = 1e100;
 /// The maximum number of iterations of Newton's method. Typical arguments need one to four.
 const MAX_STEPS: usize = 100;
-/// After a relative step below this, the remaining error is about the step's square, which is below double
-/// precision.
+/// Newton's method stops after a relative step smaller than this. The remaining error is then about the
+/// step's square, which is below double precision.
 const LAST_STEP: f64 = 1e-8;
 
 /// The probability of a value above `t`.

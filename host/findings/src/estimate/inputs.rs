@@ -15,15 +15,16 @@ use crate::trace::{Aligned, Trace};
 /// error.
 const MAX_SWEEPS: usize = 100;
 
-/// The minimum number of moments that make a course.
+/// The minimum number of moments for readings to be treated as a time series (a course).
 pub const MIN_COURSE: usize = 3;
 
 /// How the mean of readings over time is interpreted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Meaning {
-    /// A constant quantity. The readings scatter around it.
+    /// The quantity is assumed to be constant, so differences between its readings are random scatter.
     Constant,
-    /// The time-weighted mean of the record itself. Only the instruments' errors make it uncertain.
+    /// The quantity may change, and the estimate is the time-weighted mean over the recorded period. Only the
+    /// instruments' errors make that mean uncertain.
     Record,
 }
 
@@ -39,8 +40,8 @@ pub(super) fn repeated(traces: &[Trace<'_>], errors: &[Errors]) -> Vec<Input> {
     traces.iter().zip(errors).map(input).collect()
 }
 
-/// Computes each instrument's input from its offset from the common course. Also returns the uncertainty of
-/// that course's mean.
+/// Computes each instrument's arbitration input from its offset from the common course (see
+/// [`common_course`]). Also returns the uncertainty of that course's mean.
 pub(super) fn distances(
     traces: &[Trace<'_>],
     errors: &[Errors],
@@ -93,7 +94,8 @@ pub(super) fn distances(
             }
             let scatter = match series::of_mean(&apart, true) {
                 Ok(scatter) => scatter,
-                // The distance drifts, so its mean is as uncertain as a single reading.
+                // The instrument's offset from the common course drifts, so the mean offset is as uncertain
+                // as a single reading.
                 Err(TooShort) => {
                     wandering += 1;
                     plain_scatter(&apart)
@@ -154,7 +156,8 @@ fn common_course<'a>(aligned: &'a Aligned<'_>) -> Column<'a, f64> {
     common
 }
 
-/// The standard deviation of one value.
+/// Returns the sample standard deviation of `values`, which is the uncertainty of a single value and not of
+/// their mean.
 fn plain_scatter(values: &[f64]) -> Option<Uncertainty> {
     let spread = arithmetic::Spread::of(values)?;
     Some(Uncertainty { standard: spread.variance()?.sqrt(), degrees_of_freedom: count(spread.n - 1) })

@@ -47,13 +47,14 @@ use crate::trace::{self, Aligned, Trace};
 /// and findings are kept forever.
 pub const MAX_COURSE: usize = 10_000;
 
-/// An estimate with its course as it was computed, before thinning.
+/// An estimate together with intermediate results, such as its full time series before thinning.
 #[derive(Debug)]
 pub(crate) struct Estimated {
     pub(crate) estimate: Estimate,
-    /// `None` if no interval can be stated.
+    /// The uncertainty of the estimate, or `None` if no interval can be stated.
     pub(crate) uncertainty: Option<Uncertainty>,
-    /// The uncertainty without the scatter over the record.
+    /// The uncertainty of the errors that persist over the whole record. It excludes the scatter of the
+    /// readings.
     pub(crate) lasting: Uncertainty,
     /// For each calibration reference that instruments share, its contribution to the value's standard
     /// uncertainty.
@@ -72,8 +73,8 @@ pub(crate) struct Estimated {
 }
 
 impl Estimator<'_, '_> {
-    /// The estimate of a quantity from the traces of its instruments. `listed` is how many instruments should have
-    /// measured it.
+    /// Estimates a quantity from the traces (readings in time order) of its instruments. `listed` is the
+    /// number of instruments that should have measured the quantity.
     pub(crate) fn estimate(
         &self,
         quantity: u32,

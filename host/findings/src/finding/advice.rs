@@ -1,4 +1,4 @@
-//! Settings that would settle an undecided requirement.
+//! Settings that would make an undecided requirement decidable.
 
 use inquisitor_values::{Setting, TimeSpan, Timestamp};
 use schemars::JsonSchema;
@@ -117,7 +117,8 @@ pub enum Remedy {
         /// The bound.
         bound: f64,
     },
-    /// Advice that was stored only as text. This variant is never written.
+    /// Advice from a stored finding that has only the text and no machine-readable form. This variant is
+    /// never serialized.
     #[serde(skip)]
     Sentence {
         /// The advice as it was stored.

@@ -12,7 +12,7 @@ use crate::units::UnitError;
 /// The probabilities of the states over time.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct BeliefFinding {
-    /// The decided state; `None` if no state is decided.
+    /// The state that the model decided on, or `None` if it reached no decision.
     pub decision: Option<String>,
     /// The state that the inquiry asserts.
     pub asserted: String,
@@ -20,7 +20,7 @@ pub struct BeliefFinding {
     pub held_throughout: f64,
     /// Probability of each state at the last moment, in the manifest's order.
     pub final_probabilities: Vec<(String, f64)>,
-    /// The time intervals in which a state other than the asserted one is decided.
+    /// The time intervals in which the model decided on a state other than the asserted one.
     pub departures: Vec<Departure>,
     /// The number of moments that the model used.
     pub moments: usize,
@@ -84,7 +84,7 @@ pub enum InvalidBelief {
     },
 }
 
-/// The reason why no state is decided, regardless of the probabilities.
+/// The reason why the belief makes no decision, whatever the probabilities of its states are.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum Withheld {
@@ -109,7 +109,7 @@ pub enum Withheld {
     Lost {
         /// The id of one of the instruments that lost data.
         instrument: String,
-        /// That instrument's first loss that the belief does not tolerate.
+        /// That instrument's first loss of data that is more than the belief tolerates.
         lost: LostData,
         /// The `max_loss` that would tolerate all losses, or `None` if no value would.
         max_loss: Option<TimeSpan>,
@@ -129,7 +129,8 @@ pub enum Withheld {
         /// UCUM code of the values.
         unit: String,
     },
-    /// An excluded reading outside of the asserted state's range may be true, and no other instrument contradicts it.
+    /// A reading outside of the asserted state's range was excluded, but the reading may be correct, and no
+    /// other instrument contradicts it.
     ExcludedMayBeTrue {
         /// The time of the excluded reading.
         time: Timestamp,

@@ -58,7 +58,7 @@ pub struct DerivedResult {
 /// The result of propagating the input distributions by Monte Carlo (JCGM 101:2008).
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct MonteCarlo {
-    /// Trials made.
+    /// The number of trials.
     pub trials: usize,
     /// Mean of the results.
     pub value: f64,
@@ -91,8 +91,8 @@ pub enum NoResult {
     InputWithoutInterval {
         /// Name of that quantity.
         quantity: String,
-        /// The reason why the quantity has no uncertainty. `None` if scatter is the quantity's only
-        /// uncertainty, and this leaves the result without any uncertainty.
+        /// The reason why the quantity has no uncertainty. `None` in the case where the quantity's only
+        /// uncertainty is scatter and the result would therefore have no uncertainty at all.
         cause: Option<NoInterval>,
     },
     /// The quantities of the formula were read at different times.

@@ -37,7 +37,8 @@ pub struct Estimate {
     pub coverage_factor: Option<f64>,
     /// `coverage_factor · standard_uncertainty`.
     pub expanded_uncertainty: Option<f64>,
-    /// Lower and upper end of the method's own interval. Only Marzullo and Brooks–Iyengar give one.
+    /// The lower and upper end of the interval that the arbitration method itself computes. Only the Marzullo
+    /// and Brooks–Iyengar methods compute one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub interval: Option<(f64, f64)>,
     /// The name of the arbitration method.
@@ -123,7 +124,8 @@ pub struct Contribution {
     /// Whether the instrument states an accuracy. If not, its uncertainty covers only scatter.
     #[serde(default)]
     pub states_accuracy: bool,
-    /// The instrument's weight in the estimate. The weights sum to 1. Zero if the instrument was set aside.
+    /// The instrument's weight in the estimate. The weights sum to 1. Zero if arbitration did not use the
+    /// instrument's value.
     pub weight: f64,
     /// The number of the instrument's readings that were used.
     pub readings: usize,
@@ -133,7 +135,8 @@ pub struct Contribution {
     /// Expanded uncertainty of `difference`, 95 %; `None` if there is nothing to compare with.
     #[serde(default)]
     pub difference_uncertainty: Option<f64>,
-    /// E_n: the magnitude of `difference` divided by `difference_uncertainty`. At most 1 if the instrument agrees.
+    /// The normalized error E_n: the magnitude of `difference` divided by `difference_uncertainty`. It is at
+    /// most 1 if the instrument agrees with the estimate.
     #[serde(default)]
     pub score: Option<f64>,
     /// Whether the instrument agrees with the estimate.

@@ -31,12 +31,14 @@ pub struct Exclusion {
     pub unit: String,
     /// Nanoseconds since the Unix epoch.
     pub time: Timestamp,
-    /// Position of the axiom in the manifest, from 0; `None` for a rule of the host, such as `minimum_confidence`.
+    /// The position of the axiom in the manifest, from 0. `None` for a built-in rule of the host, such as
+    /// `minimum_confidence`.
     pub axiom: Option<usize>,
     /// The rule in words, such as `temperature within [-273.15, 100] °C`.
     pub rule: String,
-    /// The rule in machine-readable form, if it is a built-in rule of the host. An axiom may be long, so it
-    /// appears only in the [`ExclusionCount`] with the same `axiom`.
+    /// The rule in machine-readable form, if it is a built-in rule of the host. An axiom may be long, so its
+    /// machine-readable form is not repeated for each reading. Look it up in the [`ExclusionCount`] with the
+    /// same `axiom`.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub rule_detail: Option<Rule>,
     /// Why the rule could not be evaluated for this reading; `None` if the reading violated it.
@@ -59,18 +61,18 @@ pub struct ExclusionCount {
     /// The content of `rule`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub rule_detail: Option<Rule>,
-    /// Readings excluded.
+    /// The number of excluded readings.
     pub readings: usize,
 }
 
-/// How many readings of all instruments a rule excluded.
+/// The number of readings that one rule excluded, summed over all instruments.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RuleCount {
     /// Position of the axiom in the manifest, from 0; `None` for a rule of the host.
     pub axiom: Option<usize>,
     /// The rule.
     pub rule: Rule,
-    /// Readings excluded.
+    /// The number of excluded readings.
     pub readings: usize,
     /// The first evaluation error, if the rule could not be evaluated for some of the readings.
     pub error: Option<EvaluationError>,
@@ -103,12 +105,12 @@ pub enum EvaluationError {
         /// The CEL type of the result.
         result_type: String,
     },
-    /// The expression takes too many steps for this reading.
+    /// Evaluating the expression for this reading takes too many interpreter steps.
     TooManySteps {
-        /// Most steps allowed for one reading.
+        /// The maximum number of interpreter steps for one reading.
         limit: u64,
     },
-    /// The expressions have used up the step budget that they share for the whole finding.
+    /// All expressions of a finding share one budget of interpreter steps, and that budget is used up.
     StepsUsedUp {
         /// The maximum total number of steps for one finding.
         limit: u64,

@@ -91,15 +91,16 @@ pub struct Finding {
     pub tests: Vec<TestResult>,
     /// What each instrument contributed, in the manifest's order.
     pub instruments: Vec<InstrumentSummary>,
-    /// Readings that are not numbers, such as presence events and texts: counts and last values.
+    /// Summaries of the readings that are not numbers, such as presence events and texts. Each summary gives
+    /// the number of readings and the most frequent values.
     pub observations: Vec<Categorical>,
     /// The version of the rules that computed the finding. Findings of early releases have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rules: Option<u32>,
 }
 
-/// Returns whether a list of reasons has no typed details to serialize, because it contains only plain
-/// sentences.
+/// Returns whether serialization should skip a list of reasons. That is the case if the list contains only
+/// plain sentences, and so has no typed details.
 pub fn lacks_reasons(reasons: &[Reason]) -> bool {
     reasons.iter().all(|reason| matches!(reason, Reason::Sentence { .. }))
 }
@@ -112,15 +113,17 @@ pub fn lacks_remarks(remarks: &[Remark]) -> bool {
 }
 
 /// The version of this program's evaluation rules. Increase it whenever a change makes the same manifest and
-/// files give a different plan, rows, figure, detail or decision. A change in the wording of a sentence does
-/// not count.
+/// files give a different result: a different plan, different rows, or a different number, typed detail or
+/// decision in the finding. A change in the wording of a sentence does not count.
 pub const RULES: u32 = 5;
 
-/// The oldest version of the rules that gives the same plans, rows, figures and decisions as [`RULES`]. Version 5 only added the details.
+/// The oldest version of the rules that gives the same plans, rows, numbers and decisions as [`RULES`].
+/// Version 5 differs from version 4 only by the typed `_detail` and `_details` fields.
 pub const SAME_FIGURES_SINCE: u32 = 4;
 
 impl Finding {
-    /// The present state of each requirement and subject. Empty unless the inquiry is running.
+    /// Returns the current state of each subject (such as an instrument) under each requirement. Empty unless
+    /// the inquiry is running.
     pub fn states(&self) -> impl Iterator<Item = SubjectState> {
         self.requirements.iter().flat_map(RequirementFinding::states)
     }
@@ -141,13 +144,13 @@ pub const MAX_LISTED_EXCLUSIONS: usize = 1000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Verdict {
-    /// Every requirement, and the belief if there is one, was decided in favour.
+    /// Every requirement is met. If the manifest has a belief, its asserted state held too.
     Verified,
     /// The manifest has nothing to verify, so the finding only reports what was measured.
     Measured,
     /// A requirement or the belief is undecided, or there is no result.
     Inconclusive,
-    /// A requirement or the belief was decided against.
+    /// A requirement is not met, or the belief decided on a state other than the asserted one.
     Falsified,
 }
 
@@ -214,7 +217,8 @@ pub struct Categorical {
     pub quantity: String,
     /// How many readings.
     pub readings: usize,
-    /// The most frequent values as text with their counts, at most ten, the most frequent first.
+    /// Up to ten of the most frequent values, each as text with its count. The most frequent value comes
+    /// first.
     pub values: Vec<(String, usize)>,
 }
 

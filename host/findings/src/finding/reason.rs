@@ -51,32 +51,33 @@ pub enum Reason {
     StateHeld {
         /// The belief's quantity.
         quantity: String,
-        /// The minimum probability at which a state is decided.
+        /// The probability that a state must reach for the belief to decide on it.
         decide_at: f64,
     },
-    /// A state other than the asserted state was decided.
+    /// The belief decided on a state other than the asserted state.
     StateDidNotHold {
         /// The belief's quantity.
         quantity: String,
-        /// The number of departures from the asserted state, listed or not.
+        /// The total number of departures from the asserted state, including those that the finding does not
+        /// list.
         departures: usize,
     },
-    /// No state is decided, because the quantity has no estimate.
+    /// The belief decides on no state, because its quantity has no estimate.
     StateWithoutEstimate {
         /// The belief's quantity.
         quantity: String,
     },
-    /// No state is decided, whatever its probability.
+    /// The belief decides on no state, however probable a state is. `cause` gives the reason.
     StateWithheld {
         /// What prevents a decision.
         cause: Withheld,
     },
     /// No state is probable enough, or part of the time is not covered by readings.
     StateUndecided {
-        /// The minimum probability at which a state is decided.
+        /// The probability that a state must reach for the belief to decide on it.
         decide_at: f64,
     },
-    /// A setting that would settle an undecided requirement.
+    /// A setting that would make an undecided requirement decidable.
     Advice {
         /// Position in `requirements`.
         requirement: usize,
@@ -188,7 +189,8 @@ pub enum Reason {
         /// How many items are left out.
         count: usize,
     },
-    /// A reason that was stored only as a sentence. This variant is never written.
+    /// A reason from a stored finding that has only the sentence and no typed detail. This variant is never
+    /// serialized.
     #[serde(skip)]
     Sentence {
         /// The sentence.
@@ -223,7 +225,7 @@ pub enum ReasonKind {
     Silence,
     /// The answer to a requirement.
     Requirement,
-    /// A setting that would settle a requirement.
+    /// A setting that would make an undecided requirement decidable.
     Advice,
     /// A remark.
     Remark,

@@ -33,7 +33,7 @@ pub enum Remark {
         instrument: String,
         /// The number of unreadable rows or messages.
         rows: u64,
-        /// The loss for the first unreadable row or message.
+        /// The loss that was recorded for the first unreadable row or message.
         first: Loss,
         /// Whether the rows have timestamps. If not, the time in `first` is meaningless.
         has_times: bool,
@@ -67,12 +67,12 @@ pub enum Remark {
     },
     /// The lowest reading is a value that many loggers write when the probe is missing.
     ErrorCode {
-        /// The subject that reported the value.
+        /// The subject (an instrument, the consensus or a derived quantity) that reported the value.
         subject: String,
         /// The suspected error value.
         value: f64,
     },
-    /// There is a gap between the records that no record covers.
+    /// The instruments' records leave a gap: a time between them that none of them covers.
     Uncovered {
         /// The start of the longest such gap.
         from: Timestamp,
@@ -151,9 +151,9 @@ pub enum Remark {
         /// The end of the covered part.
         until: Timestamp,
     },
-    /// An excursion began before the period.
+    /// An excursion was already in progress when the period began.
     ExcursionCarriedOver,
-    /// Some readings belong to no open period, and could not be judged.
+    /// Some readings could not be judged, because their times lie in no period that is still open.
     StrayReadings {
         /// The number of readings that could not be judged.
         readings: usize,
@@ -187,7 +187,8 @@ pub enum Remark {
         /// Id of that inquiry.
         successor: String,
     },
-    /// A remark that was stored only as a sentence. This variant is never written.
+    /// A remark from a stored finding that has only the sentence and no typed detail. This variant is never
+    /// serialized.
     #[serde(skip)]
     Sentence {
         /// The sentence.

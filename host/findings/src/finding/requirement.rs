@@ -38,8 +38,8 @@ pub struct RequirementFinding {
     pub from: Timestamp,
     /// The end of the period, in nanoseconds since the Unix epoch.
     pub until: Timestamp,
-    /// The maximum probability of a wrong decision. `None` for simple acceptance, which does not limit that
-    /// probability.
+    /// The maximum probability of a wrong decision. `None` for simple acceptance, which compares readings
+    /// directly with the limits and does not limit that probability.
     pub risk: Option<f64>,
     /// The worst decision among `subjects`. Undecided if there are no subjects.
     pub decision: Decision,
@@ -96,14 +96,15 @@ impl RequirementFinding {
 #[serde(default)]
 pub struct Permitted {
     /// The value above which time counts against the allowance. It is the requirement's upper limit, or the
-    /// `up_to` of the next milder allowance.
+    /// `up_to` of the allowance that covers the next lower range of values.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub above: Option<f64>,
     /// The greatest value that the allowance covers. If `above` is set and this is not, there is no upper
     /// bound.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub up_to: Option<f64>,
-    /// As `above`, for the lower limit.
+    /// The value below which time counts against the allowance. It is the counterpart of `above` for the
+    /// lower limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub below: Option<f64>,
     /// The lowest value that the allowance covers.
@@ -115,7 +116,8 @@ pub struct Permitted {
     /// Longest duration of all excursions together.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_total: Option<TimeSpan>,
-    /// A duration that may mean either per excursion or in total.
+    /// A duration for which the manifest does not specify whether it applies to each excursion or to their
+    /// total.
     #[serde(rename = "for", skip_serializing_if = "Option::is_none")]
     pub either: Option<TimeSpan>,
     /// The highest permitted mean kinetic temperature, and the time window over which it is calculated.
@@ -140,7 +142,8 @@ pub struct RecordFinding {
     /// readings have the same uncertainty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub standard_uncertainty: Option<f64>,
-    /// The answer for this instrument alone, if it is part of a consensus.
+    /// The decision that this instrument's readings would give on their own. Set only if the instrument is
+    /// part of a consensus.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub alone: Option<Decision>,
 }
@@ -180,7 +183,8 @@ impl Decision {
     }
 }
 
-/// Whether a requirement was met at one instrument, or by the consensus.
+/// Whether one subject met a requirement. A subject is an instrument, the consensus of several instruments,
+/// or a derived quantity.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
 pub struct SubjectFinding {
     /// Id of the instrument, `consensus`, or the name of a derived quantity.
@@ -205,7 +209,8 @@ pub struct SubjectFinding {
     /// excursion, during the time that readings cover. `None` if there are no usable readings or the accuracy
     /// is unknown.
     pub probability: Option<f64>,
-    /// Width of the guard band at the limits.
+    /// The width of the guard band, which is the margin around each limit that accounts for the measurement
+    /// uncertainty.
     pub guard_band: Option<f64>,
     /// The last value that was seen.
     #[serde(default)]
@@ -229,11 +234,11 @@ pub struct SubjectFinding {
     /// not affect the decision.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paused: Vec<Gap>,
-    /// Number of all gaps, listed or not.
+    /// The total number of gaps, including those that `gaps` does not list.
     pub gap_count: usize,
     /// The excursions that went farthest beyond the limits, at most [`MAX_STRETCHES`], in time order.
     pub excursions: Vec<Excursion>,
-    /// Number of all excursions, listed or not.
+    /// The total number of excursions, including those that `excursions` does not list.
     pub excursion_count: usize,
     /// The highest mean kinetic temperature over the window of a permitted excursion.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -250,8 +255,8 @@ pub struct SubjectFinding {
     /// How many values were judged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub readings: Option<u64>,
-    /// How many of those values lie beyond the limits. An isolated value has no duration, so it adds nothing
-    /// to `out_of_range`.
+    /// How many of the judged values lie beyond the limits. An isolated value has no duration, so it adds
+    /// nothing to `out_of_range`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub readings_out_of_range: Option<u64>,
     /// The part of `out_of_range` above `max`. The rest is below `min`.
@@ -263,7 +268,8 @@ pub struct SubjectFinding {
     /// For each allowance that has a duration, how much of that duration was used.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub allowances: Vec<AllowanceUse>,
-    /// The course of a derived quantity for charts: the extremes of each of several equal time intervals.
+    /// The time series of a derived quantity, thinned for charts. It holds the lowest and the highest value
+    /// of each of several equal time intervals.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub course: Vec<Spot>,
 }
@@ -285,13 +291,14 @@ pub struct Mean {
     pub kinetic_temperature: Option<f64>,
     /// The time from which the means are taken, in nanoseconds since the Unix epoch, if that is later than
     /// the start of the period. This happens if a continuous inquiry was started by a version of the host
-    /// that kept no sums.
+    /// that did not keep the running sums for the means.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
 }
 
-/// The time that counts against an allowance, in nanoseconds. In each pair, the first value is the time
-/// beyond the limit plus the guard band. The second value is the time beyond the limit minus the guard band.
+/// The time that counts against an allowance, in nanoseconds. Each pair is a lower and an upper bound. The
+/// lower bound is the time in which the value exceeded the limit by more than the guard band. The upper bound
+/// also includes the time in which the value was within the guard band.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AllowanceUse {
     /// Position in [`RequirementFinding::allowances`], from 0.

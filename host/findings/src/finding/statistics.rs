@@ -19,7 +19,8 @@ pub struct TestResult {
     pub quantity: String,
     /// The groups compared.
     pub groups: Vec<String>,
-    /// Figures by their usual names (`f`, `p_value`, `df_between`, …), in the order in which they are usually given.
+    /// The numeric results under their conventional names, such as `f`, `p_value` and `df_between`, in their
+    /// conventional order.
     pub figures: Vec<(String, f64)>,
     /// The reason why the test could not be run. If this is set, `figures` is empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -18,7 +18,8 @@ use crate::units::UnitError;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum SubjectReason {
-    /// A reading exceeds the limit, and the range of every allowance, by more than its guard band.
+    /// A reading is beyond the limit by more than the guard band. It is also that far beyond the range of
+    /// every allowance.
     BeyondLimit {
         /// The readings beyond the limit.
         exceedance: Exceedance,
@@ -125,7 +126,8 @@ pub enum SubjectReason {
         /// The extent of the overload. Set only if the subject is a single instrument with a finished record.
         overload: Option<Overload>,
     },
-    /// Excluded readings of a formula's inputs may be true. The subject's `contradicting` counts them.
+    /// Some readings of a formula's inputs were excluded, but may be correct. The subject's `contradicting`
+    /// counts these readings.
     ExcludedInputs {
         /// The rule that excluded the most readings.
         excluded_by: Option<ExcludedBy>,
@@ -134,7 +136,7 @@ pub enum SubjectReason {
     ExcludedBeyondLimits {
         /// One of the excluded readings beyond the limits.
         example: Option<JudgedReading>,
-        /// Whether any of these excluded readings may be true.
+        /// Whether any of these excluded readings may be a real value and not a sensor fault.
         may_be_true: bool,
     },
     /// The mean of repeated readings is within the limits, but one of the readings is not.
@@ -209,7 +211,8 @@ pub enum SubjectReason {
         /// Name of the input.
         quantity: String,
     },
-    /// A reason that was stored only as a sentence. This variant is never written.
+    /// A reason from a stored finding that has only the sentence and no typed detail. This variant is never
+    /// serialized.
     #[serde(skip)]
     Sentence {
         /// The sentence.
@@ -316,7 +319,7 @@ pub struct ExcludedBy {
     pub axiom: Option<NumberedAxiom>,
     /// The number of readings that the rule excluded.
     pub readings: u64,
-    /// Whether the subject has no reading left.
+    /// Whether all readings of the subject were excluded.
     pub is_all: bool,
 }
 

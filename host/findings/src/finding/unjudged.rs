@@ -1,11 +1,11 @@
-//! Data that were not judged, whether or not they still exist. Such data might refute a result that the other
-//! data confirm.
+//! Data that were not judged, whether they were dropped or are still available. Such data matter because they
+//! might refute a result that the judged data confirm.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Why data were not judged. A *doubtful* reading is one near or beyond the limits.
+/// Why data were not judged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum Unjudged {

@@ -1,4 +1,5 @@
-//! Finds the advice in stored sentences. These sentences mark a parameter only by putting it in backticks.
+//! Recovers typed advice from sentences that were stored as plain text. In these sentences, backticks are the
+//! only sign that a word is a parameter.
 
 use inquisitor_values::{Parameter, Setting, TimeSpan, Timestamp};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -6,7 +7,8 @@ use serde_json::Value;
 
 use crate::explanation::{Explanation, Piece};
 
-/// Parameters whose name alone is not enough advice for a user of `check`, who would also need a value.
+/// Parameters for which advice must include a value. The name alone would not help a user of
+/// `inquisitor check`.
 const NEEDS_VALUE: [&str; 4] = ["null_values", "timestamp_format", "types", "where"];
 
 /// Parses a stored sentence into an explanation with typed advice. The result displays as the same sentence.

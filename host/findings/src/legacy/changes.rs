@@ -1,4 +1,5 @@
-//! The lines in which the log and the ledger store what an edit changed, such as `requirements.storage.max: 8 → 9`.
+//! Parses the stored lines that describe an edit of a manifest. The log and the ledger store one line for
+//! each change, such as `requirements.storage.max: 8 → 9`.
 
 /// Whether a stored line is about the entry with this path, such as `requirements.storage`, or about a field of that entry.
 pub fn is_about(line: &str, path: &str) -> bool {

@@ -1,7 +1,8 @@
-//! Findings that hold only sentences.
+//! Reads stored findings that have only sentences and no typed details.
 //!
-//! Earlier releases stored no details. When such a finding is read, each of its sentences gets a detail of the variant `Sentence`, so that
-//! the rest of the code sees only details. A list with a code from a later release is read in the same way.
+//! Earlier releases stored no details. When such a finding is read, each of its sentences is wrapped in a
+//! detail of the variant `Sentence`, so that the rest of the code can always work with details. The same is
+//! done for a list of details that contains an unknown code from a later release.
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -115,7 +116,8 @@ fn remedy(advice: &Advice) -> Remedy {
     }
 }
 
-/// Removes the last clause of a condition if that clause says where to put the line in a manifest.
+/// Removes the last clause from the condition of a piece of advice, if that clause only says where in the
+/// manifest the suggested line belongs.
 fn without_place(condition: &str) -> &str {
     match condition.rsplit_once(", ") {
         Some((rest, last))

@@ -1,7 +1,7 @@
-//! The stored sentences of losses.
+//! Writes and parses the sentences under which the causes of losses are stored.
 //!
-//! A record or a marker stores a cause as its sentence `why`, with the fields as `why_detail` beside it. Released programs read
-//! only the sentence, and they wrote nothing else.
+//! A record or a marker stores a cause in two fields: `why` holds a sentence, and `why_detail` holds the
+//! typed cause. Earlier releases read and write only `why`.
 
 use std::fmt;
 
@@ -16,11 +16,11 @@ use crate::loss::cause::{Cause, MAX_WHY, MessageProblem, SkipReason};
 use crate::loss::excerpt::Excerpt;
 use crate::loss::paging::PagingProblem;
 
-/// The start of the sentence for messages that the broker keeps. After a handover, released programs parse
-/// the broker's expiry from the text after this prefix.
+/// The start of the sentence for messages that the broker keeps. When an earlier release takes over an
+/// inquiry, it parses the broker's expiry time from the text after this prefix.
 const KEPT: &str = "the broker keeps the messages";
-/// The skip reason of a stopped inquiry. Released programs do not archive a round as failed if it was skipped
-/// with exactly this text.
+/// The skip reason of a stopped inquiry. Earlier releases check for exactly this text, and then do not
+/// archive the skipped round as failed.
 const INQUIRY_STOPPED: &str = "the inquiry was stopped before it ended";
 /// The prefix of the error message of a failed source.
 pub const SOURCE_FAILED: &str = "substrate: ";
@@ -69,7 +69,8 @@ pub fn stored_sentence(cause: &Cause) -> String {
     escape(&sentence(cause), MAX_WHY)
 }
 
-/// Whether released programs treat two causes as equal. Either cause may have been stored without its fields.
+/// Returns whether two causes are equal or have the same stored sentence, which is how earlier releases
+/// compare them. This matters because either cause may have been stored as only a sentence.
 pub(crate) fn is_same(one: &Cause, other: &Cause) -> bool {
     one == other || stored_sentence(one) == stored_sentence(other)
 }
@@ -221,8 +222,8 @@ fn parse_kept(why: &str) -> Option<Cause> {
     Some(Cause::KeptByBroker { expiry })
 }
 
-/// Converts a source's failure into the cause of a loss. This removes the prefix that the message of a stored
-/// failure has.
+/// Converts a source's failure into the cause of a loss. Removes the prefix [`SOURCE_FAILED`] from the
+/// failure's message.
 pub fn of_failure(failure: &Failure) -> Cause {
     let message = match failure {
         Failure::Unavailable { message, .. } | Failure::Failed { message } => {

@@ -1,8 +1,11 @@
-//! The sentences of released programs. This module is frozen.
+//! The stored sentences that earlier releases depend on. Existing texts in this module must not change.
 //!
-//! Earlier releases stored reasons and causes only as sentences, and read some of those sentences back. This is the only module
-//! that writes or parses them. Its texts are a part of the stored data, so never reword one: `report` words what users read.
-//! A new cause of a loss adds its stored sentence here, because released programs need a `why` in every loss.
+//! Earlier releases stored reasons and causes only as sentences, and parse some of those sentences when they
+//! read them back. This is the only module that writes or parses them. The texts are part of the stored data,
+//! so never reword them. The text that users read comes from the `report` crate instead.
+//!
+//! When you add a cause of a loss, add its stored sentence here, because earlier releases need a `why` in
+//! every loss.
 
 pub mod advice;
 pub mod changes;

@@ -5,7 +5,8 @@ use std::str::Chars;
 use crate::loss::excerpt::Excerpt;
 use crate::loss::row::{CellProblem, Channel, DecimalComma, Place, PointProblem, RowFault, UnreadableRow};
 
-/// Released programs propose the text of a cell for `null_values` if its sentence ends like this.
+/// If the stored sentence about a cell ends with this text, earlier releases suggest adding the cell's text
+/// to `null_values`.
 const NULL_VALUES: &str = "; if it stands for a missing reading, add it to `null_values`";
 const PUSHED: &str = "pushed rows: ";
 const NOT_JUDGED: &str = " is not judged, because ";
@@ -195,7 +196,7 @@ pub(super) fn parse_placeholder(why: &str) -> Option<UnreadableRow> {
     Some(UnreadableRow { file, channel, place, reading, fault: RowFault::Cell { column, text, problem } })
 }
 
-/// Removes `start` if the text begins with it.
+/// Removes the prefix `start` from `rest`, and returns whether the prefix was there.
 fn take(rest: &mut &str, start: &str) -> bool {
     let Some(after) = rest.strip_prefix(start) else { return false };
     *rest = after;

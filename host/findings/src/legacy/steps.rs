@@ -2,11 +2,12 @@
 
 use super::losses::SOURCE_FAILED;
 
-/// Released programs recognize an unreadable row by these words, which follow [`SOURCE_FAILED`].
+/// Earlier releases recognize an unreadable row by these words, which follow [`SOURCE_FAILED`] in a step's
+/// message.
 pub const UNREADABLE_ROW: &str = "a row cannot be read: ";
 
-/// Whether a step's message says that the host could not parse a row. Members of versions without loss
-/// records stored only this message.
+/// Returns whether a step's message says that the host could not parse a row. Cluster members whose version
+/// does not record losses store only this message.
 pub fn is_of_unreadable_row(message: &str) -> bool {
     message.strip_prefix(SOURCE_FAILED).is_some_and(|rest| rest.starts_with(UNREADABLE_ROW))
 }

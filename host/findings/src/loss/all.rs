@@ -10,8 +10,8 @@ use super::one::{Loss, MAX_LOSSES, Part};
 
 /// The most losses that a finding lists.
 const MAX_LISTED: usize = 100;
-/// The number of an instrument's first unreadable rows that always keep their own entries, because their text
-/// shows how the problem began.
+/// The number of unreadable rows at the start of an instrument's losses that are never merged into a summary.
+/// They keep their own entries because their text shows how the problem began.
 const FIRST_ROWS: usize = 3;
 /// If a row's possible time range reaches back to 1970 and is longer than this, the row's time counts as
 /// unknown.
@@ -85,7 +85,8 @@ impl From<Loss> for Span {
 }
 
 impl Span {
-    /// The length that `max_loss` must tolerate, in nanoseconds.
+    /// Returns the length that `max_loss` must reach to tolerate this span: the length of the loss, or for a
+    /// summary the length of its longest loss.
     pub(crate) fn longest(&self) -> TimeSpan {
         self.longest.unwrap_or(self.loss.length())
     }
@@ -184,7 +185,8 @@ impl Losses {
         self.0.get(instrument).map_or(&[], Vec::as_slice)
     }
 
-    /// The losses of an instrument that `max_loss` does not tolerate.
+    /// Returns the losses of an instrument that are longer than `max_loss`, or all its losses if `max_loss`
+    /// is `None`.
     pub(crate) fn beyond(
         &self,
         instrument: &str,
@@ -220,8 +222,9 @@ impl Losses {
     }
 }
 
-/// Adds losses of rows, and merges any that are already known. The new losses must be distinct from each
-/// other. A source that is read again reports its known rows again, perhaps with other line numbers.
+/// Adds the `new` losses of rows to `known`, and merges those that `known` already has. Such repeats occur
+/// because a source that is read again reports the same rows again, perhaps with other line numbers. The new
+/// losses must be distinct from each other.
 fn add_rows(known: &mut Vec<Span>, new: Vec<Span>) {
     let mut added = Vec::new();
     for span in new {

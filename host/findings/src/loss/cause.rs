@@ -42,9 +42,9 @@ pub enum Cause {
     },
     /// No host was listening between rounds, because the host stopped or the cluster's leader changed.
     DriverChanged,
-    /// A host stopped while it was collecting the messages of a window.
+    /// A host stopped during a listening window, while it was collecting messages.
     StoppedWhileListening,
-    /// The messages of a window arrived, but the instrument failed while processing them.
+    /// The messages of a listening window arrived, but the instrument failed while processing them.
     InstrumentFailed,
     /// The host did not have enough memory for all the messages that arrived between two rounds.
     NoRoom,
@@ -68,7 +68,7 @@ pub enum Cause {
         /// The time in nanoseconds after which messages expire at the broker.
         expiry: TimeSpan,
     },
-    /// Another version stored the cause, and only its sentence is understood.
+    /// The cause was stored by another version of the host, and this version can read only its sentence.
     Sentence {
         /// The stored sentence that describes the cause.
         text: String,
@@ -139,7 +139,8 @@ impl From<PagingProblem> for Cause {
 }
 
 impl Cause {
-    /// All texts of the cause. They may come from a server, a file or a plugin, and so may hold secrets.
+    /// Returns mutable references to all texts in the cause, so that they can be redacted or shortened. The
+    /// texts may come from a server, a file or a plugin, and so may hold secrets.
     pub fn texts(&mut self) -> Vec<&mut String> {
         match self {
             Self::UnreadableRow(row) => row.texts(),
@@ -165,7 +166,8 @@ impl Cause {
         }
     }
 
-    /// Cuts each text after [`MAX_WHY`] bytes. Redact secrets first, because a part of a secret may not be recognized.
+    /// Truncates each text to [`MAX_WHY`] bytes. Redact secrets before calling this, because redaction may
+    /// not recognize a truncated secret.
     pub fn shorten(&mut self) {
         if let Self::MissingPages { problem: PagingProblem::NoNext { similar, .. } } = self {
             similar.truncate(MAX_SIMILAR);

@@ -5,7 +5,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The most characters of an excerpt. That is enough to find the text in its file.
+/// The maximum number of characters in an excerpt. This is enough to find the text in its file.
 const MAX_CHARACTERS: usize = 64;
 
 /// The beginning of a cell, a row or a name. It displays in quotes, with its control characters escaped.

@@ -72,9 +72,10 @@ impl Loss {
         self.count.unwrap_or(1)
     }
 
-    /// Appends the loss to a list. If the loss continues the last entry of its kind, or the list is full,
-    /// that entry is extended instead. A summary of rows keeps their number and the length of the longest, so
-    /// `max_loss` tolerates the summary if it tolerates each row.
+    /// Appends the loss to a list. If the loss continues the last entry of its kind (rows, or other data), or
+    /// the list is full, that entry is extended instead. An entry that summarizes several rows records their
+    /// number and the length of the longest loss. So `max_loss` tolerates the summary if it tolerates each
+    /// row.
     pub fn append_to(self, losses: &mut Vec<Self>) {
         let is_alike = |other: &Self| other.is_of_rows() == self.is_of_rows();
         let is_full = losses.iter().filter(|other| is_alike(other)).count() >= MAX_LOSSES;

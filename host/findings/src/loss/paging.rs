@@ -8,8 +8,9 @@ pub const MAX_SIMILAR: usize = 5;
 
 /// Why the host may not have read all pages of a response.
 ///
-/// A `sign` field holds either the JSON Pointer of a member of the response or the name of a header. Only a
-/// pointer begins with a slash.
+/// Several variants have a field `sign`, which names the part of the response that points to more data. It
+/// holds either the JSON Pointer of a member of the response or the name of a header. Only a pointer begins
+/// with a slash.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum PagingProblem {
@@ -74,9 +75,9 @@ pub enum PagingProblem {
         /// The header with the token.
         header: String,
     },
-    /// The answer leads back to a page that the host has read.
+    /// The link to the next page leads to a page that the host has already read.
     Loop,
-    /// Many pages in a row were empty, and the last one announces another.
+    /// Many consecutive pages were empty, and the last one still announces a next page.
     EmptyPages {
         /// The number of consecutive empty pages.
         count: u32,

@@ -142,7 +142,8 @@ pub enum RowFault {
         /// The first line of the message.
         text: Excerpt,
     },
-    /// A message has several rows for the same thing, and the rows have no times to tell them apart.
+    /// A message has several rows that describe the same thing, and the rows have no timestamps to tell them
+    /// apart.
     RepeatedWithoutTime {
         /// The name of the column for the time.
         time_column: String,
@@ -230,7 +231,7 @@ pub enum CellProblem {
         /// The zone of the clocks.
         zone: String,
     },
-    /// The time is a plain number, and nothing specifies what the number counts.
+    /// The time is a plain number, and nothing specifies its unit or epoch.
     CountedTime,
     /// The text may be a time in an unknown format.
     UnknownTimeForm,

@@ -1,4 +1,4 @@
-//! The changes that would settle an undecided requirement.
+//! Finds changes to the manifest (remedies) that would make an undecided requirement decidable.
 
 use std::collections::BTreeSet;
 use std::mem::discriminant;
@@ -44,7 +44,8 @@ pub(super) fn of(
 struct Remedies<'r, 't, 'a> {
     evidence: &'r Evidence<'t, 'a>,
     limits: &'r Limits,
-    /// Each remedy with its strength. A stronger remedy replaces a weaker one that changes the same setting.
+    /// The remedies so far, each with a strength that ranks it among the remedies for the same setting. A
+    /// stronger remedy replaces a weaker one.
     all: Vec<(f64, Remedy)>,
 }
 
@@ -104,8 +105,8 @@ impl Remedies<'_, '_, '_> {
         }
     }
 
-    /// Suggests `null_values` with the texts of the unreadable cells, provided that no other kind of row was
-    /// unreadable.
+    /// Suggests adding the texts of the unreadable cells to `null_values`. Does so only if every unreadable
+    /// row is due to a cell whose text may be a code for a missing reading.
     fn placeholders<'l>(&mut self, lost: impl Iterator<Item = &'l Span>) {
         let texts: Option<BTreeSet<String>> =
             lost.filter(|span| span.loss.is_of_rows()).map(|span| span.loss.placeholder()).collect();
@@ -165,7 +166,8 @@ impl Remedies<'_, '_, '_> {
                     0 | 1 => own,
                     _ => around.map(|pair| pair[0].time.abs_diff(pair[1].time)).fold(own, TimeSpan::max),
                 };
-                // A clock that follows summer time skips an hour in spring.
+                // A gap of exactly one hour more than the usual interval suggests a clock that skipped an
+                // hour at the start of daylight saving time. So suggest stating the time zone.
                 if has_ended
                     && records
                         .iter()
@@ -273,7 +275,7 @@ pub(crate) fn max_loss_for(span: &Span) -> Option<TimeSpan> {
     Some(rounded_up(whole_seconds))
 }
 
-/// The next smaller number with two significant digits.
+/// Returns the largest number with two significant digits that is strictly below `value`.
 fn rounded_down(value: f64) -> f64 {
     let step = crate::arithmetic::power_of_ten(libm::log10(value).floor() - 1.0);
     libm::fma((value / step).ceil(), step, -step)

@@ -1,5 +1,5 @@
-//! Decides which alarms open and close. This module keeps no state: it replays the readings that are not yet
-//! in the summary.
+//! Decides which alarms open and close. This module keeps no state of its own. Each time, it replays the
+//! readings that are not yet in the subject's summary (its `Tally`).
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
@@ -14,8 +14,8 @@ use crate::finding::{Present, RequirementFinding, State};
 use crate::trace::INTERVALS_SEEN;
 use crate::units::Converter;
 
-/// The maximum number of alarms that one finding opens for a topic. Any further incidents are merged into the
-/// last of these alarms.
+/// The maximum number of alarms that one finding opens for one [`Topic`]. Any further incidents are merged
+/// into the last of these alarms.
 const MAX_AT_ONCE: usize = 10;
 
 /// The alarms of one requirement.
@@ -65,8 +65,8 @@ impl Alarms<'_> {
         topic.end()
     }
 
-    /// Returns the alarm transitions for one side's limit. `episode` is the episode that is in progress
-    /// before the first sample, if any.
+    /// Returns the alarm transitions for the upper or the lower limit, as given by `side`. `episode` is the
+    /// excursion that is already in progress before the first sample, if any.
     fn excursions(
         &self,
         subject: &str,
@@ -131,9 +131,9 @@ struct Followed<'a> {
     finding: &'a RequirementFinding,
     topic: Topic,
     standing: Standing,
-    /// The progress of the open alarm as the journal has it, in the unit of the manifest.
+    /// The latest and the peak value of the open alarm as stored in the journal, in the manifest's unit.
     stored: Option<Progress>,
-    /// The progress from the replayed readings, in the unit of the quantity.
+    /// The latest and the peak value among the replayed readings, in the quantity's unit.
     seen: Option<Progress>,
     /// The pauses that apply, sorted by start time.
     pauses: Vec<&'a Pause>,
@@ -250,7 +250,8 @@ pub(super) fn hold_states(asked: &Requirement, finding: &mut RequirementFinding,
     }
 }
 
-/// Closes the open alarms whose requirement, limit or subject is gone, or whose requirement has ended.
+/// Closes the open alarms whose requirement, limit or subject no longer exists, or whose requirement's period
+/// has ended.
 pub(super) fn unwatched(
     plan: &Plan,
     findings: &[RequirementFinding],

@@ -1,5 +1,5 @@
 //! The state that a running inquiry has in addition to its latest readings: its clock, and a summary of the
-//! readings that it has forgotten.
+//! older readings that it has dropped from its history.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,13 +30,14 @@ pub struct Clock {
     pub has_ended: bool,
 }
 
-/// The summary that a running inquiry keeps of the readings that it has forgotten.
+/// The summary that a running inquiry keeps of the readings that it has dropped from its history. Each
+/// finding passes it on to the next.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Carryover {
     /// The end of the time that the summaries cover, or `None` for a new inquiry.
     pub(super) settled: Option<Timestamp>,
-    /// For each instrument, the start time of its latest call that was judged. If a later call returns a
-    /// reading from a time that has already settled, that reading is late.
+    /// For each instrument, the start time of its latest call that was judged. A reading counts as late if a
+    /// later call returns it and its time is already covered by the summaries.
     #[serde(default)]
     pub(super) called: BTreeMap<String, Timestamp>,
     /// The start time of the first call that returned an observation.
@@ -59,8 +60,8 @@ pub struct Carryover {
     /// The times at which the belief was in a state other than the asserted one.
     #[serde(default)]
     pub(crate) departures: Departures,
-    /// The time up to which the asserted state was decided, and the lowest probability that it had in that
-    /// time.
+    /// The time up to which the belief decided on the asserted state, and the lowest probability that this
+    /// state had until then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) held: Option<(Timestamp, f64)>,
     /// The instruments that were outvoted during the time that `held` covers.
@@ -75,8 +76,8 @@ pub struct Carryover {
     /// For each instrument whose clock is ahead of the host's clock, the difference between the clocks.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub clocks_ahead: BTreeMap<String, TimeSpan>,
-    /// While a clock is ahead, a second summary in which that clock's readings are dated at their arrival.
-    /// Alarms and states come from this summary.
+    /// A second carryover that exists only while an instrument's clock is ahead. It uses the arrival times of
+    /// that instrument's readings as their timestamps. Alarms and states come from this second carryover.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) at_arrival: Option<Box<Self>>,
     /// If the manifest was edited during the record, the time in which each requirement applied to each
@@ -115,8 +116,9 @@ impl Carryover {
         self.at_arrival.is_some()
     }
 
-    /// Returns the carryover for a successor with the plan `after`. It keeps the courses of the subjects
-    /// whose instruments still read in the same way.
+    /// Returns the carryover for the inquiry that takes over after an edit. `before` is the old plan, and
+    /// `after` is the new one. A subject's summary is kept if its instruments read in the same way under both
+    /// plans.
     #[must_use]
     pub fn handed_over(&self, before: &Plan, after: &Plan) -> Self {
         let mut next =
@@ -161,8 +163,9 @@ impl Carryover {
         next
     }
 
-    /// Passes the summaries of one part of an edited requirement, which are in `used`, on to the
-    /// requirement's next part. `plan` has the parts, newest first.
+    /// Passes summaries on between the parts of an edited requirement. Edits split a requirement into
+    /// consecutive parts, which `plan` lists newest first. `judged` is the result of one part, and `used`
+    /// holds that part's summaries, from which the next part continues.
     pub(crate) fn take_part(&mut self, plan: &Plan, judged: &RequirementFinding, used: &Self) {
         let mut parts = plan
             .requirements
@@ -198,8 +201,9 @@ impl Carryover {
         }
     }
 
-    /// Returns this carryover updated from the table, except for the courses. `asked` lists the quantities
-    /// that the answers depend on. `units` holds the units of the table's quantities.
+    /// Returns this carryover updated with the readings in `table`, except for the subjects' summaries
+    /// (`courses`). `asked` lists the quantities that the requirements and the belief depend on. `units`
+    /// holds the units of the table's quantities.
     pub(super) fn after<'q>(
         &self,
         asked: impl Iterator<Item = &'q String>,

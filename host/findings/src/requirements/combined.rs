@@ -104,7 +104,8 @@ struct Part<'a> {
     value: Value,
     /// The two readings that `value` was interpolated between.
     between: [Value; 2],
-    /// The sensitivity of the result to this value.
+    /// The sensitivity coefficient: how much the combined result changes for each unit of change in this
+    /// value.
     weight: f64,
 }
 
@@ -148,8 +149,9 @@ impl<'a> Cursor<'_, '_, 'a> {
     }
 }
 
-/// Sets the weights, and returns the weighted mean. The `spare` highest values and the `spare` lowest values
-/// get no weight.
+/// Sets the weights of `parts`, and returns their weighted mean. The `spare` highest values and the `spare`
+/// lowest values get no weight. If `is_median` is set, only the middle one or two values get weight, so the
+/// result is the median.
 fn combine(parts: &mut [Part<'_>], spare: usize, is_median: bool) -> Option<f64> {
     parts.sort_by(|a, b| a.value.value.total_cmp(&b.value.value).then(a.value.own.total_cmp(&b.value.own)));
     let most = parts.len().checked_sub(1)? / 2;
@@ -201,8 +203,8 @@ fn uncertainty<'p, 'a: 'p>(parts: impl Iterator<Item = &'p Part<'a>>) -> f64 {
     (variance + shared.values().map(|part: &f64| part.squared()).sum::<f64>()).sqrt()
 }
 
-/// Returns whether at least `needed` instruments do not contradict the combined value. The instruments that
-/// do are recorded as dissenters.
+/// Returns whether at least `needed` instruments are consistent with the combined `value`. Instruments that
+/// contradict the value are recorded as dissenters in `tallies`.
 fn is_agreed(
     parts: &[Part<'_>],
     needed: usize,

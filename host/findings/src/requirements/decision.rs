@@ -9,7 +9,8 @@ use super::tally::Tally;
 use crate::finding::{AllowanceUse, Decision, Unjudged};
 use crate::loss::Span;
 
-/// One cause that counts against conformity. Sides, allowances and bounds are positions in [`Limits`].
+/// One cause that counts against conformity. The fields `side`, `allowance` and `bound` are indexes into the
+/// lists in [`Limits`].
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Cause {
     /// A sample exceeds the permitted value by more than its guard band.
@@ -21,8 +22,9 @@ pub(super) enum Cause {
         side: usize,
         sample: Sample,
     },
-    /// Excursions lasted longer than permitted. If `is_certain`, that holds when they are measured at limit +
-    /// guard band. Otherwise it holds only at limit − guard band.
+    /// Excursions lasted longer than permitted. If `is_certain`, they did so even when counting only the time
+    /// beyond the limit by more than the guard band. Otherwise they did so only when the time within the
+    /// guard band is counted too.
     TooLong {
         used: AllowanceUse,
         permitted: TimeSpan,
@@ -44,7 +46,7 @@ pub(super) enum Cause {
     MeanTooWarm {
         is_certain: bool,
     },
-    /// An allowance would have to cover samples that have no duration.
+    /// Some samples beyond a limit have no duration, so an allowance with a time limit cannot cover them.
     NoDuration,
     NoAccuracy,
     NoReading,
@@ -55,9 +57,9 @@ pub(super) enum Cause {
     Contradicted,
     /// An input of a formula has two different rows for this moment.
     Ambiguous(Timestamp),
-    /// Some data were not judged. They may still exist or may be gone.
+    /// Some data were not judged, whether they were dropped or are still available.
     Unjudged(Unjudged),
-    /// A loss that is not tolerated.
+    /// A loss of data that `max_loss` does not tolerate.
     Lost(Span),
     /// This many instruments of a consensus fail the requirement when each is judged alone.
     EachFails(usize),
@@ -174,8 +176,8 @@ fn allowances(limits: &Limits, tally: &Tally, causes: &mut Vec<Cause>) {
     }
 }
 
-/// Returns the time used of each allowance that limits a duration. If an allowance covers both the upper and
-/// the lower limit, the times beyond the two limits are added.
+/// Returns, for each allowance that limits a duration, how much of that duration was used. If an allowance
+/// covers both the upper and the lower limit, the times beyond the two limits are added.
 pub(super) fn used(limits: &Limits, tally: &Tally) -> Vec<AllowanceUse> {
     let spells =
         || tally.sides.iter().zip(&limits.sides).flat_map(|(side, of)| side.spells.iter().zip(&of.spells));

@@ -1,5 +1,5 @@
-//! An excursion as alarms define it. It ends only where an open alarm would close, so neither a brief dip nor
-//! a gap restarts an alarm's delay.
+//! An episode is an excursion as alarms see it. It ends only when the value is far enough back within the
+//! limit to close an alarm. So neither a brief return within the limit nor a gap restarts an alarm's delay.
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};

@@ -33,9 +33,10 @@ pub(crate) struct Evidence<'t, 'a> {
 }
 
 impl Evidence<'_, '_> {
-    /// Returns why a value is unknown, if more than `tolerated` of the instruments that `is_witness` selects
-    /// have an unknown value. A value is unknown if a step failed, or if a reading is not a number in the
-    /// quantity's unit. In a running inquiry, a failed step counts as a gap instead.
+    /// Returns the cause of an unknown value if more than `tolerated` instruments have one. Only the
+    /// instruments that `is_witness` selects are counted. A value is unknown if a step failed, or if a
+    /// reading is not a number in the quantity's unit. In a running inquiry, a failed step counts as a gap
+    /// instead.
     pub(crate) fn unknown_value(
         &self,
         carryover: &Carryover,
@@ -69,7 +70,8 @@ impl Evidence<'_, '_> {
         Some((clock.now - self.plan.settling()).max(clock.since))
     }
 
-    /// Returns the carryover updated from the readings, except for the courses.
+    /// Returns the carryover updated with the current readings, except for the subjects' summaries
+    /// (`courses`).
     pub(super) fn remember(&self, carryover: &Carryover) -> Carryover {
         let required = self.plan.requirements.iter().map(|asked| &asked.quantity);
         let believed = self.plan.belief.iter().map(|belief| &belief.quantity);

@@ -12,11 +12,12 @@ use super::sample::{BETTER, MEASURED, SHIFTS, Sample, WORSE};
 /// five minutes.
 const BUCKETS: u64 = 288;
 
-/// Mean of the kinetic activity over a moving window.
+/// The mean of the kinetic activity ([`Limits::activity`]) over a moving window.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Kinetic {
     buckets: VecDeque<Bucket>,
-    /// The largest mean over a whole window, for each of the three courses: better, as measured, and worse.
+    /// The largest mean over a whole window, for three variants of the values: shifted down by the guard band
+    /// (better), as measured, and shifted up by the guard band (worse).
     worst: [f64; 3],
     /// Beginning of the record.
     since: Timestamp,
@@ -102,9 +103,9 @@ impl Kinetic {
         }
     }
 
-    /// Returns the mean over the time that is covered by readings. For the better course, uncovered time in
-    /// the window or before the record counts as infinitely cold, so that missing data can never prove a
-    /// violation.
+    /// Returns the mean activity over the time that readings cover, for each of the three variants of the
+    /// values. For the `BETTER` variant, uncovered time in the window or before the record counts as
+    /// infinitely cold, so that missing data can never prove a violation.
     fn mean(&self, window: TimeSpan) -> [f64; 3] {
         let seen: f64 = self.buckets.iter().map(|bucket| bucket.seconds).sum();
         let whole = window.as_secs_f64();

@@ -47,7 +47,7 @@ pub(super) struct SideLimits {
     pub(super) stated_limit: f64,
     /// The ceiling as the requirement states it: not negated, and without the margin for rounding errors.
     pub(super) stated_ceiling: f64,
-    /// The allowances that limit a duration, the mildest first.
+    /// The allowances that limit a duration, sorted by threshold, with the one nearest to the limit first.
     pub(super) spells: Vec<SpellLimit>,
 }
 
@@ -146,8 +146,8 @@ impl Limits {
         self.sides.iter().find(|side| side.turned(value) > side.limit)
     }
 
-    /// How long an excursion to this value may last: the `per_excursion` of the mildest allowance that covers
-    /// it.
+    /// Returns how long an excursion to `value` may last. This is the `per_excursion` of the allowance that
+    /// covers the value and whose range ends nearest to the limit.
     pub(super) fn permitted_time(&self, side: &SideLimits, value: f64) -> TimeSpan {
         let begun = || side.spells.iter().filter(|spell| spell.beyond < side.turned(value));
         let level =
@@ -190,9 +190,9 @@ impl Limits {
     }
 }
 
-/// Returns how long before the start of a period the evaluation of readings begins. This is one day, or twice
-/// the longest duration that is measured across the period's start if that is longer. It is 0 for a plan
-/// without periods.
+/// Returns how far before the start of a period the evaluation begins, so that excursions and windows that
+/// cross the start are measured in full. The result is twice the longest such duration in the plan, but at
+/// least one day. It is 0 for a plan without periods.
 pub fn lead_in(plan: &Plan) -> TimeSpan {
     let allowances = plan.requirements.iter().flat_map(|asked| &asked.allow);
     let durations =
@@ -225,7 +225,8 @@ impl SideLimits {
         bounds.sort_by(|a, b| a.0.total_cmp(&b.0));
         let mut spells = Vec::new();
         let mut level = sign * limit;
-        // Each allowance limits the time spent beyond the bound of the next milder allowance.
+        // The allowances form steps outwards from the limit. Each one limits the time spent beyond the bound
+        // of the previous step.
         for equal in bounds.chunk_by(|a, b| a.0 == b.0) {
             for (_, position) in equal {
                 let one = &mut allowances[*position];

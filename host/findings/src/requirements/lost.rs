@@ -11,17 +11,19 @@ use super::tally::Tally;
 use crate::finding::{Decision, Gap};
 use crate::loss::{Losses, Span};
 
-/// Returns the losses of an instrument that the requirement does not tolerate. A loss is outside the period
-/// only if the requirement's own `from` or `until` excludes it. An open end of the period is derived from the
-/// readings, so a loss there would otherwise shorten the period unnoticed.
+/// Returns the losses of an instrument that the requirement does not tolerate. A loss is ignored as outside
+/// the period only if the requirement's own `from` or `until` excludes it. If the requirement leaves an end
+/// open, that end is derived from the readings, and data lost there would otherwise shorten the period
+/// unnoticed.
 pub(super) fn counting<'l>(losses: &'l Losses, asked: &Requirement, id: &str) -> Vec<&'l Span> {
     let from = asked.from.unwrap_or(Timestamp::MIN);
     let until = asked.until.unwrap_or(Timestamp::MAX);
     losses.beyond(id, asked.max_loss).filter(|span| span.loss.touches(from, until)).collect()
 }
 
-/// Returns whether a loss makes the time between two moments a gap. An unreadable row does not. Like a
-/// missing reading, it must not split an excursion into parts that an allowance covers.
+/// Returns whether a loss lies between two moments and so turns that time into a gap. An unreadable row does
+/// not count. It is treated like a missing reading, because a gap could split a long excursion into short
+/// parts that an allowance covers.
 pub(super) fn is_between(lost: &[&Span], after: Timestamp, before: Timestamp) -> bool {
     lost.iter().any(|span| !span.loss.is_of_rows() && after < span.loss.until && span.loss.from < before)
 }
@@ -35,7 +37,8 @@ pub(super) fn add_cause(causes: &mut Vec<Cause>, lost: &[&Span], tally: &Tally, 
     }
     let failures =
         causes.iter().take_while(|cause| decide(std::slice::from_ref(cause)) == Decision::DoesNotConform);
-    // If no row could be read, accepting the unreadable ones would not help.
+    // If no row could be read, list the loss after `NoReading`, because accepting the unreadable rows would
+    // not help.
     let no_reading = causes.iter().position(|cause| *cause == Cause::NoReading && longest.loss.is_of_rows());
     causes.insert(no_reading.map_or(failures.count(), |at| at + 1), Cause::Lost((*longest).clone()));
 }
@@ -62,8 +65,9 @@ impl Member<'_, '_> {
     }
 }
 
-/// Returns the losses during which fewer than `needed` members were both free of faults and without a loss or
-/// gap of their own.
+/// Returns the losses that the other members of the consensus cannot make up for. During such a loss, fewer
+/// than `needed` members delivered data. A member does not count if it is `faulty` or has a loss or gap of
+/// its own at that time.
 pub(super) fn not_outvoted<'l>(
     members: &[Member<'_, 'l>],
     faulty: &BTreeSet<&str>,

@@ -67,8 +67,8 @@ use crate::witnesses::measuring;
 
 /// The subject name of the consensus.
 const CONSENSUS: &str = "consensus";
-/// The total number of time intervals into which the courses of a derived quantity are thinned. The extremes
-/// of each interval are kept.
+/// The total number of time intervals that are used to thin the time series of a derived quantity. The lowest
+/// and the highest value of each interval are kept.
 const STRETCHES: usize = 1000;
 
 /// Judges every requirement. Returns the findings, remarks about the records, and the carryover for the next
@@ -119,7 +119,8 @@ impl<'t, 'a> Input<'t, 'a> {
 }
 
 impl<'t, 'a: 't> Evidence<'t, 'a> {
-    /// The finding of the requirement at `position` in the plan, and remarks on its records. Its alarms are added to `transitions`.
+    /// Returns the finding of the requirement at `position` in the plan, and remarks on its records. Adds the
+    /// requirement's alarm transitions to `transitions`.
     fn requirement(
         &self,
         position: usize,
@@ -326,8 +327,8 @@ fn derived_subjects<'r, 't, 'a>(
         };
         return (judge.each(&Vec::from_iter(ids.iter().copied()), each), Vec::new());
     }
-    // Count only instruments with records. An instrument that may measure anything, but gave no reading at
-    // all, is listed for every quantity.
+    // Count only instruments that have records. `ids` may have others, because an instrument whose quantities
+    // are unknown and that gave no reading is listed for every quantity.
     let several = formula.names.iter().zip(inputs).find(|(_, input)| input.of(&input.ids).len() > 1);
     if asked.of.is_none()
         && let Some((name, _)) = several

@@ -10,7 +10,8 @@ use super::tally::Tallies;
 use crate::finding::State;
 use crate::points::Points;
 
-/// The least and the greatest of the latest quiet readings, and the uncertainty that they share.
+/// The least and the greatest value among the latest quiet readings, and the bits of the two uncertainties
+/// (own and shared) that all of these readings have.
 #[derive(Default)]
 pub(super) struct Quiet(Option<([f64; 2], [u64; 2])>);
 
@@ -19,8 +20,8 @@ fn uncertainty(value: &Value) -> [u64; 2] {
 }
 
 impl Quiet {
-    /// Notes the `last` reading that the tallies got, and then adds readings from `next` for as long as the
-    /// fast path applies. Returns the remaining readings.
+    /// Takes note of `last`, the most recent reading that was added to `tallies`. Then adds readings from
+    /// `next` for as long as the fast path applies. Returns the remaining readings.
     pub(super) fn pass<'p>(
         &mut self,
         tallies: &mut Tallies<'_>,

@@ -31,7 +31,7 @@ pub(super) struct Record<'t, 'a> {
     /// The median time between two readings.
     pub(super) interval: Option<TimeSpan>,
     pub(super) kind: Kind,
-    /// Whether each reading holds until the next one.
+    /// Whether each reading stays valid until the next one, because the sensor reports only changes.
     pub(super) holds: bool,
     /// The calibration reference, whose error this instrument shares with other instruments.
     pub(super) reference: Option<u32>,
@@ -67,8 +67,8 @@ impl Value {
         Sample { time: self.time, value: self.value, uncertainty: uncertainty.max(0.0) }
     }
 
-    /// Returns the first of the two extremes that is on the opposite side of a limit from `value`. See
-    /// [`Limits::separates`].
+    /// Returns the least or else the greatest of the readings if it lies on the opposite side of a limit from
+    /// `value`. Returns `None` if neither does. See [`Limits::separates`].
     pub(super) fn against(&self, limits: &Limits, value: f64) -> Option<Sample> {
         let readings = self.extremes.map(|value| Sample { value, ..self.sample() });
         readings.into_iter().find(|reading| limits.separates(reading, value))
@@ -81,7 +81,8 @@ pub(super) struct Excluded {
     pub(super) row: Row,
     pub(super) time: Timestamp,
     pub(super) value: f64,
-    /// Whether the reading may be true, in which case it prevents a decision of conformity.
+    /// Whether the reading may be a real value and not a sensor fault. If so, the subject cannot be decided
+    /// to conform.
     pub(super) may_be_true: bool,
 }
 
@@ -216,16 +217,18 @@ impl<'t, 'a> Record<'t, 'a> {
         })
     }
 
-    /// Returns the earlier reading that still holds at `time`, which lies between two readings. The result is
-    /// dated at `time`.
+    /// For a sensor that reports only changes, returns the last reading before `time`, with its timestamp set
+    /// to `time`. Returns `None` for other sensors, and unless `time` lies between two readings and outside
+    /// any gap.
     pub(super) fn held_at(&self, time: Timestamp) -> Option<Points<'_>> {
         let (before, after) = self.points().split_at_time(time);
         let last = before.split_at(before.len().checked_sub(1)?).1;
         (self.holds && time < after.first()?.time && self.sees(time)).then(|| last.dated(time))
     }
 
-    /// Returns the distinct readings among the rows of one moment, in ascending order. The result is empty
-    /// unless there are at least two, so a row that was read twice counts once.
+    /// Returns the distinct readings among the rows of one moment, in ascending order. Returns an empty list
+    /// if there are fewer than two distinct readings, so a row that was merely read twice gives an empty
+    /// list.
     #[inline]
     pub(super) fn several(&self, moment: Points<'_>) -> Vec<Sample> {
         if moment.len() == 1

@@ -67,8 +67,8 @@ fn outside(requirement: usize, asked: &Requirement, records: &[&Record<'_, '_>])
     })
 }
 
-/// Returns a remark about moments at which one column has several different readings. The minimum and maximum
-/// of an interval do not count, because they are in separate columns.
+/// Returns a remark about moments at which one column has several different readings. A logger's minimum and
+/// maximum for one logging interval do not trigger it, because they are in separate columns.
 fn repeated(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
     if record.points().is_strict() {
         return None;
@@ -104,8 +104,8 @@ fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
         quantity: record.table.quantities[record.of.1 as usize].to_owned(),
         from,
         duration,
-        // Suggest a duration that is no longer than this run, so that the axiom excludes the run even if it
-        // is short.
+        // Suggest a duration that is no longer than this run of equal values, so that a `frozen` axiom
+        // excludes the run even if it is short.
         frozen: duration.min(TimeSpan::HOUR),
     })
 }

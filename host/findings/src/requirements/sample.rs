@@ -1,5 +1,6 @@
-//! One sample of a subject's values over time, and the three variants of those values that an instrument's
-//! error allows: better, as measured, and worse.
+//! One sample of a subject's values over time. To allow for the instrument's error, the values are evaluated
+//! in three variants: shifted by the guard band away from the limit (better), as measured, and shifted by the
+//! guard band in the opposite direction (worse).
 
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -22,16 +23,16 @@ impl Sample {
     }
 }
 
-/// The indices of the three courses: better, as measured, and worse.
+/// The indices of the three variants of the values: better, as measured, and worse.
 pub(super) const BETTER: usize = 0;
 pub(super) const MEASURED: usize = 1;
 pub(super) const WORSE: usize = 2;
-/// The number of guard bands by which each of the three courses is shifted.
+/// The number of guard bands by which each of the three variants of the values is shifted.
 pub(super) const SHIFTS: [f64; 3] = [-1.0, 0.0, 1.0];
 
 /// Returns the fraction `share` of the duration `length`.
 pub(super) fn part(length: TimeSpan, share: f64) -> TimeSpan {
-    // A share lies between 0 and 1.
+    // The casts are safe, because `share` lies between 0 and 1.
     #[allow(clippy::cast_precision_loss, clippy::cast_possible_truncation, clippy::cast_sign_loss)]
     let part = TimeSpan::from_nanos((length.as_nanos_f64() * share).round() as u64);
     part.min(length)

@@ -9,11 +9,12 @@ use super::limits::{Limits, SideLimits};
 use super::sample::{SHIFTS, Sample, WORSE, part};
 use crate::finding::{Excursion, MAX_STRETCHES};
 
-/// The worst time intervals, and the total number of intervals.
+/// A bounded list of the worst time intervals, such as gaps or excursions. `count` counts all intervals,
+/// including those that were not kept.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Worst<T> {
     pub(super) count: usize,
-    /// The kept intervals, each with its badness, in time order.
+    /// The kept intervals in time order, each with the severity by which it is ranked.
     pub(super) kept: Vec<(f64, T)>,
 }
 
@@ -80,8 +81,8 @@ impl Spell {
 }
 
 impl Side {
-    /// Returns the episode that is in progress. It falls back to the open excursion, which is all that
-    /// summaries from older releases have.
+    /// Returns the episode that is in progress. Summaries from older releases store no episode, so this falls
+    /// back to the open excursion.
     pub(super) fn episode(&self) -> Option<Episode> {
         self.episode.or(self.open.map(|(_, open)| Episode { since: open.from, peak: open.extreme }))
     }
@@ -117,8 +118,9 @@ impl Side {
         }
     }
 
-    /// Counts the time that the `worst` of several readings may have lasted, when there is no earlier sample
-    /// to interpolate from.
+    /// Handles a moment that has several readings and no earlier sample to interpolate from. The `worst`
+    /// reading may have lasted for `length`, so that time is added to the `WORSE` variant of each threshold
+    /// that the reading may exceed.
     pub(super) fn before_first(&mut self, limits: &Limits, of: &SideLimits, worst: Sample, length: TimeSpan) {
         for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
             if of.turned(worst.value) + limits.band(&worst) > spell_limit.beyond {
@@ -127,8 +129,8 @@ impl Side {
         }
     }
 
-    /// Counts the time beyond the limits on the straight line from `from` to `to`. `worst` is the worst
-    /// reading at the end of the line, if that moment has several.
+    /// Counts the time beyond the limits on the straight line from `from` to `to`. If there are several
+    /// readings at the time of `to`, `worst` is the worst of them.
     pub(super) fn segment(
         &mut self,
         limits: &Limits,

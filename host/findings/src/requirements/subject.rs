@@ -45,8 +45,8 @@ pub(super) struct Judged<'r, 't, 'a> {
     pub(super) recent: Option<Recent>,
     pub(super) causes: Vec<Cause>,
     pub(super) records: Vec<&'r Record<'t, 'a>>,
-    /// The first excluded reading beyond the limits. If any such readings may be true, this is the first of
-    /// them instead.
+    /// The first excluded reading beyond the limits that may be a real value. If there is none, the first
+    /// excluded reading beyond the limits.
     pub(super) excluded: Option<Excluded>,
     /// Instruments that should have contributed, and gave no usable reading.
     pub(super) silent: Vec<SilentInput>,
@@ -257,11 +257,12 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             .filter(|_| stint.is_none())
             .cloned()
             .unwrap_or_else(|| Tally::new(self.limits, period.from));
-        // Readings from before an edit may arrive after it.
+        // Extend the period back to just after the last sample before an edit, because readings from before
+        // the edit may arrive after it.
         period.from =
             earlier.origin.map_or(period.from, |origin| period.from.min(origin + TimeSpan::NANOSECOND));
-        // Fall back to the requirement's `max_gap`, because readings may be so rare that the kept rounds have
-        // none.
+        // Fall back to the requirement's `max_gap` if there are no records. Readings may be so rare that the
+        // rounds in the history contain none.
         let max_gap = records
             .iter()
             .map(|record| record.max_gap)
@@ -289,7 +290,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         tallies
     }
 
-    /// Judges each instrument. The parts of an edited instrument are judged in time order, because each part
+    /// Calls `judge` for each instrument, and returns the results in the order of `ids`. Edits of the
+    /// manifest split an instrument into consecutive parts. These are judged in time order, because each part
     /// continues from the previous one.
     pub(super) fn each<T>(&mut self, ids: &[&str], mut judge: impl FnMut(&mut Self, &str) -> T) -> Vec<T> {
         let mut order = Vec::from_iter(0..ids.len());
@@ -330,8 +332,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         };
         let late = judging.late(called, heard) + judging.late_excluded(excluded, called);
         let ahead = judging.ahead(self.asked.until);
-        // A reading that is slightly ahead is judged when its time comes. A reading that is far ahead may be
-        // forgotten before then, so the summary must remember it.
+        // A reading dated slightly in the future is judged once the clock reaches its time. A reading dated
+        // far in the future may be dropped from the history before then, so the summary must remember it.
         let far_ahead = ahead.filter(|time| time.abs_diff(self.period.until) > judging.slack());
         let backdated = judging.backdated(clock.since);
         for (tally, ahead) in
@@ -352,7 +354,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         if let Some(cause) = self.carryover.unjudged(id) {
             return Some(cause);
         }
-        // A running inquiry skips this check, and examines the values of the readings that are ahead instead.
+        // A running inquiry skips this check for a clock that is ahead. It examines the values of the
+        // future-dated readings instead.
         if self.evidence.clock.is_none()
             && let Some(ahead) = self.carryover.clocks_ahead.get(id)
         {

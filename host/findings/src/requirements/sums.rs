@@ -1,4 +1,4 @@
-//! Running sums for the means of a course.
+//! Running sums for the time-weighted means of a subject's values.
 //!
 //! A sample is weighted by half of the interval on each side. A sample at the edge of a gap or of the record
 //! is weighted by the whole interval on its other side. For equal intervals, the mean is therefore the plain
@@ -22,7 +22,8 @@ pub(super) struct Sums {
     plain: Terms,
     /// The sums with each sample weighted by its time in seconds.
     weighted: Terms,
-    /// The last sample, and the interval before it unless that was a gap.
+    /// The terms of the last sample, and the seconds between that sample and the one before it. The interval
+    /// is `None` if it was a gap.
     last: Option<(Terms, Option<f64>)>,
 }
 

@@ -1,16 +1,17 @@
-//! The summary of a course. It is enough to judge the course, and its size is bounded however long the course
-//! gets.
+//! The summary (tally) of a course, which is a subject's values over time. The summary is enough to judge the
+//! course, and its size is bounded however long the course gets.
 //!
 //! Samples arrive in time order, and the course is a straight line between them. Durations are counted for
-//! three courses: as measured, shifted by the guard band towards the better side, and shifted towards the
-//! worse side.
+//! three variants of the course: as measured, shifted by the guard band towards the better side, and shifted
+//! towards the worse side.
 //!
-//! A moment may have several readings, such as the extremes of an interval. For each limit, the course passes
-//! through the mildest of them. The other readings have no known duration, so on the worse course they are
-//! assumed to last for the whole time since the previous moment.
+//! A moment may have several readings, such as the minimum and maximum of a logging interval. For each limit,
+//! the course passes through the reading that is least extreme for that limit. The other readings have no
+//! known duration, so in the worse variant they are assumed to last for the whole time since the previous
+//! moment.
 //!
-//! Continuous inquiries store these types, and members of different versions read them. So a new field needs
-//! a default, and an old field that has no default must still be written.
+//! Continuous inquiries store these types, and cluster members of different versions read them. So a new
+//! field needs a default, and an old field that has no default must still be written.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -24,8 +25,9 @@ use super::sums::Sums;
 use crate::dissent::Dissenters;
 use crate::finding::{Gap, Present, State};
 
-/// The period that is judged. The old carryover covers the time up to `known_until`; the next one will cover the time up
-/// to `settled`.
+/// The period that is judged, from `from` to `until`. In a running inquiry, the carryover from the previous
+/// finding covers the time up to `known_until`. The carryover for the next finding will cover the time up to
+/// `settled`.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Period {
     pub(super) from: Timestamp,
@@ -39,7 +41,8 @@ pub(super) struct Tallies<'l> {
     pub(super) limits: &'l Limits,
     pub(super) period: Period,
     pub(super) max_gap: TimeSpan,
-    /// The summary up to the settled time. A running inquiry keeps it for the next finding.
+    /// The summary up to the settled time, before which no axiom can exclude a reading any more. A running
+    /// inquiry keeps this summary for the next finding.
     pub(super) kept: Tally,
     /// The summary up to the end of the period.
     pub(super) all: Tally,
@@ -56,13 +59,13 @@ pub(super) struct Tallies<'l> {
     pub(super) recent: Option<Recent>,
 }
 
-/// The samples after the last sample of a summary. They include samples that arrived too late to enter the
-/// summary.
+/// The samples that come after the last sample of a summary. Alarms are computed from them. They include
+/// samples that arrived too late to enter the summary.
 #[derive(Debug, Default)]
 pub(super) struct Recent {
     /// The last sample of the summary.
     pub(super) before: Option<Sample>,
-    /// For each side, the episode that was in progress at the sample `before`.
+    /// For each limit, the excursion ([`Episode`]) that was in progress at the sample `before`, if any.
     pub(super) episodes: Vec<Option<Episode>>,
     pub(super) samples: Vec<Sample>,
     pub(super) max_gap: TimeSpan,
@@ -93,8 +96,8 @@ impl Moment<'_> {
 }
 
 impl Tallies<'_> {
-    /// Calls `note` on each summary that should cover `time`. Does nothing if the old carryover already
-    /// covers that time.
+    /// Calls `note` on each summary whose time range includes `time`. Does nothing if the carryover from the
+    /// previous finding already covers that time.
     pub(super) fn at(&mut self, time: Timestamp, note: impl Fn(&mut Tally)) {
         let Period { from, until, known_until, settled } = self.period;
         if (from..=until).contains(&time) && Some(time) > known_until {
@@ -106,8 +109,8 @@ impl Tallies<'_> {
     }
 
     /// Adds the next sample. If `may_be_seen` is false, the time before the sample counts as a gap, however
-    /// short it is. If the sample's moment has `several` readings, they are in ascending order, and the
-    /// sample is their mean.
+    /// short it is. If there are several readings at the sample's time, `several` holds them in ascending
+    /// order, and `sample` is their mean.
     pub(super) fn push(
         &mut self,
         sample: Sample,
@@ -161,7 +164,7 @@ impl Tallies<'_> {
         Period { from: self.lead_from, ..self.period }
     }
 
-    /// Advances past a moment that has readings but no agreed value.
+    /// Advances past a moment that has readings, but for which the instruments do not agree on a value.
     pub(super) fn skip(&mut self, time: Timestamp, may_be_seen: bool) {
         if let Some(lead) = &mut self.lead {
             lead.last = None;
@@ -210,7 +213,7 @@ pub(super) struct Tally {
     pub(super) sums: Sums,
     /// The number of excluded readings beyond the limits.
     pub(super) contradicting: usize,
-    /// The number of `contradicting` readings that may be true.
+    /// The number of `contradicting` readings that may be real values and not sensor faults.
     pub(super) possibly_true: usize,
     /// Whether one of the `possibly_true` readings is an overload.
     pub(super) has_overload: bool,
@@ -228,7 +231,8 @@ pub(super) struct Tally {
     pub(super) kinetic: Vec<Kinetic>,
     /// The instruments with a reading that contradicted the combined value at its moment.
     pub(super) dissenters: Dissenters,
-    /// Cluster members that support only data formats up to 3 require this field. Nothing else uses it.
+    /// An empty placeholder. It is written only because cluster members that support no data format later
+    /// than 3 require this field.
     #[serde(skip_deserializing)]
     roughness: Empty,
 }
@@ -251,8 +255,9 @@ impl Tally {
         }
     }
 
-    /// Takes over the moving windows from `lead`, the summary of the time before the period. If the course
-    /// `is_unbroken`, excursions in progress are taken over too. Totals start again from zero.
+    /// Takes over the moving windows from `lead`, the summary of the time before the period. If `is_unbroken`
+    /// is set, the course continues without a break into the period, and excursions in progress are taken
+    /// over too. Totals start again from zero.
     fn go_on_from(&mut self, lead: Self, is_unbroken: bool) {
         self.spread = lead.spread;
         self.kinetic = lead.kinetic.into_iter().map(Kinetic::without_past_windows).collect();
@@ -265,8 +270,9 @@ impl Tally {
     }
 
     /// Returns the initial summary for the time after an edit, or `None` if there was no sample. An edit
-    /// never resets the used time of an allowance. An excursion and its alarm delay continue if the last
-    /// sample also breaks the new limit. Moving windows continue if the requirement `is_unchanged`.
+    /// never resets the time that an allowance has used. An excursion and its alarm delay continue if the
+    /// last sample is also beyond the new limit. Moving windows continue only if `is_unchanged` is set, which
+    /// means that the edit did not change the requirement.
     pub(super) fn handed_over(&self, before: &Limits, after: &Limits, is_unchanged: bool) -> Option<Self> {
         let last = self.last?;
         let mut next = Self { last: Some(last), ..Self::new(after, last.time) };
@@ -304,7 +310,8 @@ impl Tally {
             next.go_on_from(self.clone(), true);
             next.present = self.present;
         }
-        // The course is interpolated from the last sample only if the summary ends exactly at that sample.
+        // Decide whether the course continues from the last sample. Interpolation from that sample happens
+        // only if the summary ends exactly at it, so moving `until` by one nanosecond prevents it.
         if is_unchanged || next.sides.iter().any(|side| side.open.is_some()) {
             next.origin = Some(last.time);
         } else {
@@ -386,8 +393,8 @@ impl Tally {
         }
     }
 
-    /// Returns whether the excursion in progress has exceeded the time of an allowance, on the course as
-    /// measured.
+    /// Returns whether the excursion in progress has lasted longer than an allowance permits. Uses the values
+    /// as measured, without a guard band.
     fn is_overdue(&self, limits: &Limits) -> bool {
         let spells = || {
             let sides = self.sides.iter().zip(&limits.sides);

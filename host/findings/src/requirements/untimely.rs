@@ -1,6 +1,6 @@
-//! Handles readings that a running inquiry cannot add to its course, because they arrived after their time
-//! was judged or are dated in the future. If such a reading may lie beyond the limits, the requirement is at
-//! best undecided.
+//! Handles readings that a running inquiry cannot add to its summary, because they arrived after their time
+//! was judged or are dated in the future. If such a reading may lie beyond the limits, the requirement cannot
+//! be decided to conform.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +17,8 @@ use crate::points::{Point, Points};
 pub(super) struct Judging<'t, 'a> {
     pub(super) plan: &'t Plan,
     pub(super) record: &'t Record<'t, 'a>,
-    /// `None` for an input of a formula. The limits do not apply to its readings directly, so every reading
-    /// counts as doubtful.
+    /// The requirement's limits, or `None` if the record is an input of a formula. The limits do not apply
+    /// directly to such an input, so each of its readings counts as doubtful (possibly beyond the limits).
     pub(super) limits: Option<&'t Limits>,
     pub(super) period: Period,
 }
@@ -42,8 +42,9 @@ impl Judging<'_, '_> {
         let called = called.get(id).copied();
         let is_doubtful = self.doubt();
         let is_known = |point: &Point| Some(self.record.table.observed(point.row).time) <= called;
-        // A file may be read again. If none of the judged readings is left to compare with, only readings
-        // later than all judged ones are certainly new.
+        // A file may be read again, and then repeats old readings. If all judged readings have left the
+        // history, there is nothing to compare with. Then only readings that are later than all judged
+        // readings are certainly new.
         let can_compare = self.plan.source_of_id(id).is_some_and(Substrate::is_read_once)
             || self.record.points().iter().any(|point| is_known(&point));
         let new_after = heard.get(id).copied().filter(|_| !can_compare);
@@ -90,9 +91,9 @@ impl Judging<'_, '_> {
         excluded.chunk_by(|a, b| a.time == b.time).filter(|moment| moment.iter().all(is_late)).count()
     }
 
-    /// Returns how far in the future a reading may be dated and still be judged before its round leaves the
-    /// history. This margin is small, because settling takes up to half of the history and the summary may
-    /// lag by another third.
+    /// Returns how far in the future a reading may be dated and still be judged before its round is dropped
+    /// from the history. The result is at most an eighth of the history's duration. Up to half of the history
+    /// passes before a reading can no longer be excluded, and the summary may lag behind by another third.
     pub(super) fn slack(&self) -> TimeSpan {
         let planned = self.plan.instruments.get(self.record.id);
         let interval = planned.and_then(|planned| planned.probe_interval).unwrap_or(TimeSpan::MAX);

@@ -1,4 +1,5 @@
-//! An undecided requirement has a reason, and the remedies that it suggests settle it.
+//! Tests that an undecided requirement has a reason, and that applying its suggested remedies makes it
+//! decidable.
 
 use inquisitor_findings::finding::{ExcludedBy, Remedy, Rule, SubjectReason, Verdict};
 use inquisitor_findings::reading::Observed;

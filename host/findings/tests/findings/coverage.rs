@@ -10,8 +10,8 @@ use crate::common::{normal, of_series, plan, temperatures};
 
 const TRIALS: u64 = 500;
 const TRUTH: f64 = 20.0;
-/// The largest share of all records whose interval may miss the true value, in cases where most records get
-/// no interval.
+/// For cases in which most records get no interval: the maximum fraction of all records that may get an
+/// interval that misses the true value.
 const MOST_MISSED: f64 = 0.06;
 /// The standard uncertainty in kelvin that each instrument states for its systematic error.
 const STATED: f64 = 0.1;
@@ -73,8 +73,8 @@ fn covers(plan: &Plan, ids: &[&str], readings: usize, trouble: Trouble, seed: u6
             let differ = matches!(trouble, Trouble::Differences | Trouble::FalseStatements);
             let difference = if differ { 2.0 * STATED * draw() } else { 0.0 };
             let own = difference + STATED * draw();
-            // The systematic error of a single instrument without a stated accuracy cannot be detected, so it
-            // gets none here.
+            // Give a single instrument without a stated accuracy no systematic error, because no method could
+            // detect that error.
             let error = TRUTH + shared + if states_nothing && ids.len() == 1 { 0.0 } else { own };
             let memory =
                 if matches!(trouble, Trouble::Memory | Trouble::MemoryAlone) { 0.9_f64 } else { 0.0 };

@@ -1,4 +1,4 @@
-//! Tests that a consensus names any instrument that read something different.
+//! Tests that a finding on a consensus names any instrument whose readings differ from those of the others.
 
 use inquisitor_findings::finding::{
     InstrumentReading, JudgedReading, Reason, SubjectReason, Verdict, Withheld,
@@ -31,7 +31,7 @@ fn consensus(observed: &[Observed], max_faulty: u32, change: impl Fn(&mut Plan))
     conclude(&plan, observed, &[])
 }
 
-/// 15 °C in the seventh hour, else 5 °C.
+/// Returns the temperature at `minute`: 15 °C in the seventh hour, and 5 °C at all other times.
 fn warmed(minute: u64) -> f64 {
     if (360..420).contains(&minute) { 15.0 } else { 5.0 }
 }
@@ -146,7 +146,7 @@ fn an_error_of_the_instrument_moves_the_whole_course() {
 
 #[test]
 fn a_formula_over_a_record_is_the_mean_of_its_results() {
-    // A load that is on for a tenth of the time: the mean of the squares is not the square of the mean.
+    // The load is on for a tenth of the time, so the mean of the squares differs from the square of the mean.
     let course = |quantity: &str, unit: &str, values: Vec<f64>| Series {
         quantity: quantity.to_owned(),
         unit: unit.to_owned(),

@@ -1,5 +1,5 @@
-//! Records that prove less than they seem to: too few instruments, forgotten readings, coarse displays, zero
-//! confidence.
+//! Tests with records that prove less than they seem to. The causes are too few instruments, old readings
+//! that were dropped, coarse display resolution and zero confidence.
 
 use inquisitor_findings::finding::{
     Reason, Rule, Side, SubjectReason, TooFewInstruments, Unjudged, Verdict, Withheld,
@@ -96,8 +96,8 @@ fn belief_needs_the_instruments_that_may_not_fail() {
     assert_eq!(decide(&["a", "b", "c", "d"], &of_three, true, 1).verdict, Verdict::Verified);
 }
 
-/// Returns the findings of a running inquiry after each of these readings. Only the latest `history` readings
-/// are kept.
+/// Feeds `values` to a running inquiry one at a time, and returns the finding after each value. Only the
+/// latest `history` readings are kept.
 fn run(plan: &mut Plan, values: &[f64], uncertainty: f64, history: usize) -> Vec<Draft> {
     plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE);
     let mut memory = Carryover::default();

@@ -14,7 +14,7 @@ use crate::common::{
 const HISTORY: usize = 20;
 const ROUNDS: i64 = 80;
 
-/// Two instruments that are read each second, and must each stay between 2 and 8 °C.
+/// Returns a plan with two instruments. Both are read every second, and each must stay between 2 and 8 °C.
 fn two_places() -> Plan {
     let mut plan = plan(&["a", "b"]);
     let max_gap = Some(100 * SECOND);
@@ -36,8 +36,8 @@ fn reading(second: i64, value: f64) -> Series {
     }
 }
 
-/// Returns the final finding. All readings are within the limits, except in the rounds for which `of_b`
-/// supplies a reading.
+/// Runs all rounds and returns the final finding. `of_b` may replace the reading of instrument `b` in any
+/// round. All other readings are within the limits.
 fn run(plan: &Plan, of_b: impl Fn(i64) -> Option<Series>) -> Draft {
     let mut memory = Carryover::default();
     let mut kept = Vec::new();

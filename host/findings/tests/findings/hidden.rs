@@ -72,7 +72,7 @@ fn of_two_names_for_one_sensor_the_calibrated_one_counts() {
 
 #[test]
 fn a_certificate_is_in_the_unit_that_its_instrument_shows() {
-    // 46.5 °F are 8.06 °C, and with the correction 8.6 °C.
+    // 46.5 °F is 8.06 °C. With the calibration's correction it is 8.6 °C.
     let mut plan = plan(&["a", "b"]);
     let correction = Calibration {
         points: vec![CalibrationPoint {

@@ -17,7 +17,7 @@ use crate::common::{
     why,
 };
 
-/// A loss of 10 s that begins 5 s after a reading. Readings are a minute apart.
+/// Returns a loss of 10 s that begins 5 s after the reading at `minute`. Readings are a minute apart.
 fn after(minute: u64) -> Loss {
     let from = START + minute * MINUTE + 5 * SECOND;
     Loss::new(
@@ -120,7 +120,8 @@ fn a_running_inquiry_counts_a_loss_of_settled_time_and_forgets_one_that_was_reco
     assert_eq!(conclude_running(&plan, &observed, &[], clock, &stored).0.verdict, Verdict::Inconclusive);
 }
 
-/// An unreadable cell 30 s after a reading.
+/// Returns the loss caused by an unreadable cell that contains `text`. Its row is dated 30 s after the
+/// reading at `minute`.
 fn cell(minute: i64, text: &str) -> Loss {
     let at = shifted_by(START, minute * 60) + 30 * SECOND;
     let fault =

@@ -1,4 +1,4 @@
-//! The statistical tests against values that NIST certifies, to nine significant digits.
+//! Checks the results of the statistical tests against NIST's certified values, to nine significant digits.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use inquisitor_findings::reading::{Observed, Reading, Value};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Parameters, StatisticalTest, TestKind};
 
-/// Two columns of numbers after the last line that begins with `Data:`.
+/// Parses the two columns of numbers that follow the last line that begins with `Data:`.
 fn columns(text: &str) -> Vec<(f64, f64)> {
     let data: Vec<&str> = text.lines().collect();
     let header = data.iter().rposition(|line| line.starts_with("Data:")).expect("a header");

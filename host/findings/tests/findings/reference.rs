@@ -80,7 +80,7 @@ fn series(one: &Value) -> Series {
     }
 }
 
-/// The finding of a case.
+/// Computes the finding for a reference case.
 fn find(case: &Value) -> Draft {
     let instruments = list(&case["instruments"]);
     let given = |one: &Value| -> Vec<String> {

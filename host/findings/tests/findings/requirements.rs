@@ -24,7 +24,7 @@ fn strict(of: Subject, hours: u64) -> Requirement {
     }
 }
 
-/// Readings at these minutes from the start.
+/// Returns a series of `values`, read at the given numbers of minutes after `START`.
 fn at(minutes: &[f64], values: &[f64]) -> Series {
     let mut series = temperatures(values, 0.17);
     series.times = minutes.iter().map(|minute| START + MINUTE.mul_f64(*minute)).collect();
@@ -248,7 +248,7 @@ fn what_comes_late_is_not_passed_over() {
         let usual = of_series("a", at(&kept, &vec![5.0; kept.len()]));
         let mut observed = vec![Observed { time: START, ..usual }];
         if round >= 50 {
-            // Readings of the sixth minute that arrive after 50 minutes.
+            // Add readings that were taken in the sixth minute but do not arrive until minute 50.
             observed.push(Observed {
                 time: START + 50 * MINUTE,
                 ..of_series("a", at(&[5.5, 6.0], &[12.0, 12.0]))

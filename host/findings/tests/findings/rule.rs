@@ -1,4 +1,5 @@
-//! The decision rule, clause by clause. Loggers state ± 0.5 K, so the guard band is 0.475 K.
+//! Tests each clause of the decision rule. The loggers state an accuracy of ± 0.5 K, so the guard band is
+//! 0.475 K.
 
 use inquisitor_findings::Draft;
 use inquisitor_findings::finding::{Finding, Remark, Remedy, Side, SubjectReason, Verdict};
@@ -16,7 +17,8 @@ fn minutes(minutes: u64) -> Option<TimeSpan> {
     Some(minutes * MINUTE)
 }
 
-/// Asserts that the only subject conforms, with this least and greatest reading.
+/// Asserts that the finding's only subject conforms, and that its lowest and highest readings are `least` and
+/// `greatest`.
 #[track_caller]
 fn assert_conforms(finding: &Finding, least: f64, greatest: f64) {
     assert_verdict(finding, Verified);
@@ -240,7 +242,7 @@ fn a_consensus_follows_its_instruments_if_they_give_one_answer() {
 
 #[test]
 fn otherwise_the_combined_value_decides() {
-    // The guard band of the mean of two is 0.336 K.
+    // The mean of two loggers has a guard band of 0.336 K.
     for (a, b, verdict) in [(7.7, 7.6, Verified), (7.7, 7.7, Inconclusive), (8.4, 8.3, Falsified)] {
         assert_verdict(&consensus(&[vec![a; 10], vec![b; 10]], 0), verdict);
     }

@@ -1,4 +1,4 @@
-//! The present state follows the latest reading, whatever the verdict is.
+//! Tests that a subject's present state follows its latest reading, regardless of the verdict.
 
 use inquisitor_findings::finding::{State, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
@@ -34,7 +34,7 @@ fn watch(asked: Requirement, values: &[f64]) -> Vec<Draft> {
     findings
 }
 
-/// Each state in turn, with the minute at which it began.
+/// Returns the sequence of states in `findings`, each with the minute at which it began.
 fn states(findings: &[Draft]) -> Vec<(State, u64)> {
     let present = findings.iter().map(|finding| finding.requirements[0].subjects[0].present.unwrap());
     let mut states: Vec<_> = present

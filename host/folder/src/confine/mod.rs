@@ -165,10 +165,11 @@ fn relative_to(folder: &Path, path: &Path) -> std::path::PathBuf {
     path.strip_prefix(folder).ok().or_else(real).unwrap_or(path).to_owned()
 }
 
-/// Open the folder of a tenant's destination. `open` decides whether missing folders are created.
+/// Opens the folder of a tenant's destination. Pass [`Folder::make`] as `open` to create missing folders, or
+/// [`Folder::within`] to open only existing ones.
 ///
 /// # Errors
-/// If the path leaves the tenant's folder or cannot be opened.
+/// Fails if the path leaves the tenant's folder or cannot be opened.
 pub fn destination_folder(
     root: &Path,
     tenant: &str,

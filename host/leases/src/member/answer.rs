@@ -31,19 +31,19 @@ pub struct WorkerService {
 type HandlerResult = Result<Payload, Response>;
 
 impl WorkerService {
-    /// A service for the workers that have these credentials.
+    /// Creates the service for workers that authenticate with `credentials`.
     pub fn new(credentials: Credentials, member: Arc<dyn Member>) -> Self {
         let roster = Roster::new(member.clone());
         Self { credentials, member, roster, large_puts: Semaphore::new(MAX_LARGE_PUTS) }
     }
 
-    /// Keeps the pool up to date with the workers that accept attempts. The leader runs this. The future
-    /// never completes, and dropping it removes the workers from the pool.
+    /// Keeps the pool of executors up to date with the workers that accept attempts. The leader runs this
+    /// future. It never completes, and dropping it removes the workers from the pool.
     pub async fn lead(&self) {
         self.roster.lead().await;
     }
 
-    /// The workers that take steps from this member, by name.
+    /// Returns the workers that accept steps from this member, sorted by name.
     pub fn connected(&self) -> Vec<ConnectedWorker> {
         self.roster.connected()
     }
@@ -161,7 +161,8 @@ impl Drop for Unanswered<'_> {
     }
 }
 
-/// Accepts a claim. The response sends one byte every [`BEAT`], and ends when the attempt is over.
+/// Accepts a worker's claim of an attempt that the leader assigned to it. The response sends one byte every
+/// [`BEAT`], and ends when the attempt is over.
 fn claim(worker: &RemoteWorker, path: &str, body: Body) -> HandlerResult {
     let ticket = path.strip_prefix(protocol::CLAIM).and_then(|ticket| ticket.parse().ok());
     let over = ticket.and_then(|ticket| worker.claim(ticket, body)).ok_or_else(not_leased)?;

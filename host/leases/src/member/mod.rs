@@ -18,7 +18,7 @@ use crate::protocol::MemberReport;
 pub use answer::WorkerService;
 pub use roster::ConnectedWorker;
 
-/// The parts of a member that serve workers.
+/// The access to a cluster member that [`WorkerService`] needs in order to serve workers.
 pub trait Member: Send + Sync + 'static {
     /// Returns the store that has the inputs of attempts and takes their results.
     fn store(&self) -> &dyn AttemptStore;
@@ -39,6 +39,6 @@ pub trait Member: Send + Sync + 'static {
     /// Whether the API takes new connections.
     fn takes_tunnels(&self) -> bool;
 
-    /// Serves the API on a worker's tunnel.
+    /// Serves the HTTP API on a connection that a worker has tunneled to this member.
     fn serve_tunnel(&self, tunnel: Tunnel);
 }

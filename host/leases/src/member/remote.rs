@@ -25,7 +25,7 @@ const MAX_STORED: NonZeroUsize = NonZeroUsize::new(4096).unwrap();
 pub(super) struct RemoteWorker {
     member: Arc<dyn Member>,
     state: Mutex<State>,
-    /// Notified when there is a new order.
+    /// Notified when a new [`Order`] is waiting for the worker.
     pub(super) ordered: Notify,
 }
 

@@ -14,7 +14,7 @@ use super::remote::RemoteWorker;
 use crate::protocol::{POLL_WAIT, Poll};
 use crate::{MAX_GIVEN, STEP_LEASE};
 
-/// A worker that takes steps.
+/// A connected worker that accepts steps to run.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConnectedWorker {
     /// The name that identifies the worker in leases.
@@ -45,7 +45,8 @@ impl Roster {
         Self { member, workers: Mutex::default() }
     }
 
-    /// Accepts workers until the future is dropped, and forgets those that have gone.
+    /// Accepts workers until the future is dropped. Periodically removes workers that have stopped polling
+    /// and have no running attempts.
     pub(super) async fn lead(&self) {
         *self.workers.lock() = Some(HashMap::new());
         let _resigns = Resigns(self);
@@ -75,9 +76,9 @@ impl Roster {
         let all = all.as_mut()?;
         if !all.contains_key(&peer.incarnation) {
             let name = format!("{WORKER_PREFIX}{}", peer.name);
-            // A restarted worker must get its old name, because the steps that may have crashed it wait for
-            // that name. If the previous holder of the name is still alive, it continues under a numbered
-            // name.
+            // A restarted worker must get its old name back, because steps that may have crashed it wait for
+            // an executor of that name. The previous holder of the name may still be alive, so it is renamed
+            // with a numeric suffix.
             let numbered = numbered(&name, all);
             if let Some(earlier) = all.values_mut().find(|other| other.name == name) {
                 self.withdraw(earlier);
@@ -143,7 +144,8 @@ fn numbered(name: &str, all: &HashMap<Uuid, Entry>) -> String {
     candidates.find(|candidate| all.values().all(|other| other.name != *candidate)).unwrap_or_default()
 }
 
-/// Drops all workers when this member stops leading.
+/// A guard that removes all workers when it is dropped, which happens when this member stops being the
+/// leader.
 struct Resigns<'a>(&'a Roster);
 
 impl Drop for Resigns<'_> {

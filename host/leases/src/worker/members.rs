@@ -37,7 +37,7 @@ pub struct Members {
     heard: watch::Sender<BTreeMap<Listed, Result<Reached, String>>>,
 }
 
-/// A member that has answered.
+/// A member that has answered the worker's status request.
 #[derive(Debug, Clone)]
 pub struct Reached {
     /// The address of its Raft port.

@@ -39,7 +39,8 @@ impl Default for LeaderStore {
 }
 
 impl LeaderStore {
-    /// Notes the member that has given an order, and the cluster's format.
+    /// Stores the channel to the member that has just assigned an attempt to this worker, and updates the
+    /// known data format of the cluster.
     pub(super) fn ordered_by(&self, leader: &Channel, format: DataFormat) {
         *self.leader.lock() = Some(leader.clone());
         self.note_format(format);

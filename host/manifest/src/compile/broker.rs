@@ -11,7 +11,8 @@ use crate::spec::{Capabilities, OF_INSTRUMENT, Parameters, Substrate};
 const KEYWORD: &str = "x-inquisitor-source";
 
 /// Returns the `stream` source for an instrument, if its plugin asks for one. The source is only a marker and
-/// has no copy of the credentials, so policies treat the secrets as the plugin's.
+/// has no copy of the credentials. Policies therefore treat the secrets as given to the plugin, not to a
+/// source.
 pub(super) fn source(
     plugin: &PluginInfo,
     parameters: &Parameters,

@@ -16,12 +16,12 @@ use crate::spec::{Instrument, Manifest, Parameters, Substrate};
 /// The columns that every stream has, even if the manifest does not declare them.
 const OF_EVERY_STREAM: [&str; 2] = ["topic", "received"];
 
-/// The maximum number of loose comparisons between a named column and a declared column. A million take about
-/// a second.
+/// The maximum number of loose name comparisons between the columns that instruments name and the columns
+/// that a source declares. A million comparisons take about a second.
 const MAX_COMPARISONS: usize = 1_000_000;
 
-/// The type of a column. If instruments need different types for one column, the later variant wins, because
-/// `where` can compare values of any type.
+/// The type of a column. If instruments need different types for one column, the variant that is declared
+/// later in this enum wins, because a `where` filter can compare values of any type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Type {
@@ -31,10 +31,10 @@ enum Type {
     Timestamp,
 }
 
-/// The derived columns would take too much memory or time.
+/// The error that deriving the columns would take too much memory or time.
 pub(super) struct TooManyColumns;
 
-/// Returns the manifest with the columns that its instruments name added to its sources. Identical sources
+/// Returns the manifest after adding to each source the columns that its instruments name. Identical sources
 /// get the same columns.
 pub(super) fn with_columns<'m>(
     manifest: &'m Manifest,
@@ -91,7 +91,8 @@ fn declared(source: &Substrate) -> Option<&Parameters> {
     source.parameters().get("types")?.as_object().filter(|types| !types.is_empty())
 }
 
-/// Returns the columns in `named` that the source does not provide as the manifest declares it.
+/// Returns the columns in `named` that the source would lack if it had only the columns that the manifest
+/// declares.
 fn undeclared(
     source: &Substrate,
     named: &BTreeMap<&str, Type>,

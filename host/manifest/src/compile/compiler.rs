@@ -31,7 +31,8 @@ pub(crate) struct Compiler<'a> {
     pub(crate) copied: usize,
 }
 
-/// An instrument of the plan. A declared instrument has one member, or one for each file that its pattern matches.
+/// One instrument of the plan. An instrument that the manifest declares expands to a single `Member`, or to
+/// one `Member` for each file that its file pattern matches.
 pub(crate) struct Member {
     pub(super) id: String,
     /// The member's own data source, or `None` if it reads the manifest's `substrate`.

@@ -18,8 +18,8 @@ use crate::tree::At;
 /// The maximum total size of all axiom expressions and formulas of derived quantities. Each is parsed and
 /// tried out, which takes up to a tenth of a second.
 const MAX_EXPRESSIONS_BYTES: usize = 64 << 10;
-/// The extra bytes that each pattern (`matches`) adds to an expression's size, because a pattern is compiled
-/// to an automaton.
+/// The extra bytes that each regular expression (a call of `matches`) counts towards
+/// [`MAX_EXPRESSIONS_BYTES`], because it is compiled to an automaton.
 const PATTERN_BYTES: usize = 1 << 10;
 
 impl<'a> Compiler<'a> {

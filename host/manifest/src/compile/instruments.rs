@@ -29,7 +29,7 @@ impl<'a> Compiler<'a> {
         let mut warned = BTreeSet::new();
         for (index, instrument) in manifest.instruments.iter().enumerate() {
             let at = declared.and_then(|list| list.item(index)).and_then(|at| at.get(Instrument::KIND));
-            // The checker has already reported a text that does not name a plugin.
+            // If `kind` is not a valid plugin reference, the checker has already reported the mistake.
             let plugin = match instrument.kind.parse::<PluginReference>() {
                 Err(_) => None,
                 Ok(reference) => match self.catalogue.resolve(&reference) {
@@ -49,13 +49,15 @@ impl<'a> Compiler<'a> {
         resolved
     }
 
-    /// The instruments of the plan.
+    /// Builds the instruments of the plan, keyed by id. Instruments whose plugin was not resolved are left
+    /// out.
     pub(super) fn planned(&self, resolved: &Resolved) -> BTreeMap<String, PlannedInstrument> {
         let mut planned = BTreeMap::new();
         for (index, (instrument, plugin)) in self.manifest.instruments.iter().zip(resolved).enumerate() {
             let Some(plugin) = plugin else { continue };
             // Destructure every field, so that a new field cannot be forgotten here. The resolved plugin
-            // replaces `kind` and `provider`, and the members replace `id` and `source`.
+            // replaces `kind` and `provider`. The `Member`s that this instrument expands to supply `id` and
+            // `source`.
             let Instrument {
                 parameters,
                 probe_interval,
@@ -299,8 +301,8 @@ fn missing(
     }
 }
 
-/// Returns the parameter values of the form `host:port`. These are the addresses of a plugin whose parameters
-/// determine where it connects.
+/// Returns the parameter values of the form `host:port`. If a plugin's parameters determine where it
+/// connects, these values are taken as its addresses.
 fn devices(parameters: &Parameters) -> Vec<String> {
     let texts = parameters.values().filter_map(Value::as_str);
     texts.filter(|text| TextRule::Authority.check(text).is_ok()).map(str::to_owned).collect()

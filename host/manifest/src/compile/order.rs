@@ -8,7 +8,7 @@
 //!
 //! Between two groups, not every pair of units needs a dependency. The first units of a group, which wait for
 //! no other unit in it, wait for the last units of the previous group, for which no other unit in that group
-//! waits. This is the transitive reduction over the barrier.
+//! waits. All other dependencies between the two groups follow from these by transitivity.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -19,7 +19,7 @@ use crate::spec::ProtocolKind;
 /// The maximum number of cycles to report. Finding each cycle requires a walk over its steps.
 const MAX_CYCLES: usize = 100;
 
-/// One item to put in order.
+/// One item to put in order: a step of the manifest, or a phase that is given as a plain name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Unit {
     /// The kind of work that the unit does.
@@ -206,7 +206,8 @@ fn walk(start: usize, within: &[Vec<usize>], done: &[bool]) -> Vec<usize> {
     cycle
 }
 
-/// Units in groups, with their dependencies.
+/// The units, their groups and their dependencies within each group. The methods add the dependencies that
+/// make each group wait for the previous group.
 struct Barriers<'a> {
     units: &'a [Unit],
     groups: &'a [Vec<usize>],
@@ -234,8 +235,8 @@ impl Barriers<'_> {
         }
     }
 
-    /// Returns how many of a unit's parts the next group waits for. In a sequential protocol this is only the
-    /// last part, which itself waits for the others.
+    /// Returns how many of a unit's plan steps the next group waits for. In a sequential protocol this is
+    /// only the last step, which itself waits for the others.
     fn outlets(&self, unit: usize, kind: ProtocolKind) -> usize {
         match kind {
             ProtocolKind::Sequential => self.units[unit].parts.min(1),

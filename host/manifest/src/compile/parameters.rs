@@ -23,9 +23,9 @@ use crate::tree::At;
 /// hundred values use a tenth of the budget.
 const MAX_WORK: usize = 100_000_000;
 
-/// The cost of pattern matching relative to schema validation. Running this many states of a pattern over one
-/// byte costs as much as checking one value against one node of the schema. A linear-time regex engine may
-/// have to run all states for each byte.
+/// The cost of regex matching relative to schema validation. Running this many states of a regex's automaton
+/// over one byte costs as much as checking one value against one node of the schema. A linear-time regex
+/// engine may have to run all states for each byte.
 const STATES_LIKE_A_NODE: usize = 2;
 
 /// The maximum number of errors reported for one object of parameters. A schema can refuse the same value
@@ -279,8 +279,8 @@ fn collect_units<'v>(
     if let Some(schema) = target.and_then(|target| root.pointer(target)) {
         collect_units(root, schema, value, pointer.clone(), found);
     }
-    // Follow a choice only if it is between one schema and null, which means an optional value. If there are
-    // several other schemas, only the plugin knows which one applies.
+    // Descend into `anyOf` or `oneOf` only if exactly one alternative is not null, which means an optional
+    // value. If several alternatives are not null, only the plugin knows which one applies.
     let is_null = |choice: &&Value| choice.get("type").is_some_and(|kind| kind == "null");
     for choices in ["anyOf", "oneOf"] {
         let choices = schema.get(choices).and_then(Value::as_array).into_iter().flatten();

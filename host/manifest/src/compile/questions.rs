@@ -251,7 +251,8 @@ impl<'a> Compiler<'a> {
         }
     }
 
-    /// Report a history that drops readings while an axiom can still exclude them.
+    /// Reports a mistake if `execution.history` is so short that readings would be dropped while an axiom can
+    /// still exclude them.
     fn settling(&mut self) {
         let history = self.manifest.execution.history;
         let needed = self.manifest.history_needed();
@@ -296,8 +297,9 @@ fn declares(plugin: &PluginInfo, quantity: &str) -> bool {
 }
 
 impl Method {
-    /// Returns how many instruments the method needs to tolerate `faulty` instruments that may report
-    /// anything. A majority must be correct, or more than two thirds for Brooks-Iyengar fusion.
+    /// Returns how many instruments the method needs in order to tolerate `faulty` faulty instruments, which
+    /// may report arbitrary values. A majority must be correct, or more than two thirds for Brooks-Iyengar
+    /// fusion.
     pub fn instruments_needed(self, faulty: u32) -> u64 {
         let faulty = u64::from(faulty);
         if self == Self::BrooksIyengar { 3 * faulty + 1 } else { 2 * faulty + 1 }

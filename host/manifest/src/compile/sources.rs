@@ -13,14 +13,15 @@ use crate::spec::{
 /// A source after its file patterns have been expanded.
 #[derive(Clone)]
 enum Expanded {
-    /// The source provides a single record.
+    /// The source stays a single source, even if it reads several files.
     One(Substrate),
-    /// The source provides a separate record for each of these files.
+    /// The source is split into a separate source for each of these files.
     PerFile(Vec<String>),
 }
 
 impl Compiler<'_> {
-    /// Expands every declared instrument into its members. Returns the substrate of the plan.
+    /// Expands every declared instrument into the instruments of the plan, and stores them in `members`.
+    /// Returns the plan's shared data source (`substrate`).
     pub(super) fn expand_sources(&mut self) -> Option<Substrate> {
         let manifest = self.manifest;
         let shared = manifest.substrate.as_ref().and_then(|source| self.expand_source(source, None));

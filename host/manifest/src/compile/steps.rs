@@ -10,8 +10,8 @@ use crate::plan::{Action, PlannedStep, memory_of};
 use crate::spec::{MAX_STEPS, Manifest, Phase, Protocol, ProtocolKind, Step};
 use crate::tree::At;
 
-/// The kind of work that a step does, or a phase that is given only by its name. The work is later expanded
-/// to one step for each instrument where that applies.
+/// The kind of work that a step or a plain phase does. A plain phase is a phase that is given only by its
+/// name. Work that calls instruments is later expanded to one step for each instrument.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Work {
     SelfTest,

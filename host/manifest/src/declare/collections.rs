@@ -1,4 +1,5 @@
-//! Kinds of values that hold other values: lists, maps and short forms. An unreadable item is left out.
+//! Kinds of values that hold other values: lists, maps, and objects that also have a short form. An
+//! unreadable item is left out.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -35,12 +36,13 @@ pub(crate) fn headers() -> impl ValueKind<Value = BTreeMap<String, String>> {
     })
 }
 
-/// A list of a declared type, with a number of items in this range.
+/// Returns the value kind for a list of `T` whose number of items must be in the range `length`.
 pub(crate) fn list<T: Declared>(length: RangeInclusive<usize>) -> impl ValueKind<Value = Vec<T>> {
     list_of(declared(), length)
 }
 
-/// A list of this kind of value, with a number of items in this range.
+/// Returns the value kind for a list whose items have the kind `item`. The number of items must be in the
+/// range `length`.
 pub(crate) fn list_of<Item: ValueKind>(item: Item, length: RangeInclusive<usize>) -> List<Item> {
     List { item, length }
 }
@@ -62,7 +64,7 @@ impl<Item: ValueKind> ValueKind for List<Item> {
     }
 }
 
-/// One item, or a list of up to `max` items.
+/// Returns the value kind that accepts either one item or a list of up to `max` items.
 pub(crate) fn one_or_many<Item: ValueKind>(item: Item, max: usize) -> OneOrMany<Item> {
     OneOrMany { item, max }
 }
@@ -139,8 +141,8 @@ impl<T: DeclaredObject> ValueKind for TextOrObject<T> {
     }
 }
 
-/// The value kind that accepts a long and a short form. An object is read as its type declares. Any other
-/// node is read with `short`.
+/// Returns the value kind that accepts a long and a short form. The long form is an object, which is read
+/// according to the declaration of the value's type. Any other node is read with `short`.
 pub(crate) fn shorthand<Short: ValueKind<Value: Declared>>(short: Short) -> Shorthand<Short> {
     Shorthand(short)
 }

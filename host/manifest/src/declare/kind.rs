@@ -1,4 +1,5 @@
-//! Declared types, kinds of values, and conversions between them.
+//! The traits `Declared` and `ValueKind`, which describe how a value is written in a manifest, and adapters
+//! between them.
 
 use std::marker::PhantomData;
 

@@ -21,7 +21,8 @@ pub(crate) use crate::shape::{Field, Form, Forms, Object, Others, Shape, Tagged,
 pub(crate) use crate::path::Key;
 pub(crate) use crate::tree::At;
 
-/// The shape of a field. `T` lets the compiler check that the kind of value fits the field's type.
+/// Returns the shape of a field whose value has this kind. The parameter `T` lets the Rust compiler check
+/// that the kind produces the field's type.
 pub(crate) fn shape_of<T>(kind: &impl ValueKind<Value = T>) -> Shape {
     kind.shape()
 }

@@ -57,7 +57,7 @@ impl Declared for f64 {
     }
 }
 
-/// A shape with the function that reads it.
+/// A value kind for a single value. It consists of the value's shape and the function that reads the value.
 struct Scalar<T> {
     shape: Shape,
     read: fn(At<'_>) -> Option<T>,
@@ -130,7 +130,8 @@ pub(crate) fn date() -> impl ValueKind<Value = Timestamp> {
     TextRule::Date.and_then(|text| units::instant(&text))
 }
 
-/// A change over time such as `0.05/a`, read as the change in a year.
+/// Returns the value kind for a rate of change such as `0.05/a` (0.05 per year). The value is read as the
+/// change per year.
 pub(crate) fn drift() -> impl ValueKind<Value = f64> {
     TextRule::Drift.and_then(|text| units::per_year(&text))
 }

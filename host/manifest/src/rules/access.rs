@@ -21,7 +21,8 @@ impl Rules<'_> {
         }
     }
 
-    /// `trust` must hold the certificate itself, not the name of its file.
+    /// Checks the certificates of a grant. `trust` must hold the certificate itself, not the name of its
+    /// file.
     fn certificates(&mut self, grant: At<'_>, path: &Path<'_>) {
         let trust = grant.get(Certificates::TRUST);
         let identity = grant.get(Certificates::IDENTITY);

@@ -65,7 +65,7 @@ impl Rules<'_> {
     }
 
     fn transition(&mut self, transition: At<'_>, path: &Path<'_>, states: &[&str]) {
-        /// Room for the rounding of sums such as 0.1 + 0.2 + 0.7.
+        /// The tolerance for floating-point rounding in sums such as 0.1 + 0.2 + 0.7.
         const ROUNDING: f64 = 1e-9;
         for row in transition.entries() {
             let from = row.key_text();

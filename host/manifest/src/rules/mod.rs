@@ -202,7 +202,7 @@ impl<'m> Rules<'m> {
         }
     }
 
-    /// If an object has `min` and `max`, `min` must not be above `max`.
+    /// Checks that the field `min_key` is not greater than the field `max_key`, if the object has both.
     fn range(&mut self, at: At<'_>, min_key: Key, max_key: Key, path: &Path<'_>) {
         let (Some(min_at), Some(max_at)) = (at.get(min_key), at.get(max_key)) else { return };
         let (Some(min), Some(max)) = (min_at.number(), max_at.number()) else { return };
@@ -239,7 +239,8 @@ impl<'m> Rules<'m> {
         let Some(faulty_at) = at.get(Arbitration::MAX_FAULTY) else { return };
         let needed = arbitration.method.instruments_needed(arbitration.max_faulty);
         let declared = self.manifest.instruments.len() as u64;
-        // A pattern may expand to any number of instruments.
+        // A file pattern may expand to any number of instruments, so the number is checked only if no source
+        // has a pattern.
         let is_pattern =
             |source: &Substrate| matches!(source, Substrate::File { path, .. } if pattern::is_pattern(path));
         if declared < needed && declared > 0 && !self.manifest.sources().any(is_pattern) {
@@ -402,7 +403,7 @@ impl<'m> Rules<'m> {
         }
     }
 
-    /// Every instrument in a list must be declared, and may be listed only once.
+    /// Checks that every instrument in the list `field` is declared, and is listed only once.
     fn groups(&mut self, owner: At<'_>, field: Key, path: &Path<'_>) {
         let Some(groups) = owner.get(field) else { return };
         let path = path.field(field);

@@ -111,7 +111,8 @@ impl Rules<'_> {
         }
     }
 
-    /// Checks that each allowance extends beyond the required range. Otherwise it would permit nothing.
+    /// Checks that each allowance (a permitted excursion in `allow`) extends beyond the required range.
+    /// Otherwise it would permit nothing.
     fn allowances(&mut self, requirement: At<'_>, path: &Path<'_>) {
         let Some(list) = requirement.get(Requirement::ALLOW) else { return };
         let path = path.field(Requirement::ALLOW);

@@ -14,14 +14,14 @@ const MAX_STATES: usize = 32;
 /// A model that gives the probability of the system's state over time.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Belief {
-    /// The states; the first is the one that the inquiry asserts.
+    /// The names of the states. The inquiry asserts that the system was in the first state.
     pub states: Vec<String>,
     /// The quantity that tells the states apart.
     pub quantity: String,
     /// The range of the quantity for each state that has one.
     pub ranges: BTreeMap<String, StateRange>,
-    /// The probability of going from one state to another within `per`. The probability of staying in a state
-    /// is 1 minus the sum of its row.
+    /// The probability of going from one state (the outer key) to another state (the inner key) within the
+    /// time `per`. The probability of staying in a state is 1 minus the sum of its probabilities of leaving.
     pub transition: BTreeMap<String, BTreeMap<String, f64>>,
     /// The time span that the probabilities in `transition` refer to.
     #[serde(default = "default_transition_time")]

@@ -102,7 +102,8 @@ pub struct Manifest {
 }
 
 impl Manifest {
-    /// The source that an instrument reads: its own, or else the substrate.
+    /// Returns the source that an instrument reads. This is its own source, or else the manifest's default
+    /// source (`substrate`).
     pub fn source_of<'a>(&'a self, instrument: &'a Instrument) -> Option<&'a Substrate> {
         instrument.source.as_ref().or(self.substrate.as_ref())
     }

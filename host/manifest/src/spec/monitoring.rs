@@ -100,13 +100,14 @@ pub enum PeriodLength {
     Month,
 }
 
-/// The zone with this IANA name, or with an offset such as `+02:00`.
+/// Returns the time zone for `name`, which is an IANA name or an offset such as `+02:00`.
 pub fn time_zone_named(name: &str) -> Option<TimeZone> {
     DateTimeParser::new().parse_time_zone(name).ok()
 }
 
 impl Calendar {
-    /// The name of the period that contains `time`, and the start of the next one. The name is like `2026-03-29`, `2026-W13` or `2026-03`.
+    /// Returns the name of the period that contains `time`, and the start of the next period. Example names
+    /// are `2026-03-29` for a day, `2026-W13` for a week and `2026-03` for a month.
     pub fn period_at(&self, time: Timestamp) -> (String, Timestamp) {
         // Validation has already checked the zone name, and names are never removed from the time zone
         // database.
@@ -118,7 +119,8 @@ impl Calendar {
             PeriodLength::Month => ("%Y-%m", today.days_in_month() - today.day() + 1),
         };
         let start = |date: Date| Timestamp::from_jiff(zone.to_timestamp(date.at(0, 0, 0, 0)).ok()?);
-        // Try two days. If daylight saving time ends at midnight, the clock can show the old date again after
+        // If the expected start of the next period is not after `time`, try the day after it. This can happen
+        // if daylight saving time ends at midnight, because the clock can then show the old date again after
         // the next day has begun.
         let next = (0..2)
             .filter_map(|more| start(today.saturating_add((days + more).days())))
@@ -143,7 +145,7 @@ mod tests {
         for (length, zone, time, name, next) in [
             (Day, "Europe/Berlin", "2026-03-28T23:00:00Z", "2026-03-29", "2026-03-29T22:00:00Z"),
             (Day, "Europe/Berlin", "2026-10-24T22:00:00Z", "2026-10-25", "2026-10-25T23:00:00Z"),
-            // Summer time begins at midnight there, so the next day begins at 01:00.
+            // In Santiago, daylight saving time begins at midnight, so the next day begins at 01:00.
             (Day, "America/Santiago", "2026-09-05T12:00:00Z", "2026-09-05", "2026-09-06T04:00:00Z"),
             (Day, "+05:30", "2026-01-01T18:29:59Z", "2026-01-01", "2026-01-01T18:30:00Z"),
             (Week, "UTC", "2027-01-03T23:59:59Z", "2026-W53", "2027-01-04T00:00:00Z"),

@@ -276,8 +276,8 @@ impl Receiver {
         all.into_iter().filter(|(_, is_set)| *is_set).map(|(key, _)| key).collect()
     }
 
-    /// Returns each invalid field, with the rest of the message that follows the field's name. The messages
-    /// never quote a secret.
+    /// Returns the name of each invalid field, with a description of the problem. The description is written
+    /// to follow the field's name in a message, and never quotes a secret.
     pub fn faults(&self) -> Vec<(&'static str, String)> {
         let mut faults = Vec::new();
         let path = self.url.split('?').next().unwrap_or_default();

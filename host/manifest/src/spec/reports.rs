@@ -170,8 +170,8 @@ impl Destination {
         let Some(place) = path.strip_prefix("s3://") else { return Some(path.clone()) };
         let region = parameters.get("region").and_then(serde_json::Value::as_str).unwrap_or(DEFAULT_REGION);
         let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
-        // Address a bucket with a dot in its name by path, because the wildcard in Amazon's certificate
-        // covers only one label.
+        // If the bucket's name contains a dot, put the name in the URL's path instead of in the host name.
+        // The wildcard in Amazon's TLS certificate covers only one DNS label.
         if bucket.contains('.') {
             return Some(format!("https://s3.{region}.amazonaws.com/{bucket}/{prefix}"));
         }

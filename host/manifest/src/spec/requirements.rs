@@ -156,8 +156,8 @@ pub struct KineticBound {
     pub window: TimeSpan,
 }
 
-/// The shortest window for a mean kinetic temperature. A shorter window would contain too few five-minute
-/// means.
+/// The shortest window for a mean kinetic temperature. That temperature is computed from means over five
+/// minutes, and a shorter window would contain too few of them.
 const MIN_KINETIC_WINDOW: TimeSpan = TimeSpan::HOUR;
 
 /// The rule for taking measurement uncertainty into account in a decision (JCGM 106:2012).
@@ -174,7 +174,7 @@ pub enum DecisionRule {
     SimpleAcceptance,
 }
 
-/// The default risk of a false statement.
+/// The default for the highest acceptable probability of a wrong decision on a requirement.
 pub const DEFAULT_RISK: f64 = 0.05;
 
 /// How measurement uncertainty enters the decision (JCGM 106).

@@ -50,11 +50,11 @@ pub struct SerialPort {
 /// The data bits, parity and stop bits of each character on a serial line, such as `8N1`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CharacterFormat {
-    /// From 5 to 8.
+    /// The number of data bits, from 5 to 8.
     pub data_bits: u8,
     /// The parity bit.
     pub parity: Parity,
-    /// 1 or 2.
+    /// The number of stop bits, 1 or 2.
     pub stop_bits: u8,
 }
 
@@ -63,9 +63,9 @@ pub struct CharacterFormat {
 pub enum Parity {
     /// `N`: there is no parity bit.
     None,
-    /// `E`.
+    /// `E`: even parity.
     Even,
-    /// `O`.
+    /// `O`: odd parity.
     Odd,
 }
 

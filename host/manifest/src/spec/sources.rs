@@ -136,8 +136,8 @@ impl WrittenSubstrate {
     }
 }
 
-/// The parameter that marks a stream which the compiler created for an instrument. It is that stream's only
-/// parameter, and a manifest cannot set it.
+/// The name of the parameter that marks a `stream` source as created by the compiler for an instrument. Such
+/// a source has no other parameters, and a manifest cannot set this one.
 pub(crate) const OF_INSTRUMENT: &str = "of_instrument";
 
 /// One file of a source.
@@ -178,7 +178,7 @@ impl NamedFile {
 }
 
 impl Substrate {
-    /// A source that reads these files as one record.
+    /// Returns a source that reads these files one after another, as one sequence of rows.
     pub fn of_files(mut files: Vec<NamedFile>, parameters: Parameters) -> Self {
         match files.len() {
             1 => files.remove(0).source(parameters),

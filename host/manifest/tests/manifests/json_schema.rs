@@ -117,7 +117,8 @@ fn it_refuses_what_the_parser_refuses_and_accepts_what_it_accepts() {
     for (pointer, to, right) in cases {
         let value = changed(good.clone(), &format!("{body}{pointer}"), to);
         assert_eq!(validator.is_valid(&value), right, "schema: {pointer}");
-        // Use only the parser, because a schema lacks the catalogue's knowledge.
+        // Compare the schema only with the parser. Full validation also uses the catalogue of plugins, which
+        // a schema cannot know about.
         let parsed = parse("v", &serde_json::to_string(&value).unwrap());
         assert_eq!(parsed.diagnostics.has_errors(), !right, "parser: {pointer} {:?}", parsed.diagnostics);
     }

@@ -144,7 +144,8 @@ proptest! {
             text.push_str(&format!("    - name: p{number}\n      steps:\n"));
             for (named, before) in steps {
                 let name = format!("s{}", expected.len());
-                // A dependency on an earlier step never contradicts a protocol.
+                // Depend only on an earlier step, because such a dependency is valid for every kind of
+                // protocol.
                 let before = (!expected.is_empty()).then(|| expected[before.index(expected.len())].0.clone());
                 let instrument = if *named { ", instrument: r2" } else { "" };
                 let depends = before.as_ref().map(|before| format!(", depends_on: [{before}]")).unwrap_or_default();

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Conversation {
-    /// The turns of each device, by `host:port` or by the name of a serial port. A device without turns
-    /// refuses connections.
+    /// The request and response turns of each device, keyed by `host:port` or by the name of a serial port. A
+    /// device without turns refuses connections.
     #[serde(skip_serializing_if = "is_default")]
     pub devices: BTreeMap<String, Vec<Turn>>,
     /// The HTTP exchanges, in the order in which their responses arrived.

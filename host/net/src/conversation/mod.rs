@@ -1,7 +1,7 @@
 //! The recorded traffic between a plugin and its devices, which plugin authors use in their tests.
 //!
-//! The tape of a proof works for only one component. A conversation consists of bytes and requests, so it
-//! works for a plugin in any language.
+//! The recording in a proof bundle can be replayed only with the component that made it. A conversation
+//! consists of bytes and requests, so it works for a plugin in any language.
 
 mod format;
 mod player;

@@ -31,7 +31,7 @@ pub struct Player {
 #[derive(Debug)]
 struct Device {
     turns: Vec<Turn>,
-    /// The index of the current turn. `sent` has the bytes that the plugin has sent for that turn.
+    /// The index of the current turn in `turns`.
     position: usize,
     sent: Vec<u8>,
     last_event: Instant,
@@ -41,8 +41,8 @@ struct Device {
 }
 
 impl Device {
-    /// Answers each request that the plugin has sent completely. If the next answer only waits for its delay,
-    /// returns the time at which it is due.
+    /// Answers each request that the plugin has sent completely. If the next answer is held back only by its
+    /// recorded delay, returns the time at which that answer is due.
     fn advance(&mut self) -> Option<Instant> {
         loop {
             let turn = self.turns.get(self.position).filter(|turn| {

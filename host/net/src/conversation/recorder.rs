@@ -9,8 +9,8 @@ use parking_lot::Mutex;
 
 use super::format::{Conversation, Exchange, Turn};
 
-/// Silences are rounded down to a multiple of this many milliseconds. Shorter silences occur within a single
-/// answer on a serial line.
+/// A device's silences are rounded down to a multiple of this many milliseconds. Shorter silences are not
+/// worth recording, because they occur even within a single answer on a serial line.
 const RESOLUTION_MS: u32 = 50;
 /// The minimum recorded length of a silence that the plugin has reacted to, for example when it drains its
 /// input.
@@ -31,8 +31,8 @@ struct Device {
     /// How long the device is known to have been silent after the last event. The plugin may read an answer
     /// much later than it arrived.
     silent_ms: u32,
-    /// How often the plugin has started to wait since the last event. It has abandoned every wait except the
-    /// last.
+    /// The number of times that the plugin has started to wait since the last event. A number above 1 means
+    /// that the plugin gave up an earlier wait.
     waits: u32,
 }
 
@@ -52,8 +52,8 @@ impl Recorder {
         self.devices.lock().entry(name.to_owned()).or_default().waits += 1;
     }
 
-    /// Adds a turn that has only one part. It is merged into the previous turn if the order of the parts
-    /// allows that.
+    /// Records one event, given as a [`Turn`] with only one field set. The event is merged into the previous
+    /// turn if that preserves the order of events.
     pub fn event(&self, name: &str, mut next: Turn) {
         let mut devices = self.devices.lock();
         let device = devices.entry(name.to_owned()).or_default();

@@ -10,16 +10,17 @@ use serde_json::Value;
 use super::format::{Conversation, Data, Exchange, Turn};
 use crate::redact::{REDACTED, Redactor};
 
-/// The placeholder for a secret. No common encoding changes this text.
+/// The placeholder for a secret. Its characters need no escaping, so the text stays the same in URLs and
+/// JSON.
 pub const HIDDEN: &str = "hidden-secret";
-/// The placeholder for a secret that must remain a number. Only numbers with at least this many digits are
-/// hidden. A PIN is that long, and shorter numbers would match ordinary data.
+/// The placeholder for a secret that must remain a number. A number is hidden only if it has at least as many
+/// digits as this placeholder, which is the length of a PIN. Shorter numbers would match ordinary data.
 const HIDDEN_NUMBER: &str = "9999";
 
 /// The values that were found in fields whose names indicate a secret.
 #[derive(Default)]
 pub struct Secrets {
-    /// The names of those fields.
+    /// The names of the fields in which secrets were found.
     pub names: BTreeSet<String>,
     redactor: Redactor,
     numbers: Redactor,
@@ -33,8 +34,8 @@ impl Secrets {
         }
     }
 
-    /// Collects the values that their name or their JSON Schema marks as secret. Also searches URLs for
-    /// secrets.
+    /// Collects the secrets in `value`. A value is secret if its field name or its JSON Schema marks it as
+    /// secret. Also searches URLs for secrets.
     pub fn find(&mut self, name: &str, value: &Value, schema: &Value) {
         let is_secret = is_sensitive(name) || is_marked(schema) || name.eq_ignore_ascii_case("authorization");
         match value {

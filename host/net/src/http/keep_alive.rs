@@ -16,7 +16,8 @@ use tokio::time::{Instant, sleep};
 
 use super::link::{Link, Origin};
 
-/// An idle connection is closed after this time, or at the latest after 1.5 times as long.
+/// The time after which an idle connection expires. The connection is closed at the latest after 1.5 times
+/// this duration.
 pub const KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// If a new connection gets no response within this time, the idle connections may be blocking it.
 const PATIENCE: Duration = Duration::from_millis(250);
@@ -67,7 +68,8 @@ impl KeepAlive {
         Self { tenant: tenant.to_owned(), ..self.clone() }
     }
 
-    /// Takes an idle connection to one of `addresses`, which were checked for this request.
+    /// Removes and returns an idle connection to one of `addresses`. These are the addresses that passed the
+    /// network rules for this request.
     pub(super) fn take(&self, origin: &Origin, addresses: &[SocketAddr]) -> Option<Link<Empty<Bytes>>> {
         let mut servers = self.servers.lock();
         let idle = &mut servers.get_mut(origin).filter(|server| server.clients == Clients::Several)?.idle;

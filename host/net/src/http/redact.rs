@@ -14,8 +14,10 @@ use super::error::{Body, HttpError};
 use crate::grants::HostHeaders;
 use crate::redact::{REDACTED, Redactor};
 
-/// A request extension that marks the `Range` header as chosen by the host itself, to resume a partial
-/// response. The host must not join parts whose boundary may split a secret. A guest cannot set extensions.
+/// A request extension which marks that the host itself set the `Range` header, to resume a partial response.
+/// Only such a request keeps its `Range` header. A guest cannot set extensions.
+///
+/// The host must not join two parts of a response if their boundary may split a secret.
 #[derive(Debug, Clone, Copy)]
 pub struct HostRange;
 
@@ -129,8 +131,8 @@ impl RedactedResponse {
 
     async fn next(mut self) -> Result<Option<(Frame<Bytes>, Self)>, HttpError> {
         while self.body.is_some() {
-            // Yield, because unpacking and searching may never wait for the network, and other tasks need the
-            // thread too.
+            // Yield so that other tasks can use the thread. Decompressing and searching for secrets can run
+            // for a long time without ever waiting for the network.
             tokio::task::yield_now().await;
             self.read().await?;
             if !self.is_plain && self.held.starts_with(&GZIP) {

@@ -91,8 +91,8 @@ pub fn send(
     }
     Ok(async move {
         let addresses = reachable(&gate, "http", &host, port, bounded(timeouts.connect)).await?;
-        // Do not pool a connection with custom certificates, because another inquiry could then reuse its
-        // trust settings.
+        // Do not pool a connection that trusts custom certificates. Another inquiry could reuse the
+        // connection even though it does not trust those certificates.
         let keep_alive = gate.grants().keep_alive.as_ref().filter(|_| trust.is_none());
         let tls = (default == HTTPS).then(|| trust.unwrap_or_else(public));
         let route = Route { origin: Origin { host, port, has_tls: tls.is_some() }, addresses, tls, timeouts };

@@ -1,4 +1,5 @@
-//! Sends one request with a size-limited response, for protocols that both a host and the command line use.
+//! A trait for sending one HTTP request with a size-limited response. It lets a host and the command line
+//! share the code of a protocol.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use bytes::Bytes;
@@ -17,7 +18,7 @@ pub trait Transport: Sync {
 
 /// The server that a request goes to.
 pub struct Destination {
-    /// `host:port`.
+    /// The server's address, as `host:port`.
     pub authority: String,
     /// The server's private certificate authority, in PEM. If set, it is trusted instead of the public
     /// certificate authorities.

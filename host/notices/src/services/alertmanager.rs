@@ -14,12 +14,13 @@ use crate::message::{Item, Message};
 /// The Alertmanager settings that delay an alert, each with its default value.
 const WAITS: [(&str, TimeSpan); 2] =
     [("group_wait", TimeSpan::from_secs(30)), ("group_interval", TimeSpan::from_mins(5))];
-/// An alert fires for this much longer than the longest of those waits.
+/// The extra time for which an alert keeps firing beyond the longest of the [`WAITS`].
 const MARGIN: TimeSpan = TimeSpan::from_secs(5);
 
 /// Posts the alarms as alerts. `key` is the recipient's key.
 pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendResult {
-    // An open alert ends a day from now, so that it does not resolve as soon as this host dies.
+    // Set the end of an open alert to a day from now, so that Alertmanager does not resolve the alert as soon
+    // as this host dies.
     let end = |item: &Item| {
         item.alarm().closing.map_or(Timestamp::now() + TimeSpan::DAY, |closing| {
             closing.until.max(item.alarm().incident.raised)

@@ -16,8 +16,8 @@ use tokio::time::timeout;
 
 /// The timeout for each stage of a request.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
-/// The maximum number of bytes that are read from a response, and the maximum length in bytes of a failure's
-/// reason.
+/// The maximum number of bytes that are read from a response. `MAX_WHY` is the maximum length in bytes of a
+/// failure's reason.
 const MAX_ANSWER: usize = 256 << 10;
 const MAX_WHY: usize = 400;
 
@@ -85,8 +85,9 @@ impl Channel {
         let mut answer = Box::pin(self.egress.send(self.grants.clone(), request, TIMEOUT)).await?;
         let status = answer.head.status();
         let wait = retry_after(answer.head.headers());
-        // A program answers 410 to decline further notices, which counts as delivered. Slack's 410 means that
-        // the channel is archived and nobody was notified, so it is a failure.
+        // A program responds with 410 Gone to decline further notices, so the notice counts as delivered.
+        // From Slack, 410 means that the channel is archived and nobody was notified, so the delivery has
+        // failed.
         let is_declined = status == StatusCode::GONE
             && matches!(kind, ReceiverKind::Webhook | ReceiverKind::Alertmanager)
             && !self.receiver.is_person();

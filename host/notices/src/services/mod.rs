@@ -15,7 +15,8 @@ use crate::message::Message;
 
 pub(super) use self::channel::{Channel, SendResult, Undelivered};
 
-/// Sends a message. Services that normally get alarms as structured data treat the message as a test.
+/// Sends a text message to a receiver. For a service that normally gets alarms as structured data, the
+/// message is sent as a test notice.
 pub(super) async fn tell(channel: &Channel, message: &Message) -> SendResult {
     match channel.receiver.kind {
         ReceiverKind::Email => Box::pin(email::send(channel, message)).await,

@@ -57,8 +57,9 @@ pub(super) fn open(
     Ok(tokio::runtime::Handle::current().block_on(inquisitor_check::open(&inputs, options, PURPOSE)))
 }
 
-/// Returns the manifest, or a message about the mistake in the options. If the manifest rests on an
-/// assumption, that is an error too, because the finding's page could not show the assumption.
+/// Returns the manifest's text, or a message about the mistake in the options. It is also an error if the
+/// manifest needs an assumption, such as a time zone, because the finding's page could not show that
+/// assumption.
 pub(super) fn manifest(files: &Files, options: &Options) -> Result<String, String> {
     let written = inquisitor_check::write(options, PURPOSE, files).map_err(|error| format!("{error:#}"))?;
     match written.assumptions.first() {

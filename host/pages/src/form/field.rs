@@ -20,7 +20,7 @@ pub(crate) enum Kind {
     Date,
     Lines,
     Checkbox,
-    /// A choice among these values, each with its label.
+    /// A field that offers a fixed list of values. Each pair is a value and its label.
     Choice(Vec<(String, String)>),
 }
 

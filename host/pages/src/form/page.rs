@@ -54,8 +54,8 @@ impl FormPage {
         Ok((status, render(&shown)?).into_response())
     }
 
-    /// Rewords a problem for the form. The reader sees neither the manifest's lines nor the fields' names, so
-    /// the messages omit the lines and use the fields' labels.
+    /// Converts an error into messages to show on the form. The reader sees neither the manifest nor the
+    /// fields' internal names, so the messages omit manifest lines and refer to fields by their labels.
     fn mistakes(&self, error: &HttpError) -> Vec<String> {
         let mut texts: Vec<String> = match error {
             HttpError::App(AppError::InvalidManifest { diagnostics, .. }) => {

@@ -1,4 +1,5 @@
-//! The page of one inquiry or of one of its periods: the answer, the chart, and the evidence behind them.
+//! The page of one inquiry or of one of its periods. It shows the finding, the chart, and the evidence behind
+//! them.
 
 mod instruments;
 mod log;
@@ -44,14 +45,15 @@ const MAX_TEXT: usize = 16 << 10;
 #[template(path = "inquiry.html")]
 struct Inquiry {
     frame: Frame,
-    /// The inquiry's details, with the finding taken out.
+    /// The inquiry's details. The finding has been moved out of this value.
     details: InquiryDetails,
     /// The period that `answer` covers, or `None` if it covers the whole inquiry.
     period: Option<Period>,
     answer: Option<ShownFinding>,
     /// The last ledger entry that the page reflects. The page's event stream starts after this entry.
     last_entry: u64,
-    /// If the latest push contained no reading: its time and the reason.
+    /// The time of the latest data push and the reason why it contained no reading. `None` unless that push
+    /// contained no reading.
     empty_push: Option<(Rfc3339, String)>,
     alarms: Vec<Alarm>,
     pauses: Vec<Pause>,
@@ -232,7 +234,8 @@ impl Inquiry {
             .finish()
     }
 
-    /// Returns the API path of the answer's reports, and their names. PDF and HTML reports come first.
+    /// Returns the API path of the reports of the shown inquiry or period, and the reports' names. PDF and
+    /// HTML reports come first.
     fn reports(&self) -> (String, Vec<&String>) {
         let inquiry = format!("/v1/inquiries/{}", self.details.inquiry.id);
         let (folder, names) = match &self.period {

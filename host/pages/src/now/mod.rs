@@ -1,4 +1,4 @@
-//! The page "Now": the matters that need attention, followed by a tile for each watched value.
+//! The page "Now". It lists the problems that need attention, followed by a tile for each watched value.
 
 mod sparkline;
 
@@ -177,8 +177,8 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
 }
 
 impl Now {
-    /// Returns the heading. It considers both the matters and the values, because a value may be out of
-    /// limits or missing without an alarm.
+    /// Returns the page's heading. The heading depends on both the listed problems and the states of the
+    /// watched values, because a value may be out of limits or missing without an alarm.
     fn heading(&self) -> String {
         let values =
             |states: RangeFrom<Option<State>>| self.board.states.range(states).map(|(_, count)| *count).sum();

@@ -17,8 +17,8 @@ pub(super) struct Sparkline {
 }
 
 impl Sparkline {
-    /// Draws the line. The scale includes the limits, so that noise far from them looks flat. The line is
-    /// broken at each gap.
+    /// Builds the sparkline. The vertical scale includes the limits, so that noise looks flat when the values
+    /// are far from the limits. The line is broken at each gap in the data.
     pub(super) fn of(course: &[Spot], limits: [Option<f64>; 2], max_gap: Option<TimeSpan>) -> Self {
         let all = || course.iter().map(|spot| spot.value).chain(limits.into_iter().flatten());
         let least = all().fold(f64::INFINITY, f64::min);

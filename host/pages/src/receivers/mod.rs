@@ -39,7 +39,8 @@ pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: For
         _ => admission::test_named(&app, &principal, &tenant, form.get("test")).await?.items,
     };
     let mut receivers = receivers::list(&app, &principal, &tenant).await?;
-    // The page "Now" links here for the failures of all tenants that the reader sees, so list all of those.
+    // List the failing receivers of every tenant that the reader can see, not only of the selected tenant.
+    // The page "Now" links here for all of these failures.
     receivers.failing = receivers::failing(&app, principal.sees())?;
     let users = receivers::users(&app, &tenant).await?;
     render(&List {

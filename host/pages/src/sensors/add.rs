@@ -38,7 +38,7 @@ struct Ways {
     title: String,
     tenant: String,
     tenants: Vec<String>,
-    /// The URL of this page. Each link appends its connection method to it.
+    /// The URL of this page. The link for each connection method is this URL with the method appended.
     address: String,
     plugins: Vec<Plugin>,
 }
@@ -86,8 +86,8 @@ async fn manifest_id(app: &App, tenant: &str, name: &str) -> Result<String> {
     Ok(if is_free { id } else { format!("watch-{}", &digest(name.as_bytes())[..8]) })
 }
 
-/// Returns the running watch with this id, if there is one, together with its manifest. If none runs, the
-/// manifest is a new one with this id and name.
+/// Returns the running watch with this id and its manifest. If no such watch is running, returns `None` and a
+/// new manifest with this id and name.
 async fn watch(
     app: &App,
     principal: &Principal,
@@ -191,7 +191,8 @@ async fn draft(
     Ok((draft, samples))
 }
 
-/// The page on which a value is picked. Submitting its only form creates a key for the gateway.
+/// The page on which the user picks the sensor's value from sample messages. Submitting the page's only form
+/// creates a key for the gateway that sends the messages.
 pub(crate) async fn pick(
     Caller(app, principal): Caller,
     frame: Frame,
@@ -262,8 +263,9 @@ pub(crate) async fn finish(
             "door",
             if picked.sample.value.unit(&picked.cell).starts_with('°') { "15 min" } else { "" },
         );
-        // Suggest the last sensor's `max_gap`, because the sensors of a watch tend to be of the same make.
-        // Their limits differ, so a person must choose those.
+        // Suggest the last sensor's `max_gap`, because the sensors of a watch tend to be of the same make. Do
+        // not suggest that sensor's limits, because limits differ between sensors and a person must choose
+        // them.
         let last = document.sensors().last().map(|last| text(&last.requirement["max_gap"]));
         form.suggest("silence", last.unwrap_or_else(|| "30 min".to_owned()));
     }
@@ -308,7 +310,8 @@ pub(crate) async fn finish(
     page.answer(&frame, &form, save).await
 }
 
-/// Gives a new sensor the requirement of the sensor that it replaces, so that the record continues.
+/// Gives a new sensor the requirement of the sensor that it replaces, so that the same requirement is
+/// monitored without a break.
 fn take_over(sensor: &mut Sensor, mut old: serde_json::Value) -> Result<()> {
     let [before, after] = [&old, &sensor.requirement].map(|asked| text(&asked["unit"]));
     if !before.is_empty() && !inquisitor_findings::units::is_comparable(&before, &after) {

@@ -15,7 +15,7 @@ use crate::parameters::{self, Parameter};
 use crate::setup::Document;
 use crate::setup::sampling::NewSecrets;
 
-/// The built-in connection methods, each with its value of `via`, its title and its explanation.
+/// The built-in connection methods. Each has its value for the `via` parameter, a title and an explanation.
 pub(super) const WAYS: [(&str, &str, &str); 4] = [
     ("webhook", "Webhook", "A gateway or a LoRaWAN network sends each message to this host."),
     ("mqtt", "MQTT", "The sensor publishes to a broker, as Tasmota, Shelly and Zigbee2MQTT do."),

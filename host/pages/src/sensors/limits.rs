@@ -101,8 +101,9 @@ pub(super) fn groups(sensor: &Sensor, has_presets: bool) -> [Group; 3] {
     ]
 }
 
-/// Selects simple acceptance if the sensor has no uncertainty, because a guard band would then leave every
-/// day undecided. Any other explicit rule is kept.
+/// Sets the decision rule to simple acceptance if the sensor has no stated uncertainty. The default rule uses
+/// a guard band, which needs an uncertainty and would leave every day undecided. Any other explicit rule is
+/// kept.
 pub(super) fn set_rule(sensor: &mut Sensor, has_uncertainty: bool) {
     let simple = json!({ "rule": "simple_acceptance" });
     if sensor.requirement.get("decision").is_none_or(|decision| *decision == simple) {
@@ -190,8 +191,9 @@ fn range(asked: &Value, form: &Form) -> Result<[Option<f64>; 2]> {
     Err(HttpError::bad_request(why))
 }
 
-/// Returns the allowance field for `reach`: `up_to` above the maximum, or `down_to` below the minimum. Both
-/// are needed, because opening an incubator's door lowers its temperature.
+/// Returns the name of the allowance field that holds `reach`, the furthest value allowed while a door is
+/// open. The field is `up_to` if `reach` is above the maximum, and `down_to` if it is below the minimum.
+/// `down_to` is needed because opening an incubator's door lowers its temperature.
 fn side(reach: f64, [min, max]: [Option<f64>; 2]) -> Option<&'static str> {
     max.filter(|max| reach > *max).map(|_| "up_to").or(min.filter(|min| reach < *min).map(|_| "down_to"))
 }

@@ -83,7 +83,8 @@ pub(crate) async fn page(
     if instrument.is_none() {
         instrument = watches::retired(&app, &watch.inquiry).await?.remove(&name);
     }
-    // A consensus and a derived quantity have no series of their own.
+    // Redirect to the inquiry's page if there is no stored series to show. For example, a consensus or a
+    // derived quantity has no series of its own.
     let Some(instrument) = instrument.filter(|_| watch.inquiry.continuous && app.conductor.keeps_series())
     else {
         return Ok(Redirect::to(&link(&format!("/inquiries/{id}"), &[("quantity", form.get("quantity"))]))
@@ -147,8 +148,8 @@ pub(crate) async fn page(
     })
 }
 
-/// Returns today's minimum and maximum. All of `numbers` belong to one sensor, although that sensor appears
-/// under a different name before each change of its calibration.
+/// Returns today's minimum and maximum over all of `numbers`. They all belong to one sensor, even if their
+/// names differ, because the sensor has a different name for each of its calibrations.
 fn extremes(
     quantity: &str,
     finding: &Finding,
@@ -166,7 +167,8 @@ fn extremes(
 }
 
 impl Sensor {
-    /// Returns the URL of this page, or of one of its forms if `below` is not empty.
+    /// Returns the URL of this page. If `below` is not empty, it is appended to the path to address one of
+    /// the page's forms.
     fn link(&self, below: &str) -> String {
         link(
             &format!("/sensors/{}{below}", self.watch.inquiry.id),

@@ -124,8 +124,9 @@ impl Document {
 }
 
 impl Sensor {
-    /// Returns the JSON Pointer to the parameters that set the quantity, the unit and the accuracy. Returns
-    /// `None` for other plugins, which determine these themselves.
+    /// Returns the JSON Pointer to the instrument's parameters that set the quantity, the unit and the
+    /// accuracy. Returns `None` for plugins other than `table`, `json` and `modbus`, because other plugins
+    /// determine these themselves.
     pub(crate) fn reading(&self) -> Option<&'static str> {
         let pointer = match self.instrument["type"].as_str()? {
             "table" => "/parameters",

@@ -1,4 +1,5 @@
-//! Makes the first contact with a new sensor, under the same rules that will apply to its manifest.
+//! Collects sample values from a new sensor, under the same rules that will later apply to the sensor's
+//! manifest.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,11 +30,12 @@ use super::watch;
 /// How long the host waits for the messages of a new sensor. Some sensors send only once an hour.
 const LISTENS: Duration = Duration::from_secs(70 * 60);
 const PATIENCE: Duration = Duration::from_secs(15);
-/// The maximum number of brokers that a member listens to at once, and the minimum time between two messages
-/// that it processes from a broker.
+/// The maximum number of brokers that a member listens to at once. `PACE` is the minimum time between two
+/// messages that the member processes from one broker.
 const MAX_LISTENERS: usize = 32;
 const PACE: Duration = Duration::from_millis(20);
-/// The maximum size in bytes of a fetched document, and the maximum number of its values that are listed.
+/// The maximum size in bytes of a fetched document. `MAX_VALUES` is the maximum number of the document's
+/// values that are listed.
 const MAX_DOCUMENT: usize = 256 << 10;
 const MAX_VALUES: usize = 200;
 

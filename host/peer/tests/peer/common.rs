@@ -74,7 +74,7 @@ pub(crate) async fn echo(channel: &Channel, class: Class) -> Result<Bytes, PeerE
     soon(channel.call(class, call("/echo").body(b"hello".to_vec()))).await
 }
 
-/// Adds a permit when it is dropped.
+/// A guard that adds a permit to the semaphore when the guard is dropped.
 struct Dropped<'a>(&'a Semaphore);
 
 impl Drop for Dropped<'_> {
@@ -86,8 +86,8 @@ impl Drop for Dropped<'_> {
 /// Answers the tests' requests, and records what happens to them.
 pub(crate) struct Subject {
     pub(crate) answered: AtomicU64,
-    /// Semaphores for the requests to `/wait` and `/hold`. They count the requests that have begun, that may
-    /// end, and that were dropped or have ended.
+    /// Gets a permit for each request to `/wait` or `/hold` that has begun. A permit in `release` lets one
+    /// such request end. `dropped` gets a permit for each such request that has ended or was dropped.
     pub(crate) begun: Semaphore,
     pub(crate) release: Semaphore,
     pub(crate) dropped: Semaphore,

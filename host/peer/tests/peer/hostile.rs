@@ -101,8 +101,8 @@ async fn a_thousand_strangers_keep_no_member_waiting() {
             }
             held.push_back(stream);
             if held.len() > 500 {
-                // Close the oldest connection, because many users may open only 1024 files. The server has
-                // usually closed it long ago.
+                // Close the oldest connection, because a process is often limited to 1024 open files. The
+                // server has usually closed this connection long ago.
                 drop(held.pop_front());
             }
             count += 1;

@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 use crate::common::*;
 
-/// A verifier for a stranger, which accepts any certificate.
+/// A certificate verifier for an unauthenticated client. It accepts any certificate.
 #[derive(Debug)]
 struct Careless;
 

@@ -71,8 +71,8 @@ async fn attempts_are_paced_unless_a_request_is_urgent() {
     let channel = by_name(&book, ClientOptions { backoff: long, backoff_max: long, ..client() });
     let error = soon(channel.call(Class::Request, call("/echo"))).await.unwrap_err();
     assert_eq!(error.kind(), &ErrorKind::Unresolved("no such host".into()));
-    // A request fails at once if the next attempt would come after its deadline. Waiting would outlast
-    // `soon`.
+    // A request fails at once if the next connection attempt would come after its deadline. If the request
+    // waited for that attempt instead, `soon` would time out.
     for _ in 0..10 {
         let again = soon(channel.call(Class::Request, call("/echo"))).await.unwrap_err();
         assert_eq!(again, error);

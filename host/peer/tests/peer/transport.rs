@@ -47,8 +47,8 @@ async fn who_does_not_read_stops_who_writes() {
     let asking = channel.clone();
     let holding = tokio::spawn(async move { asking.call(Class::Bulk, call("/hold").body(endless)).await });
     soon(server.subject.begun.acquire()).await.unwrap().forget();
-    // Other requests on the connection continue. By the time they are done, the writer has had ample time to
-    // send.
+    // Make other requests on the same connection, which must still succeed. They also give the writer ample
+    // time to send as much as flow control allows.
     for _ in 0..200 {
         echo(&channel, Class::Bulk).await.unwrap();
     }

@@ -46,8 +46,8 @@ impl<'a> Ledger<'a> {
 
     /// The entry with the final finding of an inquiry.
     pub(super) async fn conclusion(&self, id: &InquiryId) -> Result<Found> {
-        // Check this first, because otherwise the search would read all entries of an inquiry that has run
-        // for years.
+        // Check first that a final finding exists. Without one, the search would read every ledger entry of
+        // the inquiry, which may have run for years.
         if self.conductor.finding(id).await?.is_none_or(|finding| finding.interim) {
             return Err(ExportError::NoFinding);
         }
@@ -90,7 +90,7 @@ impl<'a> Ledger<'a> {
         Ok(None)
     }
 
-    /// Adds an entry and its proof.
+    /// Adds a ledger entry and its inclusion proof to the bundle.
     pub(super) async fn add(&self, members: &mut Members, found: Found) -> Result<()> {
         let index = found.entry.index;
         let path = self.conductor.inclusion_proof(index, self.size()).await?;
@@ -99,7 +99,8 @@ impl<'a> Ledger<'a> {
         members.add(layout::proof(index), proof.to_string()).await
     }
 
-    /// Adds the entry of the submission, and the entries of those `attempts` that are still stored.
+    /// Adds the ledger entry of the inquiry's submission to the bundle, and the entries of those `attempts`
+    /// that are still stored.
     pub(super) async fn add_steps(
         &self,
         members: &mut Members,
@@ -126,7 +127,8 @@ impl<'a> Ledger<'a> {
         self.add_rounds(members, id, later).await
     }
 
-    /// Adds the entries with an index below `before` that may commit to readings from the time `since` on.
+    /// Adds the ledger entries that may hold digests of readings taken at or after `since`. Only entries with
+    /// an index below `before` are considered.
     pub(super) async fn add_commitments(
         &self,
         members: &mut Members,
@@ -145,8 +147,9 @@ impl<'a> Ledger<'a> {
         Ok(())
     }
 
-    /// Adds the entries for later rounds. Many such rounds share one ledger entry, which summarizes an entry
-    /// for each round. The shared entry can be verified only while all of those entries are still stored.
+    /// Adds the ledger entries for the rounds after the first. Each such round has its own entry, but the
+    /// ledger holds only one summary entry for many rounds. The summary can be verified only while all of its
+    /// per-round entries are still stored.
     async fn add_rounds(
         &self,
         members: &mut Members,

@@ -1,4 +1,4 @@
-//! Writes the members of a bundle on a blocking thread, and finally the signed list of members.
+//! Writes the members (files) of a bundle on a blocking thread. The signed list of members is written last.
 
 use std::collections::BTreeSet;
 use std::io::Write;

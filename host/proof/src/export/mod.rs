@@ -205,8 +205,8 @@ impl Export<'_> {
         Ok(())
     }
 
-    /// Adds the stored records and everything that they refer to. For a period, records that began after the
-    /// time `closed` are left out.
+    /// Adds the stored step records to the bundle, with everything that they refer to. For a period, records
+    /// of attempts that began after the time `closed` are left out.
     async fn steps(&mut self, plan: &Plan, closed: Option<Timestamp>) -> Result<BTreeSet<Attempt>> {
         let mut attempts = BTreeSet::new();
         for step in 0..plan.steps.len() {

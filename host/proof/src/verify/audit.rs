@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use super::verification::{Difference, Outcome, Verification};
 use crate::archive::Bundle;
 
-/// The maximum number of differences that are listed. Later ones mostly follow from the first.
+/// The maximum number of differences that are listed. Later differences are mostly consequences of the first.
 const MAX_DIFFERENCES: usize = 20;
 
 /// The result of a check. An `Err` is a difference so severe that verification cannot continue.
@@ -49,8 +49,8 @@ impl Audit {
     /// Returns a member whose expected digest is stated in the member `named_by`. If the actual digest
     /// differs, records a difference and lets the checks continue.
     pub(super) fn pinned(&mut self, path: &str, digest: &str, named_by: &str) -> Result<Bytes> {
-        // Hash a member only once if its path contains the digest. Such a path cannot be expected to have two
-        // digests, and such members may be large and referenced often.
+        // If the path contains the digest, hash the member only on its first use. Every reference to such a
+        // path expects the same digest, and these members may be large and referenced often.
         let is_checked = path.contains(digest) && digest.len() == 64 && self.used.contains(path);
         let bytes = self.member(path)?;
         if !is_checked && Hash::digest(&bytes).to_string() != digest {
@@ -75,7 +75,8 @@ impl Audit {
     /// Records the reason why this machine cannot continue the verification.
     pub(super) fn give_up(&mut self, why: String) {
         self.found.gaps.push(why);
-        // Mark all members as used, so that those that no check has reached are not reported as strays.
+        // Mark all members as used, so that a member is not reported as unreferenced merely because the
+        // checks stopped early.
         self.used.extend(self.bundle.members.keys().cloned());
     }
 

@@ -1,4 +1,4 @@
-//! Describes the question of a bundle, and how its values were obtained.
+//! Describes what the inquiry in a bundle asked, and how its values were obtained.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
@@ -16,8 +16,8 @@ use inquisitor_report::{StepOutcome, Times};
 
 use super::verification::Verification;
 
-/// Adds the plugins and parameters of a plan that are not listed yet. Each new setting is prefixed with
-/// `when`.
+/// Adds a plan's plugins and instrument parameters to `found`, unless they are already listed. Each new line
+/// of parameters is prefixed with `when`.
 pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
     let plugins =
         BTreeSet::from_iter(found.plugins.drain(..).chain(plan.instruments.values().map(plugin_in_words)));
@@ -44,8 +44,8 @@ pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
     }
 }
 
-/// Returns a line for each edit that changed something. The lines are derived from the plans, and not from
-/// the signer's remarks.
+/// Returns a line for each edit of the manifest that changed something. The lines are derived by comparing
+/// the plans, and do not rely on the signer's own description of the edits.
 pub(super) fn edits(replaced: &[Replaced], newest: &Plan) -> Vec<String> {
     let lines = replaced.iter().zip(1..).filter_map(|(Replaced { plan, until }, number)| {
         let next = replaced.get(number).map_or(newest, |next| &next.plan);
@@ -56,7 +56,8 @@ pub(super) fn edits(replaced: &[Replaced], newest: &Plan) -> Vec<String> {
     lines.collect()
 }
 
-/// Describes the question, the readings and the changes. This may take as long as computing the finding.
+/// Returns three lists of lines, which describe what the inquiry asked, its readings, and the changes. This
+/// may take as long as computing the finding.
 pub(super) fn values(
     Redrawn { finding, plan, edits, observed, .. }: &Redrawn,
     steps: &[StepOutcome],

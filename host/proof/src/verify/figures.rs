@@ -24,9 +24,9 @@ const WORDING: [&str; 14] = [
 /// The fields within a detail that may hold free text, such as the message of a failed step.
 const FREE_TEXT: [&str; 4] = ["message", "reason", "text", "why"];
 
-/// The field with the structured cause of a data loss, which is excluded from the comparison. The cause comes
-/// from a step's record. A cluster member that runs an earlier release keeps only the sentence for the cause,
-/// so the same record may yield a loss with or without this field.
+/// The name of the field that holds the structured cause of a data loss. The comparison ignores this field,
+/// because the same step record may yield a loss with or without it. A cluster member that runs an earlier
+/// release keeps only the cause's sentence from the record.
 const CAUSE_OF_LOSS: &str = "why_detail";
 
 /// Removes the human-readable sentences from a finding.

@@ -22,7 +22,8 @@ use crate::layout::{self, FINDING};
 pub(super) struct Recorded {
     figures: Value,
     pub(super) head: Head,
-    /// The basis of a continuous finding.
+    /// The basis of a continuous inquiry's finding, which lists the inputs from which the finding was
+    /// computed.
     basis: Option<bytes::Bytes>,
 }
 

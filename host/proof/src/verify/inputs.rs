@@ -1,4 +1,5 @@
-//! Lists each source, and reports whether its rows were derived again.
+//! Lists each data source, and reports whether the verification reproduced its rows by parsing the original
+//! files.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +9,7 @@ use inquisitor_manifest::spec::Substrate;
 
 use super::verification::Verification;
 
-/// Which files of all attempts the replays have parsed, and which they have not.
+/// The input files of all attempts, divided by whether the replays have parsed them.
 #[derive(Default)]
 pub(super) struct Files {
     /// The path and the SHA-256 of each file from which a replay has read.
@@ -61,8 +62,8 @@ pub(super) fn tell(found: &mut Verification, plan: &Plan, Files { mut parsed, un
             counted(parsed.len(), "file")
         ));
     }
-    // Report unparsed files that came with the submission. The plan has their digests, which could otherwise
-    // seem to vouch for the rows.
+    // Report each file that came with the submission but was not parsed again. The plan has the file's
+    // digest, so a reader might otherwise assume that the rows were verified against the file.
     found.gaps.extend(plan.sent_files().into_keys().filter(|path| unparsed.contains(path)).map(|path| {
         format!("That the rows are those of {path}. A bundle lacks a file that may hold a secret, and a step without a recording reads none.")
     }));

@@ -1,8 +1,8 @@
 //! Verifies a bundle. Everything in it is untrusted.
 //!
-//! After a difference, the checks continue as far as they can. If somebody changes a reading and all digests
-//! above it, only the signature breaks, which does not show what was changed. The replay then identifies the
-//! reading.
+//! After finding a difference, the checks continue as far as they can, to locate the change. For example, if
+//! somebody changes a reading and every digest that depends on it, the signature check fails but does not
+//! show what was changed. The replay then identifies the reading.
 
 mod audit;
 mod auditor;

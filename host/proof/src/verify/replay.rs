@@ -29,8 +29,8 @@ const CONVERSION: Duration = Duration::from_secs(600);
 pub(super) enum Shown {
     /// The step calls no instrument.
     NoCall,
-    /// The host ended the attempt or never began its call. The attempt has no readings, and a replay could
-    /// not show why.
+    /// The host ended the attempt, or never called the instrument. The attempt has no readings, and a replay
+    /// could not reproduce the cause.
     EndedByHost,
     /// The replay agrees with the record. Holds the path and the SHA-256 of each file that the rows came
     /// from.
@@ -38,7 +38,8 @@ pub(super) enum Shown {
     /// The attempt cannot be replayed. The string gives the reason, as a clause for use in a sentence.
     NotReplayed(String),
     Differs(String),
-    /// The files give different rows than the instrument read. Another version of the rules may explain that.
+    /// Parsing the files again gives different rows than the instrument originally read. The cause may be
+    /// that this release has a different version of the rules for reading files.
     OtherRows(String),
 }
 

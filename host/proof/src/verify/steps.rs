@@ -49,8 +49,8 @@ pub(super) async fn check(
     has_same_rules: bool,
 ) -> Result<Steps> {
     let attempts: BTreeSet<Attempt> = audit.members().filter_map(|(path, _)| Attempt::at(path)).collect();
-    // Every entry of a first round must have its record. The ledger keeps such an entry for ever, and an
-    // export includes it only together with the record.
+    // Every ledger entry of a first round must have its step record in the bundle. An export includes such an
+    // entry only together with its record, although the ledger keeps the entry for ever.
     if let Some(missing) = entries.attempts.keys().find(|one| one.round == 0 && !attempts.contains(one)) {
         audit.differs(&missing.path(), "it is missing");
     }
@@ -107,7 +107,8 @@ pub(super) async fn check(
                 tally
                     .skip("this program reads its files by other rules".to_owned(), format!("{name}: {why}"));
             }
-            // For a period, each reading is checked against the commitments instead.
+            // For a period, an attempt that was not replayed is not reported. Each reading is instead checked
+            // against the digests that the ledger recorded.
             Shown::NotReplayed(_) if entries.period.is_some() => {}
             Shown::NotReplayed(why) => tally.skip(why, name),
             Shown::Differs(why) | Shown::OtherRows(why) => audit.differs(&path, format!("{name}: {why}")),

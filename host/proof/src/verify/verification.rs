@@ -31,8 +31,8 @@ pub struct Subject {
     pub verdict: Verdict,
     /// The verdict that this program computes, if it could compute one.
     pub verdict_now: Option<Verdict>,
-    /// The first reason for the verdict. It is in this program's words if this program recomputed the
-    /// finding.
+    /// The first reason for the verdict. If this program recomputed the finding, the reason uses this
+    /// program's wording instead of the bundle's.
     pub reason: Option<String>,
     /// When the ledger recorded the finding (RFC 3339).
     pub recorded: String,
@@ -64,7 +64,7 @@ pub struct Verification {
     pub signer: Option<String>,
     /// Whether `signer` is the key that the auditor gave.
     pub is_signer_given: bool,
-    /// The limits, and everything that relaxes them.
+    /// The limits that the inquiry checked, and every setting that relaxes them.
     pub question: Vec<String>,
     /// Each source, and each file with its digest.
     pub inputs: Vec<String>,

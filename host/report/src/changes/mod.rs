@@ -43,8 +43,8 @@ pub fn changes(
     )
 }
 
-/// Returns the statements about a plan, plus the statements about its instruments that were true only before
-/// an edit.
+/// Applies `statements` to the plan and to its earlier revisions. Returns the plan's own statements, plus
+/// those about its instruments that were true only before an edit.
 fn in_all_revisions(
     plan: &Plan,
     edits: &Edits,

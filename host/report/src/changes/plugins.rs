@@ -1,5 +1,5 @@
-//! Distinguishes the plugins that shipped in a release from all others. For the others, only the parameters
-//! reveal anything about what they do.
+//! Distinguishes the plugins that shipped in a release from all other plugins. For other plugins, a report
+//! can show only their parameters as evidence of what they do.
 
 use std::collections::BTreeSet;
 

@@ -70,7 +70,8 @@ pub(super) fn extremes<'a>(runs: impl Iterator<Item = Run<'a>>) -> BTreeMap<[&'a
     all
 }
 
-/// The extremes of the values that each instrument gave, before the host corrected or excluded any.
+/// Returns one line for each instrument, quantity and unit, with the minimum and maximum value. These are the
+/// values before the host corrected or excluded any.
 pub fn ranges(observed: &[Observed]) -> Vec<String> {
     let line = |([id, quantity, unit], found): ([&str; 3], Extremes)| {
         format!("{id}: {quantity} {}", found.in_words(unit))

@@ -15,8 +15,8 @@ use super::runs::{Extremes, runs};
 use crate::Times;
 use crate::wording::Scale;
 
-/// Lists the readings that a requirement was not applied to. An additional quantity of a judged instrument,
-/// such as its battery level, is not listed.
+/// Lists the readings that a requirement was not applied to. If a requirement covers one quantity of an
+/// instrument, the instrument's additional quantities, such as its battery level, are not listed.
 pub(super) fn readings(
     plan: &Plan,
     stints: &Stints,

@@ -14,8 +14,9 @@ use super::runs::{Extremes, Run, extremes, runs};
 /// The attributes with which a reading declares that its value was generated or changed.
 /// `docs/reference/contract.md` describes them.
 const DECLARING: [&str; 4] = ["simulated", "inquisitor:gain", "inquisitor:offset", "inquisitor:changed"];
-/// The maximum number of distinct changes listed for a quantity, because a plugin may declare a different
-/// offset for each reading. The extremes still cover all of them.
+/// The maximum number of distinct changes listed for a quantity. A limit is needed because a plugin may
+/// declare a different offset for each reading. The reported minimum and maximum still cover all changed
+/// readings.
 const MAX_WAYS: usize = 4;
 
 pub(super) fn generated(plan: &Plan) -> Vec<(String, String)> {

@@ -72,7 +72,8 @@ impl Axis {
         let first = (self.low / step).ceil();
         let values = (0_u32..20).map(|n| (first + f64::from(n)) * step);
         let tick = |value: f64| {
-            // `value` is a multiple of `step`, and the multiplication may have a rounding error.
+            // Round the label, because `value` is a computed multiple of `step` and may have a floating-point
+            // error.
             let plain = format::significant(if value.abs() < step / 2.0 { 0.0 } else { value }, 14);
             let short = format!("{:e}", plain.parse().unwrap_or(value));
             let label = if plain.len() > MAX_LABEL && short.len() < plain.len() { short } else { plain };
@@ -116,8 +117,8 @@ impl TimeAxis {
         self.seconds.at(seconds(self.first, time))
     }
 
-    /// Returns ticks at round times of the local clock. The larger part of the date is shown only where it
-    /// changes.
+    /// Returns ticks at round times of the local clock. The coarser part of a label, such as the date below a
+    /// time of day, is shown only where it changes.
     pub(super) fn ticks(&self, times: &Times) -> Vec<Tick> {
         let start = times.zoned(self.first);
         let length = seconds(self.first, self.last);
@@ -153,7 +154,7 @@ impl TimeAxis {
         };
         let clock = (0..=MAX_MOMENTS + 2)
             .filter_map(|position| round_moment(start.datetime(), unit, count, position));
-        // An hour that the clocks skipped has no tick.
+        // Omit the tick for a local time that does not exist because the clocks were set forward.
         let moments = clock.filter_map(|shown| {
             start.time_zone().to_zoned_datetime(shown).ok().filter(|one| one.datetime() == shown)
         });

@@ -1,4 +1,4 @@
-//! The data of a chart: the record of each instrument in one unit.
+//! Selects the data of a chart: the readings of each instrument, converted to a common unit.
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
@@ -20,8 +20,8 @@ use crate::wording::Scale;
 #[derive(Debug)]
 pub(super) struct Selection<'a, 'n> {
     pub(super) quantity: String,
-    /// The unit of the chart. It is that of the limits, or else of the estimate, or else of the first
-    /// reading.
+    /// The unit of the chart. This is the unit of the limits, or else the unit of the estimate, or else the
+    /// unit of the first reading.
     pub(super) unit: String,
     pub(super) requirements: Vec<&'a RequirementFinding>,
     pub(super) estimate: Option<&'a Estimate>,
@@ -37,7 +37,7 @@ pub(super) struct Selection<'a, 'n> {
     numbers: &'a Numbers<'n>,
 }
 
-/// The record of one instrument.
+/// The readings of one instrument, prepared for drawing.
 #[derive(Debug)]
 pub(super) struct Series<'a> {
     pub(super) name: &'a str,
@@ -51,7 +51,7 @@ pub(super) struct Series<'a> {
     pub(super) ink: Ink,
 }
 
-/// The records of a selection.
+/// The series of all instruments in a [`Selection`], with counts of the data that cannot be drawn.
 #[derive(Debug)]
 pub(super) struct Records<'a> {
     /// The series to draw, at most [`MAX_SERIES`].
@@ -144,16 +144,18 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         self.estimate.filter(|_| subjects.all(|other| Some(other) == first))
     }
 
-    /// Whether a subject of a requirement belongs in the chart. A consensus and a formula always do.
+    /// Returns whether the chart shows a subject of a requirement. An instrument is shown if it is selected.
+    /// A consensus or a derived quantity is always shown.
     pub(super) fn shows(&self, subject: &str) -> bool {
         let is_instrument = self.finding.instruments.iter().any(|one| one.instrument == subject);
         !is_instrument || self.instruments.as_ref().is_none_or(|all| all.contains(&subject))
     }
 
-    /// Returns the time since which a running inquiry still has its readings, if it has dropped older ones.
+    /// Returns the time from which readings are still stored, if a running inquiry has dropped its older
+    /// readings. Returns `None` otherwise.
     pub(super) fn kept_since(&self) -> Option<Timestamp> {
         let own = self.finding.estimates.iter().find(|estimate| estimate.quantity == self.quantity);
-        // A derived quantity has no estimate.
+        // A derived quantity has no estimate of its own, so use the latest start among all estimates.
         own.map_or_else(
             || self.finding.estimates.iter().filter_map(|estimate| estimate.since).max(),
             |own| own.since,
@@ -184,8 +186,8 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         selected.map(move |number| Number { value: convert(number.value), ..number })
     }
 
-    /// Reads the records in one pass. A derived quantity has no readings, so its curve comes from the
-    /// finding.
+    /// Builds the series of all selected instruments in one pass over the readings. A derived quantity has no
+    /// readings, so its curve comes from the finding.
     pub(super) fn records(&self) -> Records<'a> {
         let mut series = Vec::<Series<'a>>::new();
         let mut incomparable = 0;

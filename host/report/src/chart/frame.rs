@@ -65,7 +65,8 @@ impl Frame {
         Self { drawing, left, right, top, bottom, y, legend: Vec::new() }
     }
 
-    /// Draws the horizontal axis. Its name is placed below it at the right, where no tick gets a second line.
+    /// Draws the horizontal axis. The axis name goes below the axis on the right. Ticks in that area get no
+    /// second label line, so that they do not overlap the name.
     pub(super) fn x_axis(&mut self, ticks: &[Tick], name: &str) {
         let Self { left, right, bottom, .. } = *self;
         let marks = ticks.iter().map(|tick| vec![(tick.at, bottom), (tick.at, bottom + 4.0)]);

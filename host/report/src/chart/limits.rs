@@ -11,7 +11,8 @@ use crate::wording::Scale;
 
 /// The minimum drawn width of an excursion or gap, so that it stays visible.
 const MIN_WIDTH: f64 = 1.5;
-/// The opacity of the shading over an excursion's time, and of the area between a line and the limit.
+/// The opacity of the shading over an excursion's time span. `DEEP_SHADE` is the opacity of the area between
+/// a line and the limit.
 const SHADE: f64 = 0.12;
 const DEEP_SHADE: f64 = 0.3;
 const GUARD_SHADE: f64 = 0.13;

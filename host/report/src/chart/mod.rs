@@ -40,7 +40,7 @@ struct Options {
     title: Option<String>,
     quantity: Option<String>,
     instruments: Option<Vec<String>>,
-    /// Quantities of the two axes.
+    /// The quantities on the x and y axes of a scatter plot.
     axes: Option<(String, String)>,
     bins: Option<usize>,
 }

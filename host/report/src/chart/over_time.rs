@@ -178,7 +178,7 @@ fn lines_of(
     selection.parts(series).map(line).collect()
 }
 
-/// Grey lines for the readings before and after the period.
+/// Draws the readings before and after the period as grey lines.
 fn draw_outside(frame: &mut Frame, x: &TimeAxis, records: &Records<'_>) {
     const PEN: Pen = Pen::new(Ink::Quiet, 1.4);
     let sides = || records.series.iter().flat_map(|series| &series.outside);

@@ -22,8 +22,8 @@ const ALL_POINTS: usize = 4 * MAX_POINTS;
 /// The number of significant digits to which values are rounded.
 const DIGITS: u8 = 10;
 
-/// An x and a value. The x is a time in milliseconds since the Unix epoch, or the number of a row. A point
-/// without a value ends a line at a gap.
+/// A pair of an x coordinate and a value. The x coordinate is a time in milliseconds since the Unix epoch, or
+/// a row number. A point without a value marks a gap in the line.
 type Point = (f64, Option<f64>);
 
 /// One quantity over time.
@@ -44,9 +44,9 @@ pub struct Plot {
     pub levels: Vec<(f64, String)>,
     /// The lower and upper end of each range of values that are too close to a limit to decide.
     pub guard_bands: Vec<(f64, f64)>,
-    /// The listed excursions. Each has its start, its end, and whether it is permitted.
+    /// The excursions that the finding lists. Each has its start, its end, and whether it is permitted.
     pub excursions: Vec<(f64, f64, bool)>,
-    /// The listed gaps in the record.
+    /// The gaps in the readings that the finding lists, each with its start and its end.
     pub gaps: Vec<(f64, f64)>,
     /// The intervals in which alarms were paused.
     pub paused: Vec<(f64, f64)>,
@@ -63,7 +63,7 @@ pub struct Plot {
 pub struct Line {
     /// The name of the instrument, consensus or derived quantity.
     pub name: String,
-    /// The index of its colour. A line without a colour either needs no attention or is the consensus.
+    /// The index of the line's colour. `None` for the consensus, and for a line that needs no attention.
     pub color: Option<usize>,
     /// The readings that no axiom excluded.
     pub points: Vec<Point>,

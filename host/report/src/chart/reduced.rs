@@ -20,8 +20,8 @@ pub(super) struct Reduced {
     pub(super) kept: Vec<Reading>,
     /// The total number of readings, including those that were dropped.
     pub(super) count: usize,
-    /// The length of an interval is 2 to the power of this. It only grows, so that each interval is a union
-    /// of earlier intervals.
+    /// The base-2 logarithm of an interval's length in nanoseconds. It only grows, so each new interval is a
+    /// union of earlier intervals.
     shift: u32,
 }
 
@@ -75,7 +75,8 @@ impl Reduced {
             distances.sort_unstable();
             distances.get(distances.len() / 2).map_or(TimeSpan::ZERO, |median| *median * 3)
         };
-        // The extremes of two neighbouring intervals may be up to two interval lengths apart.
+        // Allow a longer distance after downsampling, because the readings that are kept from two
+        // neighbouring intervals may be up to two interval lengths apart.
         let reach =
             if self.is_reduced() { TimeSpan::from_nanos(1 << self.shift) * 2 } else { TimeSpan::ZERO };
         let longest = max_gap.unwrap_or_else(usual) + reach;

@@ -1,4 +1,5 @@
-//! Advice on how to settle an undecided requirement, as a line of the manifest or a flag of `check`.
+//! Advice on how to make an undecided requirement decidable. Each suggestion is a manifest line or an option
+//! of `check`.
 
 use inquisitor_findings::finding::Finding;
 

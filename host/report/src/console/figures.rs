@@ -58,8 +58,9 @@ fn remarks(estimate: &Estimate, times: &Times, reader: Reader<'_>) -> String {
         remarks.push(match estimate.contributions.as_slice() {
             // With only two instruments, it is impossible to tell which one is wrong.
             [one, other] => {
-                // Each instrument's distance from the estimate is a fixed fraction of the distance between
-                // the two, so the uncertainty scales in the same way.
+                // Derive the uncertainty of the distance between the two instruments by scaling. Each
+                // instrument's distance from the estimate is a fixed fraction of that distance, so the
+                // uncertainties have the same ratio.
                 let apart = (one.difference - other.difference).abs();
                 let uncertainty =
                     farthest.difference_uncertainty.map(|own| own * apart / farthest.difference.abs());

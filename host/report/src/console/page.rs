@@ -22,7 +22,7 @@ pub(super) const GOOD: Style = AnsiColor::Green.on_default();
 pub(super) const DOUBTFUL: Style = AnsiColor::Yellow.on_default();
 pub(super) const BAD: Style = AnsiColor::Red.on_default();
 
-/// The text that is being written.
+/// The terminal output that is being built.
 pub(super) struct Page {
     pub(super) text: String,
     pub(super) width: usize,

@@ -1,4 +1,5 @@
-//! What is missing from the finding: unreadable rows, excluded readings and steps that failed.
+//! The summary's sections on data that the finding lacks: unreadable rows, excluded readings and failed
+//! steps.
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::{counted, counted_as};
@@ -14,7 +15,8 @@ use crate::{Audience, StepOutcome};
 /// The maximum number of unreadable rows that are listed. The others are only counted.
 const MAX_UNREADABLE: usize = 5;
 
-/// Lists the unreadable rows. A single such row gets no section, because a remark already has its text.
+/// Lists the unreadable rows. If there is only one, the section is omitted, because a remark in the summary
+/// already describes that row.
 pub(super) fn unreadable(page: &mut Page, finding: &Finding, audience: Audience, times: &Times) {
     let (rows, number) = losses::unreadable(finding, audience, times);
     if number < 2 {

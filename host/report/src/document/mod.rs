@@ -21,7 +21,7 @@ pub(crate) struct Document {
     /// The kind of report, such as `Compliance report`.
     pub(crate) kind: &'static str,
     pub(crate) title: String,
-    /// A reference that appears on every printed page, so that a loose page can be traced.
+    /// A reference that appears on every printed page, so that a loose page can be traced to its report.
     pub(crate) reference: String,
     pub(crate) blocks: Vec<Block>,
 }
@@ -59,7 +59,7 @@ pub(crate) enum Block {
         file: Option<String>,
         drawing: Drawing,
     },
-    /// Lines to sign on, for each of these roles.
+    /// Blank signature lines for each of the given roles.
     Signatures(&'static [&'static str]),
 }
 

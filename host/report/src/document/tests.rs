@@ -14,8 +14,8 @@ fn table(text: &str) -> Block {
     Block::Table(Table { header: vec![(text.to_owned(), false)], rows: vec![vec![text.to_owned().into()]] })
 }
 
-/// Reads a markdown document with all extensions but typographic quotes. Returns its text, and all elements other
-/// than paragraphs, headings, lists and tables.
+/// Parses a Markdown document with all extensions except smart punctuation. Returns its text, and all
+/// elements other than paragraphs, headings, lists and tables.
 fn parsed(markdown: &str) -> (String, Vec<String>) {
     let mut text = String::new();
     let mut foreign = Vec::new();

@@ -21,9 +21,9 @@ pub(crate) struct Drawing {
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Shape {
-    /// Lines with round ends. A line of one point is a dot.
+    /// Lines with round ends. A line with a single point is drawn as a dot.
     Lines(Vec<Vec<Point>>, Pen),
-    /// Polygons, filled together with this opacity.
+    /// Polygons that are filled together, with their colour and opacity.
     Areas(Vec<Vec<Point>>, Ink, f64),
     Text(Text),
 }

@@ -1,4 +1,4 @@
-//! The cause of a loss in words.
+//! Describes the cause of a data loss in words.
 
 use inquisitor_findings::explanation::{Explanation, Piece};
 use inquisitor_findings::legacy;

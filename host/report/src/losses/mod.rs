@@ -39,8 +39,8 @@ pub(crate) fn unreadable<'a>(
         } else {
             String::new()
         };
-        // If the text may be a placeholder for a missing reading, omit the advice here. The requirement's
-        // advice already gives the complete line for such texts.
+        // If the unreadable text may be a placeholder for a missing reading, omit the advice here. The
+        // requirement's own advice already gives the complete setting for such placeholders.
         let why =
             if loss.cause.may_be_placeholder() { fact(&loss.cause) } else { cause(&loss.cause, audience) };
         rows.push(Unreadable { instrument: &one.instrument, when, why, number: loss.number() });

@@ -92,7 +92,8 @@ fn fault(fault: &RowFault, audience: Audience) -> Words {
 /// Describes the problem with a cell. The text continues a sentence that ends in "holds `x`, which".
 fn cell(problem: &CellProblem, audience: Audience) -> Words {
     const NULL_VALUES: &str = "if it stands for a missing reading, add it to `null_values`";
-    // A user of `check` cannot follow advice that names a parameter without its value.
+    // Some advice names a manifest parameter without giving its value. Show such advice only to manifest
+    // authors, because other readers cannot follow it.
     let for_manifest = |fact: &str, advice: &str| match audience {
         Audience::Manifest => Words::advised(fact, advice),
         Audience::Flags | Audience::Form | Audience::SensorForm => Words::fact(fact),

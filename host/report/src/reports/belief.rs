@@ -1,4 +1,5 @@
-//! The report's section on the belief: the question about the system's state over time, and its answer.
+//! The report's section on the belief, a model that gives the probability of each state of a system over
+//! time. The section states the question and its answer.
 
 use inquisitor_findings::format;
 use inquisitor_manifest::spec::StateRange;

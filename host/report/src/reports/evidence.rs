@@ -41,7 +41,7 @@ impl Report<'_, '_> {
         );
     }
 
-    /// Where the data came from, and how each file was read.
+    /// Adds the section that describes where the data came from and how each file was read.
     pub(super) fn sources(&mut self) {
         let accounts = files::accounts(self.input.steps, self.times);
         let mut seen = BTreeSet::new();

@@ -14,8 +14,8 @@ use crate::wording::{Scale, difference_unit, fields, figures};
 const MAX_BEYOND: usize = 20;
 
 impl Report<'_, '_> {
-    /// Adds the section on how many readings were excluded, by which rule, and whether they contradict the
-    /// answer.
+    /// Adds the section on excluded readings. It states how many readings each rule excluded, and whether
+    /// those readings contradict the verdict.
     pub(super) fn excluded(&mut self) {
         let finding = self.finding;
         let axioms = &self.input.plan.falsification.axioms;

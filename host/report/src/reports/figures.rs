@@ -9,7 +9,7 @@ use crate::wording::figures::EQUIVALENCE;
 use crate::wording::{difference_unit, fields};
 use crate::{ReportError, chart, text};
 
-/// Returns the estimates of quantities that the instruments measured at one location. A mean over different
+/// Returns the estimates, except those that combine instruments at different locations. A mean over different
 /// locations is meaningless.
 fn together(finding: &Finding) -> impl Iterator<Item = &Estimate> {
     finding.estimates.iter().filter(|one| !text::is_of_places(finding, &one.quantity))
@@ -223,7 +223,7 @@ impl Report<'_, '_> {
         self.section("Observations that are not numbers", &header, rows);
     }
 
-    /// The charts that the manifest asks for.
+    /// Adds the charts that the manifest asks for.
     pub(super) fn charts(&mut self) -> Result<(), ReportError> {
         let visualizations = &self.input.plan.analysis.visualizations;
         if !visualizations.is_empty() {

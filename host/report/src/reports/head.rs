@@ -9,8 +9,8 @@ use crate::changes::changes;
 use crate::document::{Block, Cell};
 use crate::{text, verdict, wording};
 
-/// The maximum number of short verdicts, results or other sentences in the answer. The sections below it have
-/// the rest.
+/// The maximum number of short verdicts, results or other sentences at the top of a report. The remaining
+/// ones appear in later sections.
 const MAX_ANSWERS: usize = 5;
 
 impl Report<'_, '_> {

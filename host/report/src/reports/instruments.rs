@@ -127,7 +127,7 @@ fn detail(id: &str, calibration: &Calibration, unit: &str) -> Vec<String> {
     cells.map(Option::unwrap_or_default).to_vec()
 }
 
-/// When each instrument gave its first and its last reading.
+/// Returns the times of the first and the last reading of each instrument.
 fn spans(observed: &[Observed]) -> BTreeMap<&str, (Timestamp, Timestamp)> {
     let mut spans = BTreeMap::new();
     for one in observed.iter().filter(|one| !one.observation.is_empty()) {

@@ -23,8 +23,8 @@ impl Report<'_, '_> {
             }
             self.terms(asked);
             if with_charts && position < MAX_CHARTS {
-                // Draw the readings around the period only for a finished record. In a continuous inquiry,
-                // they belong to other reports.
+                // Draw the readings from before and after the requirement's period only if the inquiry is not
+                // continuous. In a continuous inquiry, those readings belong to other reports.
                 let is_finished = !self.input.plan.is_continuous();
                 let (title, drawing) =
                     chart::draw_requirement(asked, finding, self.numbers, self.times, is_finished);
@@ -189,7 +189,8 @@ impl Report<'_, '_> {
     }
 }
 
-/// The larger expanded uncertainty of the two extremes, such as `± 0.57 K`.
+/// Formats the expanded uncertainty of the lowest or the highest reading, whichever uncertainty is larger. An
+/// example is `± 0.57 K`.
 fn uncertainty(scale: &Scale, one: &KeyFigures<'_>) -> Option<String> {
     let extremes = [one.subject.least?, one.subject.greatest?].into_iter();
     let known = extremes.filter_map(|extreme| Some((extreme.value, extreme.expanded_uncertainty?)));

@@ -92,8 +92,9 @@ impl Report<'_, '_> {
         self.stretches(asked, ("Gaps", "shorter"), all.collect(), total);
     }
 
-    /// Adds a table of intervals under a heading, in time order. `lesser` is the adjective for the intervals
-    /// that are only counted.
+    /// Adds a table of intervals under a heading, in time order. If there are too many intervals, the least
+    /// important ones are counted but not listed. `lesser` is the adjective that describes those intervals in
+    /// the report.
     fn stretches(
         &mut self,
         asked: &RequirementFinding,
@@ -131,8 +132,8 @@ impl Report<'_, '_> {
         }));
     }
 
-    /// Adds a table that shows how much of each allowance was used. Subjects that used no allowance are
-    /// omitted.
+    /// Adds a table that shows how much of each allowance (the time permitted beyond a limit) was used.
+    /// Subjects that used no allowance are omitted.
     fn allowances(&mut self, asked: &RequirementFinding, scale: &Scale) {
         let against = |(least, most): (TimeSpan, TimeSpan), permitted: Option<TimeSpan>| {
             let Some(permitted) = permitted else { return String::new() };

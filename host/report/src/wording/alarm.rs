@@ -1,4 +1,4 @@
-//! Alarms in a few words.
+//! Short descriptions of alarms.
 
 use inquisitor_findings::alarm::{Alarm, Incident, Progress};
 use inquisitor_findings::format;

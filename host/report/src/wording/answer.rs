@@ -76,8 +76,10 @@ fn depth(finding: &RequirementFinding, value: f64) -> f64 {
     above.into_iter().chain(below).fold(f64::NEG_INFINITY, f64::max)
 }
 
-/// Returns `None` unless the subject fails and has an excursion within a pause. Otherwise the inner option is
-/// the subject's worst excursion outside pauses, if there is one.
+/// Looks for the subject's worst excursion outside planned pauses.
+///
+/// Returns `None` unless the subject fails the requirement and has an excursion within a pause. Otherwise
+/// returns `Some(Some(excursion))`, or `Some(None)` if there is no excursion outside pauses.
 fn outside_pauses(finding: &RequirementFinding, subject: &SubjectFinding) -> Option<Option<Excursion>> {
     // The ends of an excursion lie between two readings, so they may extend beyond the pause by up to one
     // reading interval.

@@ -1,5 +1,6 @@
-//! The text fields of a finding's figures that may mention a parameter. Each text is built for the reader
-//! from the field's structured detail. If the finding has no such detail, the stored text is used.
+//! Returns the explanatory texts of a finding that may mention a parameter, such as why an estimate is
+//! missing. Each text is worded for the reader from the matching `_detail` field. If that field is `None`,
+//! the stored text is used.
 
 use inquisitor_findings::finding::{DerivedFinding, Estimate, Rule, Undetermined};
 

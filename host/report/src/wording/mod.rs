@@ -1,8 +1,9 @@
-//! The sentences of a finding, worded from its types for the [`Reader`] at hand.
+//! Turns the structured data of a finding into sentences for a given [`Reader`].
 //!
-//! [`word`] writes the sentences that a finding stores. Reports, the terminal and pages call [`reasons`], [`remarks`] and [`advice`] with
-//! their own reader. Rewording a sentence changes no verdict and no alarm.
-//! Only a program that does not know a finding's codes sorts its sentences by their words, to lay out a report.
+//! [`word`] writes the sentences that a finding stores. Reports, the terminal and pages call [`reasons`],
+//! [`remarks`] and [`advice`] with their own reader. Rewording a sentence changes no verdict and no alarm.
+//! The wording affects a report's layout only if the program does not know the finding's codes, and therefore
+//! has to classify the sentences by their text.
 //!
 //! | module | words |
 //! |---|---|

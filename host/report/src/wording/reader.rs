@@ -9,7 +9,8 @@ use crate::times::Times;
 /// The audience and the time format for which a sentence is written.
 #[derive(Debug, Clone, Copy)]
 pub struct Reader<'a> {
-    /// How the reader asked the question.
+    /// How the reader submitted the inquiry, such as with a manifest or a form. This determines how settings
+    /// are named.
     pub audience: Audience,
     /// The formatter for times. If `None`, times are written in RFC 3339.
     pub(super) times: Option<&'a Times>,

@@ -193,7 +193,7 @@ fn uncertainties(finding: &RequirementFinding, scale: &Scale) -> Option<String> 
         .map(|values| format!("The instruments' u is {values}."))
 }
 
-/// A guard band or an uncertainty with the digits that a reader needs to recompute the decision.
+/// Formats a guard band or an uncertainty with enough digits for a reader to recompute the decision.
 fn exactly(scale: &Scale, at: f64, difference: f64) -> String {
     with_unit(&significant(scale.convert_difference(at, difference), 4), difference_unit(scale.unit()))
 }

@@ -10,7 +10,8 @@ use inquisitor_findings::units::Converter;
 const LIMIT_DIGITS: u8 = 12;
 /// A value with at most this many significant digits is shown in full, as the instrument reported it.
 const READING_DIGITS: u8 = 10;
-/// The largest rounding error of a calculated value, as a fraction of its distance from a limit.
+/// The largest rounding error that is allowed when a calculated value is formatted, as a fraction of the
+/// value's distance from a limit.
 const ROUNDED: f64 = 0.1;
 
 /// Writes values of a requirement's quantity. All arguments are in [`RequirementFinding::unit`].
@@ -25,7 +26,7 @@ pub struct Scale {
 }
 
 impl Scale {
-    /// The scale of a requirement.
+    /// Creates the formatter for the values of a requirement.
     pub fn of(finding: &RequirementFinding) -> Self {
         // Use the written unit only if the conversion is increasing. On a scale that runs backwards, "above"
         // would mean "below".
@@ -123,8 +124,9 @@ pub fn difference_unit(code: &str) -> &str {
     if code == "Cel" { "K" } else { code }
 }
 
-/// Returns the number of decimal places for a reading. A calculated value gets as many as its uncertainty
-/// has, and at least enough to distinguish it from the limits.
+/// Returns the number of decimal places with which to show `value`. A value that an instrument reported keeps
+/// its own decimal places. A calculated value gets as many as its uncertainty has, and at least enough to
+/// distinguish it from the limits.
 fn places(value: f64, uncertainty: Option<f64>, limits: &[f64]) -> usize {
     let decimals =
         |text: String| text.split_once('.').filter(|_| !text.contains('e')).map_or(0, |(_, rest)| rest.len());

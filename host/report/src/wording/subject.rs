@@ -11,7 +11,7 @@ use super::reader::Reader;
 use super::scale::Scale;
 use super::{figures, lost, unjudged};
 
-/// Each reason of a subject in full.
+/// Returns the full sentence for each of a subject's reasons.
 pub(crate) fn reasons(subject: &SubjectFinding, scale: &Scale, reader: Reader<'_>) -> Vec<String> {
     let writer = Writer { subject, scale, reader };
     let sentences = subject.reasons_details.iter().map(|reason| writer.sentence(reason));

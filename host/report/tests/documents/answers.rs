@@ -19,7 +19,8 @@ fn record(length: usize, runs: &[(usize, usize, f64)]) -> Vec<f64> {
     values
 }
 
-/// The short answer, and the sentence that the finding stores.
+/// Returns two lines: the short answer to the first requirement, and the first reason that the finding
+/// stores.
 fn answer(case: &Case) -> String {
     format!("{}\n{}\n", answer::short(&case.finding.requirements[0], Reader::STORED), case.finding.reasons[0])
 }

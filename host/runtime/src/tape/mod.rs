@@ -22,7 +22,7 @@ enum State {
         writer: Writer,
         room: usize,
     },
-    /// The answers exceeded the tape's capacity, and were dropped.
+    /// The recorded results of host calls exceeded the tape's capacity, and were dropped.
     Overflowed,
     Playing {
         reader: Reader,
@@ -47,8 +47,8 @@ impl Tape {
         Self::of(State::Playing { reader: Reader::new(bytes), calls: 0 })
     }
 
-    /// Returns the tape for calls that the host can answer itself. In a replay, that tape skips their
-    /// recorded answers.
+    /// Returns the tape to use for calls that the host can answer live, even in a replay. In a replay, the
+    /// returned tape skips the recorded results of those calls. Otherwise it is a clone of this tape.
     pub(crate) fn preferring_live(&self) -> Self {
         let is_playing = self.0.as_ref().is_some_and(|state| matches!(*state.lock(), State::Playing { .. }));
         if is_playing { Self::of(State::Skipping(self.clone())) } else { self.clone() }
@@ -69,7 +69,7 @@ impl Tape {
         }
     }
 
-    /// Returns whether the answers exceeded the tape's capacity.
+    /// Returns whether the recorded results of host calls exceeded the tape's capacity.
     pub fn has_overflowed(&self) -> bool {
         self.0.as_ref().is_some_and(|state| matches!(*state.lock(), State::Overflowed))
     }
@@ -82,7 +82,7 @@ impl Tape {
         }
     }
 
-    /// Returns the next answer in a replay, or `None` if this is not a replay.
+    /// Returns the next recorded result in a replay. Returns `None` if the host must answer the call itself.
     pub(crate) fn play<T: Taped>(&self, call: &str) -> Option<Result<T, Ended>> {
         let mut state = self.0.as_ref()?.lock();
         if let State::Skipping(tape) = &*state {

@@ -138,7 +138,7 @@ fn error_code(error: HttpError) -> Error {
         HttpError::ConnectTimeout => Error::ConnectionTimeout,
         HttpError::InvalidName(error) => Error::InvalidDnsNameError(error),
         HttpError::Tls(error) => Error::Tls(error),
-        // Use an internal error, because WASI's own TLS error codes cannot carry the advice.
+        // Use an internal error, because WASI's own TLS error codes cannot carry the explanation in `why`.
         HttpError::Untrusted(why) => Error::InternalError(Some(format!("no TLS: {why}"))),
         HttpError::ReadTimeout => Error::ConnectionReadTimeout,
         HttpError::ContentCoding(coding) => Error::HttpResponseContentCoding(Some(coding)),

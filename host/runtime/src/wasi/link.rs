@@ -1,5 +1,5 @@
-//! The list of all functions of WASI 0.2, each with its implementation. All of them go through the tape,
-//! except those whose answers follow from the seed or never change.
+//! Links all functions of WASI 0.2 to their implementations. Their results are recorded on the tape, except
+//! for results that follow from the random seed or never change.
 //!
 //! This crate implements clocks, randomness, standard streams, exit and environment, because they are limited
 //! or empty. wasmtime implements streams, files, sockets and HTTP, behind our gate. This crate also

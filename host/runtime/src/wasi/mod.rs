@@ -1,5 +1,6 @@
-//! All of WASI 0.2, interface by interface. Every interface links, regardless of the grants. An interface
-//! that was not granted is empty or refuses each call, and the host records what was refused.
+//! Implements all of WASI 0.2, interface by interface. A component may import any interface, regardless of
+//! its grants. An interface that was not granted is empty or refuses each call, and the host records what was
+//! refused.
 
 mod answers;
 mod cli;
@@ -61,7 +62,7 @@ pub(crate) fn interfaces() -> impl Iterator<Item = String> {
     INTERFACES.iter().map(|interface| format!("{interface}@0.2.0"))
 }
 
-/// Returns whether an import is one of the WASI 0.2 interfaces that link.
+/// Returns whether `import` is one of the WASI 0.2 interfaces that the host provides.
 pub(crate) fn provides(import: &str) -> bool {
     INTERFACES.iter().any(|interface| serves(import, interface, (0, 2)))
 }

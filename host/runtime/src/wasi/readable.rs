@@ -1,5 +1,5 @@
-//! TCP connections that are ready only when there is something to read, and encrypted if the grant requires
-//! it.
+//! TCP connections that report readiness only when there is something to read. They are encrypted if the
+//! grant requires it.
 //!
 //! wasmtime's TCP stream stays ready until a read finds nothing, so it reports more data to a guest that has
 //! read everything. `select` in Python then returns and the read finds nothing. Libraries such as pymodbus

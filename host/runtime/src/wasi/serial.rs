@@ -1,10 +1,10 @@
-//! Serial ports, which a guest reaches like TCP servers: it looks up the port's name, and connects to any
-//! port number there.
+//! Serial ports. A guest reaches a serial port as if it were a TCP server: it looks up the serial port's name
+//! as a host name, and connects to any TCP port at the resulting address.
 //!
 //! The lookup returns an address that no network uses. When a guest connects a socket to this address, the
 //! operating system's socket stays unconnected, so it is always ready and accepts every option. This module
-//! replaces the methods that would reveal that. The devices of a replayed conversation are reached in the
-//! same way.
+//! replaces the socket methods that would reveal that the socket is unconnected. The devices of a replayed
+//! conversation are reached in the same way.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -56,7 +56,8 @@ pub(super) fn start_connect(
     Ok(())
 }
 
-/// Opens the port of a socket in `serial_sockets`.
+/// Completes the connection of a socket in `serial_sockets` by opening its serial port or its replayed
+/// device.
 pub(super) fn finish_connect(guest: &mut Guest, socket: &Resource<TcpSocket>) -> SocketResult<Streams> {
     let (serial, gate) =
         (guest.wasi.serial_sockets.get_mut(&socket.rep()).ok_or(ErrorCode::NotInProgress)?, &guest.wasi.gate);

@@ -1,4 +1,4 @@
-//! The streams of a connection whose [conversation](inquisitor_net::conversation) is recorded or played.
+//! The streams of a connection whose [conversation](inquisitor_net::conversation) is recorded or replayed.
 
 use std::sync::Arc;
 use std::time::Instant;

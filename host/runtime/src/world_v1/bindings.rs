@@ -1,4 +1,4 @@
-//! The types and traits that wasmtime generates from the world.
+//! The types and traits that wasmtime generates from the WIT world `instrument-plugin`.
 
 wasmtime::component::bindgen!({
     path: "../../wit/1.0.0",

@@ -63,7 +63,8 @@ pub(crate) fn link(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     substrate::link(linker)
 }
 
-/// A component whose imports are linked and whose exports are found.
+/// A component whose imports are linked and whose exports have been looked up. It is ready to be
+/// instantiated.
 pub(crate) struct Pre(bindings::InstrumentPluginPre<Guest>);
 
 pub(crate) struct Instance(bindings::InstrumentPlugin);

@@ -67,7 +67,8 @@ async fn off_thread<T: Send + 'static>(
 }
 
 impl Guest {
-    /// Reports how much of a long file has been read. An empty batch means that the source skipped many rows.
+    /// Reports how much of a long file has been read, unless the guest reports its own progress. An empty
+    /// batch also triggers a report, because it means that the source skipped many rows.
     fn report_reading(&mut self, batch: &Batch) {
         if !self.reports_progress
             && (batch.rows == 0 || batch.first_row >= FIRST_REPORTED_ROW)

@@ -333,7 +333,7 @@ async fn exit_ends_the_call() {
     }
 }
 
-/// Cancel while the guest is in the middle of the call.
+/// Cancels the request after a short delay, when the guest is in the middle of its call.
 fn cancelled_soon(request: &SessionRequest) -> CancellationToken {
     let cancel = request.cancel.clone();
     let later = cancel.clone();

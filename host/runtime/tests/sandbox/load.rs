@@ -220,7 +220,7 @@ async fn a_component_that_is_known_is_compiled_again_where_nobody_is_to_learn_of
     let folder = tempfile::tempdir().unwrap();
     let runtime = Runtime::new(config(folder.path())).unwrap();
     let bytes = guest("plain");
-    // A rewritten file has a new inode number.
+    // Compare inode numbers to detect a new compilation, because a rewritten file has a new inode number.
     let files = || {
         let entries = std::fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap());
         let mut files: Vec<u64> = entries.map(|entry| entry.metadata().unwrap().ino()).collect();

@@ -34,7 +34,7 @@ async fn a_step_opens_calibrates_and_observes() {
     request.parameters = parameters(json!({"gain": 2.0}));
     let report = plain().await.run(request, &parameters(json!({}))).await;
     let observation = report.result.unwrap();
-    // The sum of 0..1000, doubled, and half a unit from the calibration.
+    // The expected value is twice the sum of 0..1000, plus 0.5 that the calibration adds.
     assert_eq!(number(&observation), 999_000.5);
     assert_eq!(observation.readings[0].attributes["rows"], Value::Integer(1000));
     assert_eq!(report.usage.rows, 1000);

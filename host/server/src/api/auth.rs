@@ -66,7 +66,7 @@ pub async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next)
     Ok(response)
 }
 
-/// Extracts the host and the principal of a request.
+/// Extracts the host's state ([`App`]) and the authenticated principal of a request.
 pub struct Caller(pub Arc<App>, pub Principal);
 
 impl FromRequestParts<Arc<App>> for Caller {

@@ -24,8 +24,8 @@ use crate::problem::{HttpError, Result};
 /// The number of seconds that a client should wait before retrying if another backup is in progress.
 const RETRY_SECONDS: u64 = 30;
 
-/// The free disk space that a backup requires. A backup first writes to the log and the state, and the member
-/// stops if that write fails.
+/// The free disk space that a backup requires, in bytes. A backup begins with a write to the Raft log and the
+/// state, and the member stops if that write fails.
 const MIN_FREE_BYTES: u64 = 8 << 20;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {

@@ -1,8 +1,8 @@
 //! The API: one file for each resource, with its handlers and their description.
 //!
-//! A handler reads the request, calls `queries` or `admission` or commits a change through the gate, and writes the response.
-//! Each file has a function `routes`, and `guarded` merges them. `openapi.json` is made from the same declarations, so every
-//! route is described.
+//! A handler reads the request and writes the response. In between, it calls `queries` or `admission`, or
+//! commits a change through the gate. Each file has a function `routes`, and `guarded` merges them.
+//! `openapi.json` is made from the same declarations, so every route is described.
 
 mod alarms;
 mod artifacts;
@@ -222,7 +222,8 @@ fn describe() -> OpenApi {
     let schemas = openapi.components.iter_mut().flat_map(|components| components.schemas.values_mut());
     for schema in schemas {
         if let RefOr::T(Schema::Object(object)) = schema {
-            // Client generators do not understand a default next to a reference to another schema.
+            // Remove these defaults, because client generators do not understand a default value next to a
+            // reference to another schema.
             for property in object.properties.values_mut() {
                 if let RefOr::T(Schema::OneOf(other)) = property {
                     other.default = None;

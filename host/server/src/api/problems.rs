@@ -49,7 +49,8 @@ fn documented(statuses: &[(u16, &str)]) -> BTreeMap<String, RefOr<Response>> {
         .collect()
 }
 
-/// Returns a reference to the `Problem` schema, which `Description` in `api` registers.
+/// Returns a reference to the `Problem` schema. The type `Description` in the module `api` registers that
+/// schema.
 fn reference() -> RefOr<Schema> {
     RefOr::Ref(Ref::from_schema_name("Problem"))
 }

@@ -14,7 +14,8 @@ use super::site::{is_from_other_site, is_of_this_machine};
 pub(crate) const PUSH_ROUTES: [&str; 3] =
     ["/v1/inquiries/{id}/rows", "/v1/manifests/{id}/rows", "/api/v2/write"];
 
-/// The maximum length of a key that is accepted. `API_KEY` may have any form.
+/// The maximum length of a key that is accepted. The operator's `API_KEY` need not have the format of a
+/// generated key.
 const MAX_KEY: usize = 512;
 
 static KEY_HEADER: HeaderName = HeaderName::from_static("x-inquisitor-key");
@@ -29,9 +30,9 @@ pub(crate) fn is_push(request: &Request) -> bool {
     request.method() == Method::POST && PUSH_ROUTES.contains(&route(request))
 }
 
-/// Returns the challenge for clients that send Basic credentials only when challenged. A browser must never
-/// get the challenge, because it would prompt for a key and store it. Browsers are recognized by the `Origin`
-/// header, which they send with every POST.
+/// Returns the `WWW-Authenticate` challenge for a push, because some clients send Basic credentials only when
+/// challenged. Returns `None` for browsers, because a browser would prompt for a key and store it. Browsers
+/// are recognized by the `Origin` header, which they send with every POST.
 pub(crate) fn basic_challenge(request: &Request) -> Option<HeaderValue> {
     if is_push(request) && !request.headers().contains_key(header::ORIGIN) {
         Some(HeaderValue::from_static("Basic realm=\"inquisitor\""))
@@ -94,7 +95,7 @@ fn key_in(headers: &HeaderMap, takes_basic: bool) -> Result<Option<String>, Auth
 /// The password of Basic credentials (RFC 7617), or the user name if the password is empty.
 fn basic_key(encoded: &str) -> Option<String> {
     let decoded = STANDARD_NO_PAD.decode(encoded.trim_end_matches('=')).ok()?;
-    // The user name may have any encoding.
+    // Split the bytes before decoding them as UTF-8, because the user name may have any encoding.
     let mut parts = decoded.splitn(2, |byte| *byte == b':').map(<[u8]>::trim_ascii);
     let user = parts.next()?;
     let key = parts.next().filter(|password| !password.is_empty()).unwrap_or(user);

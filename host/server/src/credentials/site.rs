@@ -7,8 +7,9 @@ use url::Url;
 /// Returns whether the browser's headers show that another site caused the request. Other clients do not send
 /// these headers.
 ///
-/// Browsers send `Sec-Fetch-Site` only to HTTPS and loopback addresses, and `Origin` with every request that changes something.
-/// Behind a proxy that replaces `Host`, the origin is that of `external_url`.
+/// Browsers send `Sec-Fetch-Site` only to HTTPS and loopback addresses, and `Origin` with every request that
+/// changes something. If a proxy replaces the `Host` header, the host recognizes its own origin by
+/// `external_url`.
 pub fn is_from_other_site(request: &Request, external_url: Option<&Url>) -> bool {
     let headers = request.headers();
     if let Some(site) = headers.get("sec-fetch-site") {

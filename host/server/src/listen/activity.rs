@@ -26,7 +26,8 @@ pub(super) struct Activity {
     head_begun: AtomicBool,
     /// Whether the connection uses HTTP/2, where some bytes belong to no request.
     is_http2: AtomicBool,
-    /// The time since which a response chunk has waited for the client, by request number.
+    /// For each request with an unread response chunk, the time at which that chunk was passed to the
+    /// connection. The key is the request's number.
     untaken: Mutex<HashMap<u64, Instant>>,
 }
 
@@ -56,8 +57,8 @@ impl Activity {
     }
 }
 
-/// A guard that marks a request as in progress. It is dropped when the last byte of the response has been
-/// taken.
+/// A guard that marks a request as in progress. It is dropped when the connection has taken the last byte of
+/// the response.
 pub(super) struct UnderWay {
     activity: Arc<Activity>,
     number: u64,
@@ -101,8 +102,9 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    /// Creates a watch. The caller must call [`Watch::is_over`] at intervals of `every`. The head of a
-    /// request gets between one and two such intervals to arrive.
+    /// Creates an idle checker for a connection. The caller must call [`Watch::is_over`] at intervals of
+    /// `every`. The head of a request (its request line and headers) gets between one and two such intervals
+    /// to arrive.
     pub(super) fn new(activity: Arc<Activity>, every: Duration) -> Self {
         Self { activity, every, begun: 0, head_begun: false, idle: Duration::ZERO }
     }
@@ -194,7 +196,7 @@ mod tests {
         let under_way = activity.begin(Version::HTTP_11);
         assert!(!watch.is_over(true));
         drop(under_way);
-        // The request may have ended just now.
+        // The first check keeps the connection open, because the request may have ended only just before it.
         assert!(!watch.is_over(false));
         assert!(watch.is_over(true));
     }

@@ -35,8 +35,9 @@ pub(crate) fn accepts_gzip(headers: &HeaderMap) -> bool {
     })
 }
 
-/// Removes `Accept-Encoding` unless the client names gzip explicitly. The library would also compress for
-/// `*`, and [`weighed`] would not count the memory for that.
+/// Removes `Accept-Encoding` unless the client names gzip explicitly. Otherwise the compression layer would
+/// also compress the response for `Accept-Encoding: *`, and [`weighed`] would not reserve the memory for
+/// that.
 pub(crate) fn gzip_or_plain(mut request: Request) -> Request {
     if !accepts_gzip(request.headers()) {
         request.headers_mut().remove(header::ACCEPT_ENCODING);
@@ -44,8 +45,8 @@ pub(crate) fn gzip_or_plain(mut request: Request) -> Request {
     request
 }
 
-/// Reserves memory for a response until its last byte is taken. If no memory is available, the client gets
-/// only a status and headers, which need no reservation.
+/// Reserves memory for a response until its last byte has been sent. If no memory is available, the client
+/// gets only a status and headers, which need no reservation.
 pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let holder = request.extensions().get::<Arc<OpenConnection>>().cloned();
     let is_packed = accepts_gzip(request.headers());
@@ -81,9 +82,11 @@ pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next:
     }
 }
 
-/// Returns the response for when no memory is available. `stranger` is the HTTP/2 connection of a request
-/// without a key. That connection is closed unless it has shown a key before, because a hundred more requests
-/// on it could each cost as much.
+/// Returns the 503 response that is sent when no memory can be reserved for the real response.
+///
+/// `stranger` is set if the request came over HTTP/2 without a key. That connection is closed unless an
+/// earlier request on it had a valid key, because a hundred more requests on it could each cost as much
+/// memory.
 fn thrown_away(whose: Option<&str>, why: &str, stranger: Option<&OpenConnection>) -> Response {
     if let Some(holder) = stranger.filter(|holder| !holder.has_shown_key()) {
         holder.taken_away.cancel();

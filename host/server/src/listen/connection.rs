@@ -117,7 +117,8 @@ async fn answer(
 ) -> Result<Response, Infallible> {
     turn.await;
     if holder.taken_away.is_cancelled() {
-        // On HTTP/2, a hundred more requests may have been read already.
+        // The connection has lost its slot, so refuse the request. On HTTP/2, a hundred more requests may
+        // have been read already.
         return Ok(StatusCode::SERVICE_UNAVAILABLE.into_response());
     }
     request.extensions_mut().insert(Arc::clone(&holder));
@@ -134,7 +135,7 @@ async fn answer(
 /// client. The request counts as in progress until the body ends, which takes long for event streams.
 struct PartwiseBody {
     body: Body,
-    /// What is left of the last frame of the body.
+    /// The part of the body's current frame that has not been sent yet.
     rest: Bytes,
     under_way: UnderWay,
     /// The memory that the `answers` middleware reserved for this response.
@@ -143,7 +144,8 @@ struct PartwiseBody {
 
 impl PartwiseBody {
     fn new(body: Body, mut under_way: UnderWay, memory: Option<Arc<Share>>) -> Self {
-        // The head counts as the first chunk, because a client may read the head and none of the body.
+        // Count the response's status and headers as its first chunk, because a client may read them and none
+        // of the body.
         under_way.handed_on();
         Self { body, rest: Bytes::new(), under_way, _memory: memory }
     }

@@ -129,8 +129,8 @@ pub(crate) async fn panics(State(metrics): State<Arc<Metrics>>, request: Request
     }
 }
 
-/// Limits the number of concurrent requests, and the time that a body may take. Probes bypass this layer,
-/// because they matter most when the host is busy.
+/// Limits the number of concurrent requests, and the time that a request body may take to arrive. Health
+/// probes bypass this layer, because they matter most when the host is busy.
 pub async fn bounded(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let tenant = request.extensions().get::<Principal>().and_then(|principal| principal.tenant.as_deref());
     let _place = match app.budgets.requests.take(tenant, 1, "requests under way") {

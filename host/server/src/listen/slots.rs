@@ -1,5 +1,6 @@
-//! Limits the number of connections. One source may have three quarters of them. If several sources together
-//! have taken all of them, the oldest connection without a valid key is closed to make room for a new one.
+//! Limits the number of connections. One source (an IPv4 address or an IPv6 network) may have three quarters
+//! of them. If several sources together have taken all of them, the oldest connection without a valid key is
+//! closed to make room for a new one.
 //!
 //! A client that still gets no slot receives one of a few reserved connections ([`KEPT`]), which answer
 //! probes and refuse everything else. When these are all taken, the oldest one is closed. A probe sends its
@@ -25,7 +26,7 @@ use tokio_util::sync::CancellationToken;
 use super::turns::{Queues, Turns};
 use crate::problem::HttpError;
 
-/// The number of connections that are reserved for probes, in addition to the usual ones.
+/// The number of connections that are reserved for health probes, in addition to the regular connections.
 const KEPT: usize = 64;
 /// How long a reserved connection may be idle, or take to send the head of a request. The actual limit may be
 /// up to twice as long.
@@ -86,8 +87,8 @@ pub(super) struct Bounds {
     /// How long a client may take to send the headers of a request. Requests after the first may take up to
     /// twice as long.
     pub(super) header_timeout: Duration,
-    /// The slots of all connections, and the source of this connection. `None` for a reserved connection,
-    /// which always counts as crowded.
+    /// The pool of regular connection slots, and the source address under which this connection is counted in
+    /// that pool. `None` for a reserved connection, which is always treated as if slots were scarce.
     pub(super) others: Option<(Shares, String)>,
     /// The connection. It is attached to each request, so that the gate can record that the client presented
     /// a valid key.
@@ -138,8 +139,9 @@ impl Slots {
     /// free or can be freed.
     async fn usual(&self, source: &str) -> Option<Share> {
         if self.usual.is_taken_by_others(Some(source), 1) {
-            // Unauthenticated clients may reconnect faster than their grace period expires. A known address
-            // may therefore take any of their slots at once.
+            // Unauthenticated clients may reconnect before their grace period (`SHOWS_KEY`) expires, and so
+            // keep all slots. An address that has presented a valid key before may therefore take one of
+            // their slots at once.
             let is_known = self.queues.knows(source);
             self.take_away_oldest(|other| {
                 other.is_strange()
@@ -192,8 +194,8 @@ impl Slots {
     }
 }
 
-/// Returns the source that an address counts as: the IPv4 address itself, or the /64 network for IPv6,
-/// because a single client controls all addresses of such a network.
+/// Returns the key under which connections from `address` are counted. It is the address itself for IPv4. For
+/// IPv6 it is the /64 network, because a single client controls all addresses of such a network.
 fn source(address: IpAddr) -> String {
     match address.to_canonical() {
         IpAddr::V4(address) => address.to_string(),

@@ -6,8 +6,8 @@
 //! behind all of them. With turns, only a few connections are in that queue, and the requests on the other
 //! connections wait in the kernel. Responses are written at once, to free their memory.
 //!
-//! A connection uses the turns of the tenant that received its last response. All unauthenticated clients
-//! together count as one sender. A new connection uses the turns of its address. Unauthenticated clients and
+//! The sender of a connection is the tenant that received its last response. All unauthenticated clients
+//! together count as one sender. The sender of a new connection is its address. Unauthenticated clients and
 //! unknown addresses have a separate queue, because there may be thousands of them.
 
 use std::collections::HashSet;
@@ -69,7 +69,8 @@ pub(super) struct Turns {
 struct State {
     sender: Sender,
     wants_turn: bool,
-    /// Whether the connection may still read in this turn. A turn allows one read and one HTTP/1.1 request.
+    /// Whether the connection may still read in this turn. A turn allows one read, and the start of one
+    /// HTTP/1.1 request (`may_begin`).
     may_read: bool,
     may_begin: bool,
     /// The slot that the connection holds during its turn. `None` between turns.
@@ -82,7 +83,7 @@ enum Sender {
     New,
     Stranger,
     Tenant(String),
-    /// A key above tenants, which never waits for a turn.
+    /// A client whose key belongs to no tenant. Such a client never waits for a turn.
     Operator,
 }
 
@@ -91,9 +92,9 @@ impl Turns {
         Arc::new(Self { queues: queues.clone(), source: source.to_owned(), state: Mutex::default() })
     }
 
-    /// Polls the connection, and acquires a turn for it whenever it asks for one. The connection does not
-    /// wait for the turn itself, because it might stop reading in the meantime and then hold its slot for
-    /// ever.
+    /// Polls the connection, and acquires a turn for it whenever it requests one. This function waits for the
+    /// turn on the connection's behalf. If the connection waited itself, it might stop reading in the
+    /// meantime and then hold its slot for ever.
     pub(super) async fn drive<C: Future>(&self, connection: C) -> C::Output {
         let mut connection = pin!(connection);
         let mut turn = pin!(Fuse::terminated());
@@ -107,7 +108,7 @@ impl Turns {
             (state.place, state.may_read) = (None, false);
             if std::mem::take(&mut state.wants_turn) && turn.is_terminated() {
                 turn.set(self.turn(state.sender.clone()).fuse());
-                // This first poll never completes, because `turn` yields.
+                // The result can be ignored, because `turn` always yields on its first poll.
                 let _ = turn.as_mut().poll(context);
             }
             polled
@@ -130,8 +131,9 @@ impl Turns {
         place
     }
 
-    /// Uses up a permission of the current turn, or else requests another turn. [`Self::drive`] polls the
-    /// connection again when that turn begins.
+    /// Uses up one of the current turn's permissions (to read, or to begin a request). If that permission is
+    /// already used up, requests another turn and returns `Pending`. [`Self::drive`] polls the connection
+    /// again when that turn begins.
     fn spend(&self, permission: fn(&mut State) -> &mut bool) -> Poll<()> {
         let mut state = lock(&self.state);
         if std::mem::take(permission(&mut state)) || state.sender == Sender::Operator {

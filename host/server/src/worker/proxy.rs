@@ -80,7 +80,8 @@ impl Proxy {
     }
 }
 
-/// Converts the request to HTTP/1.1, and adds the request id from this worker's log.
+/// Prepares a request for forwarding to a member. Converts it to HTTP/1.1, and adds the request id that this
+/// worker uses in its log.
 fn for_member(request: Request) -> Request {
     let (mut head, body) = request.into_parts();
     remove_hop_by_hop(&mut head.headers);

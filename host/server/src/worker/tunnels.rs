@@ -32,7 +32,8 @@ pub(super) struct Tunnels {
 
 /// Why a member gave no answer.
 pub(super) enum SendError {
-    /// The request never reached the member. The variant returns the request to the caller.
+    /// The request never reached the member. The variant holds the request, so that the caller can send it
+    /// again, and the reason.
     Unsent(Box<Request>, String),
     /// The member may have acted on the request.
     Unanswered(String),

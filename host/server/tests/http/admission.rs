@@ -46,7 +46,8 @@ fn with_plugin(directory: &Directory, name: &str) -> Setup {
     Setup { folders: vec![folder], ..directory.setup().shipping(&[]) }
 }
 
-/// Check that the API and the declared file `a.yaml` both blame the plugin, and not the manifest.
+/// Checks that both the API and the status of the declared file `a.yaml` report a problem with the plugin,
+/// and not with the manifest.
 async fn assert_waits_for_plugin(host: &Host, manifest: &str, reason: &str) {
     let declared = until_state(host, "a.yaml", "pending").await;
     assert!(declared["message"].as_str().unwrap().starts_with(reason), "{declared:#}");
@@ -133,7 +134,8 @@ async fn a_manifest_waits_for_an_uploaded_plugin_that_this_member_has_not_loaded
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_manifest_of_an_unknown_tenant_is_not_compiled() {
-    // The plugin might belong to the tenant, so a missing plugin is not reported as an error.
+    // The manifest's tenant does not exist, and the plugin might belong to that tenant. The missing plugin is
+    // therefore not reported as an error.
     let manifest = format!("tenant: lab\n{}", once("a", "hello"));
     let directory = Directory::new();
     directory.write("a.yaml", &manifest);
@@ -151,8 +153,8 @@ async fn a_repeated_submission_of_a_file_needs_no_quota() {
     let directory = Directory::new();
     let host = directory.setup().start().await;
     host.tenant("lab", json!({"quota": {"inquiries": 1}})).await;
-    // Simulate an inquiry of the file that is too old for the reconciler's search, and can only be found by
-    // its idempotency key.
+    // Simulate an inquiry that was started from this file, but is too old for the reconciler's search to
+    // find. It can be found only by its idempotency key.
     let key = digest(format!("a.yaml\0{}\0\0", digest(manifest.as_bytes())).as_bytes());
     let request =
         host.admin(Method::POST, "/v1/inquiries").header("idempotency-key", format!("declared:{key}"));

@@ -233,11 +233,12 @@ fn served(text: &str) -> BTreeSet<String> {
     families
 }
 
-/// The family that has series only in a cluster, and none on a single member.
+/// The metric family that has series only in a cluster, and none on a single member.
 const IN_A_CLUSTER: &str = "inquisitor_raft_peer_lag_entries";
 
-/// Returns the name, type and labels of the families in the manual, where each row has a name, a type, labels
-/// and a meaning. Measurements have the label `tenant`, and host metrics never do.
+/// Returns the name, type and labels of the metric families that the manual lists. Each row of its tables has
+/// a name, a type, labels and a meaning. `is_measured` selects either the families of measurements, which
+/// have the label `tenant`, or the host's own families, which never do.
 fn documented(is_measured: bool) -> BTreeSet<String> {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/metrics.md");
     let page = std::fs::read_to_string(path).unwrap();

@@ -93,7 +93,7 @@ async fn rows_of_every_form_are_read_once() {
             (&json!(3.5), &json!("m"), "2026-12-18T06:00:02"),
         ]
     );
-    // The rows are not read again.
+    // Later rounds do not read the same rows again.
     let later = host.get(&format!("/v1/inquiries/{id}")).await.body["step_details"][0]["round"].clone();
     let further = async {
         while host.get(&format!("/v1/inquiries/{id}")).await.body["step_details"][0]["round"] == later {

@@ -197,7 +197,8 @@ async fn where_others_wait_a_resting_connection_makes_room() {
         assert!(raw.answer().await.starts_with("HTTP/1.1 200"));
         resting.push(raw);
     }
-    // Idle connections may normally stay open for 75 seconds, which is longer than this test waits.
+    // The host must close the idle connections early to serve this request. Normally they may stay open for
+    // 75 seconds, which is longer than this test waits.
     let mut raw = connect_and_send(&host, b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n");
     let answer = raw.answer().await;
     assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
@@ -212,7 +213,8 @@ async fn connections_beyond_the_bound_wait_their_turn() {
         })
         .start()
         .await;
-    // Silent clients take all slots. They lose the slots again, and the next client is served.
+    // Clients that send nothing take all connection slots. The host closes their connections, so the next
+    // client is served.
     let mut silent = Vec::new();
     for _ in 0..12 {
         silent.push(connect(&host).await);

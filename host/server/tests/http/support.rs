@@ -111,7 +111,7 @@ impl Setup {
     /// Starts a host, and uses the given client for all requests to it.
     pub(crate) async fn start_with(self, client: reqwest::Client) -> Host {
         let mut host = self.start_unready(Arc::new(tempfile::tempdir().unwrap())).await;
-        // The tests' certificates are for this name.
+        // Use `localhost`, because the tests' certificates are issued for that name.
         host.url = host.url.replace("127.0.0.1", "localhost");
         host.client = client;
         host.wait_until_ready().await;
@@ -175,7 +175,7 @@ pub(crate) fn client_builder() -> reqwest::ClientBuilder {
     reqwest::Client::builder().no_proxy().timeout(PATIENCE)
 }
 
-/// A running host. Dropping it stops the host, and [`Host::stop`] stops it gracefully.
+/// A running host. Dropping this value stops the host. Call [`Host::stop`] to stop it gracefully.
 pub(crate) struct Host {
     pub(crate) address: SocketAddr,
     pub(crate) url: String,

@@ -13,7 +13,7 @@ const MAX_TEXT: usize = 100;
 const MAX_COLUMNS: usize = 64;
 
 /// Builds the record of how a file was read. `unit` is the unit of the readings, if they all have the same
-/// one. `most` limits the number of entries in each list.
+/// unit. `most` limits the number of entries in each of the record's lists, such as its columns.
 pub fn file_read(path: &str, description: Description, unit: Option<&str>, most: usize) -> FileRead {
     // If several columns were read, only the instrument knows which column the readings came from, so the
     // unit is not attributed to a column.

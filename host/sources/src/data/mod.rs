@@ -22,7 +22,7 @@ pub(crate) use self::original::Original;
 use crate::context::Host;
 
 /// The maximum number of columns and labels that are recorded for all files of a step together. The limit is
-/// needed because each step record is a log entry.
+/// needed because each step record is an entry of the Raft log.
 const MAX_DETAILS: usize = 4096;
 
 /// The opened data of a source. Dropping this value stops all readers.
@@ -55,7 +55,8 @@ pub(crate) struct DataFile {
 
 impl DataFile {
     /// Returns whether the file is known to contain none of the secrets. Only plain text can be searched, so
-    /// a file with zero bytes never passes. Compressed files, workbooks and UTF-16 all contain zero bytes.
+    /// the result is `false` for a file that contains NUL bytes. Compressed files, workbooks and UTF-16 text
+    /// all contain NUL bytes.
     async fn is_free_of(&self, host: &Host, inquiry: &Inquiry, secrets: Redactor) -> bool {
         let content = match (&self.blob, &self.original) {
             (Some(blob), _) => host.store.blob(blob).await.ok().map(without_tenant),
@@ -88,7 +89,7 @@ pub fn blob_of_tenant(tenant: &str, content: &[u8]) -> Vec<u8> {
     [tenant.as_bytes(), &[0], content].concat()
 }
 
-/// The content of a blob that [`blob_of_tenant`] made.
+/// Returns the file's content from a blob that [`blob_of_tenant`] built, without the tenant's name.
 pub fn without_tenant(blob: Vec<u8>) -> Bytes {
     let start = blob.iter().position(|byte| *byte == 0).map_or(0, |zero| zero + 1);
     Bytes::from(blob).slice(start..)

@@ -15,8 +15,8 @@ use sha2::{Digest as _, Sha256};
 
 use crate::context::Host;
 
-/// The size of the largest file that gets a digest. A larger file is a database of which a step reads little,
-/// and hashing it would take longer than the step.
+/// The size in bytes of the largest file that gets a digest. A larger file is a database, of which a step
+/// reads only a small part. Hashing it would take longer than the step.
 const MAX_BYTES: u64 = 4 << 30;
 
 /// The path and version of a file on the host, noted before a step reads the file.
@@ -46,8 +46,8 @@ impl Version {
 }
 
 impl Original {
-    /// Notes the file's version. Returns `None` if the file cannot be read again. That includes continuous
-    /// inquiries, which read different bytes in every round.
+    /// Records the file's path and current version. Returns `None` if the file cannot be read again. The
+    /// result is always `None` for a continuous inquiry, which reads different bytes in every round.
     pub(crate) fn of(inquiry: &Inquiry, path: &str, file: &File) -> Option<Self> {
         if inquiry.plan.is_continuous() || !file.metadata().ok()?.is_file() {
             return None;

@@ -114,7 +114,8 @@ impl JoinedPages {
         let damage = Some(error.to_string());
         if api.rows.is_empty() {
             self.file.write_all(text)?;
-            // The damage matters here only if `next` is set, because the member that it names cannot be read.
+            // Report the damage here only if the `next` parameter names a JSON member, because that member
+            // cannot be read from a damaged page.
             return Ok(Page { damage: damage.filter(|_| next.is_some()), ..Page::default() });
         }
         let salvaged = envelope::salvage(&json, &api.rows, error.is_eof()).ok_or_else(|| {

@@ -26,8 +26,8 @@ pub(super) const MAX_PAGES: usize = 10_000;
 /// The timeout for connecting, for the start of a response, and between two parts of a response.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The longest and the shortest wait for a `Retry-After` between two pages. If the server asks for a longer
-/// wait, the waiting is left to the next attempt.
+/// The longest and the shortest time to wait for a `Retry-After` between two pages. If the server asks for a
+/// longer wait, this attempt does not wait, and leaves the retry to the next attempt.
 const MAX_WAIT: Duration = Duration::from_secs(60);
 const LEAST_WAIT: Duration = Duration::from_millis(100);
 /// The maximum number of retries of one page after a 503. Retries after a 429 are limited only by the step's

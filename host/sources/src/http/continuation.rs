@@ -45,14 +45,16 @@ pub(super) fn of(headers: &HeaderMap, url: &Url) -> Option<Continuation> {
     let values = || {
         let texts =
             headers.iter().filter_map(|(name, value)| Some((name, value, value.to_str().ok()?.trim())));
-        // Azure's continuation keys may be any text, so accept every key that is not empty.
+        // Azure's continuation keys may be any text. So for a header whose name ends in `key`, accept every
+        // value that is not empty.
         texts.filter(|(name, _, text)| {
             !is_no_token(text) || (!text.is_empty() && name.as_str().ends_with("key"))
         })
     };
     let address = values().find(|(name, _, text)| {
         let name = name.as_str().replace(['-', '_'], "");
-        // A token in Base64 may begin with a slash.
+        // A value that begins with a slash is not a relative URL if the header's name suggests a token,
+        // because a token in Base64 may begin with a slash.
         let is_relative =
             text.starts_with(['/', '?']) && !["cursor", "token", "key"].iter().any(|end| name.ends_with(end));
         name.rfind("next").is_some_and(|at| is_next(&name[at..]))

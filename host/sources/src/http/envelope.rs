@@ -1,5 +1,5 @@
-//! Finds the rows inside the surrounding JSON, even if that JSON is damaged. The rows themselves are parsed
-//! only by the file reader.
+//! Finds the rows inside the JSON that surrounds them (the envelope), even if that JSON is damaged. The rows
+//! themselves are parsed only by the file reader.
 
 use std::io::Read as _;
 use std::ops::Range;

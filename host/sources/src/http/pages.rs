@@ -20,7 +20,8 @@ use super::signs::Total;
 use crate::failure::{failed, unavailable};
 use crate::shared::spool::check_room;
 
-/// The last try reserves 1/`TIME_RESERVE` of the step's timeout for keeping the rows that have arrived.
+/// The last attempt stops downloading early, and reserves 1/`TIME_RESERVE` of the step's timeout for keeping
+/// the rows that have arrived.
 const TIME_RESERVE: u32 = 20;
 
 /// The rows that were fetched from all pages.

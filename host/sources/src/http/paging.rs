@@ -14,15 +14,16 @@ use super::link;
 use super::range::{Part, Range, remainder};
 use super::signs::{Next, Signs, Total};
 
-/// The number of consecutive empty pages that end an answer whose next-page addresses merely count upwards.
-/// CKAN names a next page for ever. One empty page is not enough, because a server may filter its rows after
-/// it has divided them into pages.
+/// The number of consecutive empty pages after which the data count as complete, if the next-page URLs differ
+/// only in a rising number. The limit is needed because some servers, such as CKAN, always link to a next
+/// page. One empty page is not enough, because a server may filter its rows after it has divided them into
+/// pages.
 const EMPTY_AT_END: u32 = 5;
-/// The number of consecutive empty pages that count as a loss if their tokens are opaque. Azure sends such
-/// pages while it searches a table.
+/// The number of consecutive empty pages after which the host gives up and reports a loss, if the pages are
+/// linked by opaque tokens. Azure sends such empty pages while it searches a table.
 const MAX_EMPTY: u32 = 100;
-/// Query parameters with which the first request can skip rows. If one is used, the pages cannot add up to
-/// the total.
+/// Query parameters with which the first request can skip rows. If the first request uses one, the rows
+/// received cannot add up to the total that the server announces.
 const STARTS: &[&str] = &["offset", "skip", "$skip", "start", "page", "cursor", "after"];
 
 /// The next action after a page has been received.
@@ -218,9 +219,9 @@ fn joined(url: &Url, next: &str) -> Result<Url, PagingProblem> {
     Ok(with_secrets_of(url, joined))
 }
 
-/// Restores secrets in an address that an answer named. Many APIs repeat the request's key in the next page's
-/// address, where it was redacted. If both addresses have the same origin, the key is copied back from the
-/// `asked` address.
+/// Restores the secrets in `named`, a next-page URL from a response. Many APIs repeat the request's key in
+/// that URL, and the host redacted the key when the response arrived. If `named` has the same origin as the
+/// requested URL `asked`, the key is copied back from `asked`.
 fn with_secrets_of(asked: &Url, mut named: Url) -> Url {
     if asked.origin() != named.origin() || !named.query_pairs().any(|(_, value)| value == REDACTED) {
         return named;
@@ -241,8 +242,8 @@ fn with_secrets_of(asked: &Url, mut named: Url) -> Url {
 mod tests {
     use super::*;
 
-    /// Simulates an answer whose pages have these row counts, followed by empty pages, and always name a next
-    /// page. Returns the number of pages read, or the cause of the loss.
+    /// Simulates a server that sends pages with the row counts `counts`, and then empty pages. Every page
+    /// links to a next page. Returns the number of pages read, or the cause of the loss.
     fn end(counts: &[u64], total: Option<u64>, link: fn(usize) -> String) -> Result<usize, PagingProblem> {
         let mut pager = Pager::new(Url::parse("https://a.example/").unwrap(), "");
         for pages in 1.. {

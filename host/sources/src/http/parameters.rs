@@ -115,7 +115,8 @@ impl Api {
         self.paging == Paging::Off || self.s3.is_some()
     }
 
-    /// Whether a JSON Pointer must be followed in each page.
+    /// Returns whether the rows or the link to the next page must be looked up in each page by a JSON
+    /// Pointer.
     pub(super) fn has_envelope(&self) -> bool {
         !self.rows.is_empty() || matches!(self.paging, Paging::Member(_))
     }

@@ -66,8 +66,8 @@ impl Part {
 }
 
 impl Range {
-    /// Whether a response contains only positions before this range. The host has already read those
-    /// positions.
+    /// Returns whether the `Content-Range` in `headers` ends before this range begins. Such a response
+    /// contains only data that the host has already read.
     pub(super) fn follows(&self, headers: &HeaderMap) -> bool {
         let span = Part::of(headers).ok().flatten().and_then(|part| part.span);
         span.is_some_and(|(_, last)| last < self.first)
@@ -120,7 +120,7 @@ pub(super) fn remainder(
     if total == Some(next) {
         return Ok(None);
     }
-    // Ignore a total that has already been passed, because it was only an estimate.
+    // Ignore a total that the data received already exceed, because such a total was only an estimate.
     let total = total.filter(|total| *total > next);
     if total.is_none() && expected.is_none() {
         // This server links its pages and has linked no further page, so the answer is complete.

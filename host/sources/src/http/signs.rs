@@ -88,7 +88,7 @@ const BEFORE_TOTAL: &[&str] = &[
 /// Headers whose names contain these words are about rate limits or byte sizes, and not about paging.
 const NOT_PAGING: &[&str] = &["ratelimit", "quota", "size", "retry"];
 
-/// A page's information about the next page.
+/// The result of looking for the next page's address in a page.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) enum Next {
     At(String),
@@ -124,7 +124,7 @@ impl Total {
     }
 }
 
-/// A page's information about the rest of the answer.
+/// The indications, found in one page's JSON or headers, of whether more pages exist.
 #[derive(Debug, Default)]
 pub(super) struct Signs {
     pub(super) next: Next,
@@ -135,8 +135,8 @@ pub(super) struct Signs {
 }
 
 impl Signs {
-    /// Finds the signs in a page's JSON. `rows` is the part of `document` that holds the rows, or `None` if
-    /// the document itself is a single row. `pointer` is the parameter `next`.
+    /// Finds the indications of more pages in a page's JSON. `rows` is the part of `document` that holds the
+    /// rows, or `None` if the document itself is a single row. `pointer` is the parameter `next`.
     pub(super) fn of_body(
         document: &RawValue,
         rows: Option<&RawValue>,
@@ -167,8 +167,8 @@ impl Signs {
         found.into_signs(next)
     }
 
-    /// Finds the signs in a page's headers. A header's name may begin with arbitrary vendor words, as in
-    /// `Fiware-Total-Count`.
+    /// Finds the indications of more pages in a page's headers. A header's name may begin with arbitrary
+    /// vendor words, as in `Fiware-Total-Count`.
     pub(super) fn of_headers(headers: &HeaderMap) -> Self {
         let mut found = Found { describes_a_page: true, ..Found::default() };
         for (name, value) in headers {
@@ -238,7 +238,8 @@ fn relation(link: &RawValue) -> Option<String> {
     member(link, "rel").or_else(|| member(link, "relation")).and_then(text)
 }
 
-/// The paging-related members outside the rows, as JSON Pointers, or the paging-related headers.
+/// The result of searching a page for paging information. It identifies JSON members outside the rows by
+/// their JSON Pointers, and headers by their names.
 #[derive(Default)]
 struct Found {
     /// The last segment of the JSON Pointer in the `next` parameter.
@@ -255,7 +256,7 @@ struct Found {
     tokens: Vec<String>,
     /// Whether a flag such as `has_more` marks this page as the last.
     is_last: bool,
-    /// Members that the parameter `next` may have been meant to name, whatever their value.
+    /// Members that the user may have meant in the `next` parameter, whatever their value.
     similar: Vec<String>,
     /// Whether the answer has any member besides the rows.
     has_members: bool,
@@ -335,7 +336,7 @@ impl Found {
         true
     }
 
-    /// Returns a sign that a next page exists although no address for it is given.
+    /// Returns a flag or a cursor that indicates a next page without giving that page's address.
     fn unreachable(&self) -> Option<&String> {
         self.more.first().or(self.tokens.first().filter(|_| !self.is_last))
     }

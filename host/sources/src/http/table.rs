@@ -118,7 +118,7 @@ impl Layout {
     }
 }
 
-/// Whether the parser skips this line above a header.
+/// Whether the line is empty, a comment or a `sep=` line. The parser skips such lines above a header.
 fn is_remark(line: &[u8]) -> bool {
     line.is_empty() || line == b"#" || line.starts_with(b"# ") || line.starts_with(b"sep=")
 }

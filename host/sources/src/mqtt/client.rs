@@ -41,14 +41,15 @@ pub(super) struct Client {
     unconfirmed: usize,
     /// Messages that arrived before the broker had confirmed all subscriptions.
     early: VecDeque<Message>,
-    /// The id of the last message, until it is acknowledged. The next call acknowledges it, because by then
-    /// the caller has the message.
+    /// The packet id of the last message, if that message is not yet acknowledged. The acknowledgement is
+    /// sent when the caller asks for the next message, because by then the caller has received this one.
     unacknowledged: Option<u16>,
 }
 
 /// The outcome of a login attempt.
 enum Login {
-    /// The broker accepted the login. The flag tells whether it has a session with this id.
+    /// The broker accepted the login. The flag is true if the broker has an existing session for this client
+    /// id.
     Accepted(Box<Client>, bool),
     /// The broker refused the login with this code.
     Refused(u8),
@@ -116,8 +117,9 @@ impl Protocol for Client {
         self.send(url, &PINGREQ).await
     }
 
-    /// Sends the SUBSCRIBE packets. If a subscription already exists, the broker resends its retained
-    /// messages without interrupting the flow of other messages (MQTT 5.0, 3.8.4).
+    /// Sends the SUBSCRIBE packets, which also make the broker send its retained messages. If a subscription
+    /// already exists, the broker resends them without interrupting the flow of other messages (MQTT 5.0,
+    /// 3.8.4).
     async fn ask_for_retained(&mut self, url: &str) -> Result<(), Failure> {
         let mut packets = Vec::new();
         for (id, filters) in (1..).zip(self.subscriptions()) {
@@ -224,7 +226,7 @@ impl Client {
         })
     }
 
-    /// The filters of each SUBSCRIBE packet.
+    /// Splits the topic filters into groups, one for each SUBSCRIBE packet.
     fn subscriptions(&self) -> std::slice::Chunks<'_, String> {
         self.topics.chunks(if self.is_numbered { 1 } else { FILTERS_AT_ONCE })
     }

@@ -80,8 +80,8 @@ pub(super) fn of_call(
 /// Returns the endpoint for `address`, provided that the TCP grants include it.
 fn endpoint(url: String, address: &str, mut grants: Grants, threads: &Threads) -> Result<Endpoint, Failure> {
     let is_it = |granted: &str| normal(granted) == normal(address);
-    // The host's own connections look up their certificates in `trust`, under the address exactly as the
-    // grant writes it.
+    // The instrument's TLS settings are in `tls`, but a connection that the host opens reads them from
+    // `trust`. The lookup uses the address exactly as it is written in the grant.
     grants.trust = std::mem::take(&mut grants.tls);
     let tls = grants.trust.iter().map(Trust::to).find(|granted| is_it(granted));
     let granted = tls.or_else(|| grants.tcp.iter().map(String::as_str).find(|granted| is_it(granted)));

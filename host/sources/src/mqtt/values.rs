@@ -18,7 +18,8 @@ use serde_json::{Value, json};
 use super::filter::delivers;
 use crate::shared::broker::{Decode, Message, Rows};
 
-/// The maximum size of a message in bytes. Larger messages are pictures or files.
+/// The maximum size of a message in bytes. A larger message is assumed to be a picture or a file, and not a
+/// reading.
 pub(super) const MAX_MESSAGE: usize = 256 << 10;
 /// The maximum total size of the rows from one message, in bytes. If a message is a list, each item gives one
 /// row for each entry of `topics`.
@@ -105,8 +106,9 @@ impl Decode for Values {
 }
 
 impl Entry {
-    /// Returns the entry's values in a message, each with the part of the message to which the pointers are
-    /// relative. A list counts as several messages, unless the pointer leads into the list.
+    /// Returns the values that this entry selects from a message. Each value is paired with the JSON item
+    /// that contains it, to which the entry's pointers are relative. If the message is a list and the `value`
+    /// pointer selects nothing from the list as a whole, each item is treated as a separate message.
     fn values<'a>(&self, document: &'a Value) -> Vec<(&'a Value, &'a Value)> {
         let find = |item: &'a Value| {
             let is_other_event = self.value.is_empty() && (item.is_object() || item.is_array());

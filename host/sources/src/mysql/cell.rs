@@ -13,7 +13,8 @@ pub(super) fn json(column: &Column, cell: Value, offset: &str) -> Result<Json, &
         Value::NULL => Json::Null,
         Value::Int(integer) => integer.into(),
         Value::UInt(integer) => integer.into(),
-        // Convert through the decimal string, so that 8.1 stays 8.1.
+        // Convert through the decimal string, because widening an `f32` directly would turn 8.1 into
+        // 8.100000381….
         Value::Float(single) => single.to_string().parse().map_or(Json::Null, number),
         Value::Double(double) => number(double),
         Value::Bytes(bytes) if column.column_type() == ColumnType::MYSQL_TYPE_BIT => {

@@ -34,7 +34,8 @@ pub(crate) struct Job {
     pub(crate) port: u16,
     /// The statement and the login.
     pub(crate) query: Query,
-    /// The session's offset in seconds east of UTC. `None` takes the server's current offset.
+    /// The session's time zone, as an offset in seconds east of UTC. If `None`, the server's current offset
+    /// is used.
     pub(crate) offset: Option<i32>,
     /// The timeout for the query's result.
     pub(crate) timeout: Duration,

@@ -27,7 +27,8 @@ use crate::failure::{ReadError, failed, problems, unavailable};
 use crate::shared::database::{self, Query};
 use crate::shared::subprocess;
 
-/// Every server waits at least this long for the client to reply to the server's greeting.
+/// How long a server can be relied on to wait for the client's reply to its greeting. If the greeting is
+/// older than this, the host connects again.
 const GREETING_LASTS: Duration = Duration::from_secs(5);
 /// The memory limit of the client process, in MiB. The client holds one row at a time.
 const CLIENT_MIB: u64 = 64;
@@ -82,8 +83,8 @@ impl Connector for MySql {
     }
 }
 
-/// A guard that marks the answer as begun if the child has written a row. It checks when it is dropped, so it
-/// also works after a timeout.
+/// A guard that tells the context that the server has begun to answer, if the child process has written a
+/// row. The check runs when the guard is dropped, so it also runs after a timeout.
 struct NoteFirstRow<'a, 'b> {
     rows: &'a File,
     context: &'a Context<'b>,
@@ -97,7 +98,8 @@ impl Drop for NoteFirstRow<'_, '_> {
     }
 }
 
-/// A connection to the server, and the first byte that the server sent.
+/// Connects to the server and waits for its greeting. Returns the connection and the first byte of the
+/// greeting.
 async fn greeting(context: &Context<'_>) -> Result<(Box<dyn Stream>, [u8; 1]), Failure> {
     let mut server = context.connect(Encryption::None, None, None).await?;
     let authority = context.authority();

@@ -12,8 +12,8 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// The maximum size of a message from the server, in bytes. A message contains at most one row.
 const MAX_MESSAGE: u32 = 2 << 20;
-/// The maximum total size in bytes of all messages other than the query's rows. The client may keep each such
-/// message in memory, with an extra [`OVERHEAD`] bytes.
+/// The maximum total size in bytes of all messages other than the query's rows. The client may keep such
+/// messages in memory, so each one counts as its length plus [`OVERHEAD`] bytes.
 const MAX_OTHERS: u32 = 512 << 10;
 const OVERHEAD: u32 = 256;
 /// The maximum number of requests that the server may answer. The client looks up each unknown type, and then
@@ -31,7 +31,7 @@ pub(super) struct Bounded {
     server: Box<dyn Stream>,
     /// Type and length of the current message.
     head: [u8; 5],
-    /// How many bytes of `head` have come.
+    /// The number of bytes of `head` that have been received.
     known: usize,
     /// Bytes of the current message that are still to come.
     rest: usize,

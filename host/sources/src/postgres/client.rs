@@ -73,7 +73,8 @@ async fn ask(
     let failure_of = |error| failure_of(url, &error);
     let transaction = client.build_transaction().read_only(true).start().await.map_err(failure_of)?;
     configure(&transaction, query, timeout).await.map_err(failure_of)?;
-    // Without `.*`, the name would refer to a column `found` if the query has one.
+    // `found.*` always refers to the whole row. A plain `found` would refer to a column of that name if the
+    // query has one.
     let as_json = format!("SELECT row_to_json(found.*)::text FROM (\n{}\n) AS found", query.text);
     let statement = transaction.prepare(&as_json).await.map_err(|error| {
         let is_syntax = error.code() == Some(&SqlState::SYNTAX_ERROR);
@@ -125,8 +126,8 @@ async fn configure(
     transaction.batch_execute(&settings).await
 }
 
-/// Returns the session's time zone in the syntax of `SET TIME ZONE`. A name comes from the host's own list of
-/// zones, so it needs no escaping.
+/// Returns the session's time zone in the syntax of `SET TIME ZONE`. A zone name comes from the host's own
+/// list of zones, so it needs no escaping.
 fn zone_in_sql(query: &Query) -> Option<String> {
     Some(match query.zone.as_ref().and_then(TimeZone::iana_name) {
         Some(name) => format!("'{name}'"),

@@ -46,8 +46,8 @@ impl Connector for Postgres {
         let (first_row, has_first_row) = oneshot::channel();
         let rows = client::query(server, context.url().to_owned(), query, context.request.timeout, first_row);
         let context = &*context;
-        // Note the first row concurrently with the client, and not after it returns, because a timeout drops
-        // the client before it returns.
+        // Wait for the first-row signal while the client is running. Checking afterwards would miss the
+        // signal on a timeout, which drops the client before it returns.
         let note_first_row = async {
             if has_first_row.await.is_ok() {
                 context.answer_begins();

@@ -36,8 +36,8 @@ impl Keys {
                 None
             }
         };
-        // An environment that has a permanent key often sets the token to an empty string. Treat that as no
-        // token.
+        // Treat an empty token as no token. Environments that use a permanent key often set the token to an
+        // empty string.
         let session_token = reader.text("session_token").filter(|token| !token.is_empty()).map(str::to_owned);
         if session_token.is_some() && reader.value("access_key").is_none() {
             reader.problem("session_token", "goes with `access_key` and `secret_key`");

@@ -19,9 +19,9 @@ use crate::connector::Output;
 use crate::context::Context;
 use crate::failure::invalid_at;
 
-/// The maximum size in bytes of a user name or a password. The limit is lower for non-ASCII text, because
-/// some of its characters expand to many. A limit is needed because the client hashes the password as many
-/// times as the server demands.
+/// The maximum size in bytes of a user name or a password. A limit is needed because the client hashes the
+/// password as many times as the server demands. The limit for non-ASCII text is lower, because some
+/// non-ASCII characters expand to many characters.
 const MAX_NAME: usize = 4 << 10;
 const MAX_NON_ASCII_BYTES: usize = 256;
 const OWN: [&str; 7] = ["query", "values", "user", "password", "certificates", "identity", "tls"];
@@ -123,7 +123,7 @@ pub(crate) fn name_in(url: &str) -> Result<String, Failure> {
     }
 }
 
-/// The name of the rows in messages.
+/// The name that error messages use for a query's rows, in place of a file name.
 const NAME: &str = "the database's answer";
 
 /// Builds the connector's output from a file that holds the rows of a query as JSON lines.
@@ -143,7 +143,7 @@ fn file_parameters(parameters: &Parameters) -> Parameters {
         parameters.remove(name);
     }
     // The file reader rejects a time zone for times that are epoch counts or have an offset. In that case,
-    // apply the zone only to the session.
+    // apply the zone only to the database session.
     if zone(&parameters).is_some()
         && let Err(problems) = file::check(NAME, &parameters, file::Origin::Live)
         && problems.iter().any(|problem| problem.pointer.ends_with(TIME_ZONE))

@@ -22,7 +22,7 @@ use crate::failure::{ReadError, failed, unavailable};
 /// An open file, and how to read it.
 pub(crate) struct Input {
     pub(crate) file: File,
-    /// The name of the file in messages.
+    /// The name of the file in error messages.
     pub(crate) name: String,
     pub(crate) parameters: Parameters,
     pub(crate) origin: Origin,
@@ -33,8 +33,8 @@ pub(crate) struct Input {
 pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Data, ReadError> {
     let Input { mut file, name, parameters, origin, table } = input;
     if let Some(table) = &table {
-        // The request may have no disk slot yet, if only a secret in the path or the content revealed that
-        // the file is a table.
+        // Reserve disk space for the conversion. The request has no disk slot yet if the file was not known
+        // to need converting until a secret in its path was resolved or its content was read.
         context.reserve_disk().await;
         let _memory = context.reserve_memory(tables::memory_mib(&file, table.format)?).await;
         file = tables::convert(file, table, context.request.convert_timeout).await?;

@@ -39,7 +39,7 @@ pub(super) struct Fault {
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Effect {
-    /// The value drifts by `rate` in every `per` nanoseconds.
+    /// The value drifts by `rate` every `per` nanoseconds.
     Drift {
         rate: f64,
         per: i64,

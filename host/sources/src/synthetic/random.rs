@@ -41,7 +41,7 @@ pub(super) struct Draws {
 }
 
 impl Draws {
-    /// Uniform in [0, 1).
+    /// Returns a uniformly distributed number in [0, 1).
     pub(super) fn uniform(&mut self) -> f64 {
         const STEP: f64 = 1.0 / (1_u64 << 53) as f64;
         #[allow(clippy::cast_precision_loss)]
@@ -49,7 +49,7 @@ impl Draws {
         steps * STEP
     }
 
-    /// Normal with mean 0 and standard deviation 1.
+    /// Returns a normally distributed number with mean 0 and standard deviation 1.
     pub(super) fn normal(&mut self) -> f64 {
         let radius = libm::sqrt(-2.0 * libm::log(1.0 - self.uniform()));
         radius * libm::cos(std::f64::consts::TAU * self.uniform())

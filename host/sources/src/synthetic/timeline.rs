@@ -73,7 +73,7 @@ impl Position {
     /// The position before the first row.
     pub(super) const BEFORE: Self = Self { moment: 0, sensor: 0, is_started: false };
 
-    /// Goes to the next row; false at the end.
+    /// Advances to the next row. Returns false if there are no more rows.
     pub(super) fn advance(&mut self, timeline: &Timeline, sensors: usize) -> bool {
         if !self.is_started {
             self.is_started = true;

@@ -17,8 +17,8 @@ use crate::units::{self, Conversion};
 #[derive(Debug, Clone, Default)]
 pub(super) struct ColumnState {
     history: History,
-    /// The row number and the value of the last time that was read. A row may be read twice, but must count
-    /// only once in the history.
+    /// The row number and the value of the last timestamp that was read. A row may be read twice, but must
+    /// count only once in `history`.
     last_time: Option<(u64, i64)>,
     /// The unit of the most recent value that carried its own unit, with the conversion from that unit to the
     /// column's unit.
@@ -29,7 +29,8 @@ pub(super) struct ColumnState {
     pub(super) first_unit: Option<String>,
 }
 
-/// The reason that a cell has no value. The fault is boxed to keep the `Result` of every cell read small.
+/// The reason that a cell could not be read. The fault is boxed to keep the `Result` small, because one is
+/// returned for every cell.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Unreadable {
     /// Only this cell is lost.

@@ -14,8 +14,8 @@ use super::shape::{Look, Shape};
 use crate::batch::SourceError;
 use crate::description::Skipped;
 
-/// The maximum size of a trailer in bytes. A possible trailer is held in memory until the end of the file
-/// proves that no reading follows.
+/// The maximum size in bytes of a trailer, which is the text that follows the table. A possible trailer is
+/// held in memory until the end of the file proves that no reading follows.
 const MAX_TRAILER_BYTES: usize = 4 << 20;
 
 /// The position of the table within a text, and the shape of its rows.
@@ -33,7 +33,8 @@ pub(super) struct Layout {
     pub(super) unit_rows: Vec<Record>,
     /// The number of columns.
     pub(super) width: usize,
-    /// The number of fields that nearly all rows have, or 0 if a shorter row is no sign of damage.
+    /// The number of fields that nearly all rows have. A row with fewer fields may be damaged. The value is 0
+    /// if short rows are normal for this input.
     pub(super) full: usize,
     pub(super) shape: Shape,
 }
@@ -104,7 +105,7 @@ pub(super) struct Delimited {
     layout: Arc<Layout>,
     /// Records that were read ahead and turned out not to be a trailer.
     ahead: VecDeque<Record>,
-    /// Whether a blank line precedes the last record.
+    /// Whether a blank line precedes the record that was read last.
     is_apart: bool,
     /// The line at which another table begins, unless that line turns out to belong to the trailer.
     next_table: u64,
@@ -145,7 +146,7 @@ impl Delimited {
         Ok(rows)
     }
 
-    /// Reads the next row; false at the end.
+    /// Reads the next row into `record`. Returns false at the end of the table.
     pub(super) fn read(&mut self, record: &mut Record) -> Result<bool, SourceError> {
         match self.ahead.pop_front() {
             Some(ahead) => *record = ahead,
@@ -199,9 +200,9 @@ impl Delimited {
         Some(RowFault::WrongFieldCount { text, fields: record.filled(), columns: width, decimal_comma })
     }
 
-    /// Reads ahead after a remark, and returns whether the remark begins the trailer, which is the case if
-    /// only remarks follow. Otherwise all these records count as rows, and their faults are reported when
-    /// their cells are read.
+    /// Reads ahead to decide whether `first`, a remark (a line that is not a data row), begins the trailer.
+    /// It does if only remarks follow it. Otherwise all the records that were read ahead count as rows, and
+    /// their faults are reported when their cells are read.
     fn is_trailer(&mut self, first: &Record) -> Result<bool, SourceError> {
         let before = self.skipped;
         let mut bytes = 0;
@@ -246,7 +247,8 @@ impl Delimited {
         Ok(None)
     }
 
-    /// Reads the next record; false at the end. A comment is an empty record.
+    /// Reads the next record into `record`. Returns false at the end of the text. A comment line gives an
+    /// empty record.
     #[inline(always)]
     fn split(&mut self, record: &mut Record) -> Result<bool, SourceError> {
         let Layout { delimiter, comment, .. } = *self.layout;
@@ -275,8 +277,8 @@ impl Delimited {
         Ok(true)
     }
 
-    /// Returns whether the current line is a complete row, which an unclosed quote must not swallow. If it
-    /// is, the line is kept for the next record.
+    /// Returns whether the current line is a complete row by itself. Such a line must not become part of a
+    /// field whose quote was left open on an earlier line, so it is kept for the next record.
     fn holds_row(&mut self) -> bool {
         let line = self.lines.line();
         let mut row = Record::default();

@@ -51,7 +51,8 @@ pub(super) struct Numbers {
 
 impl Numbers {
     pub(super) fn new(mark: u8, null_values: &[String]) -> Self {
-        // A manifest may write `-999.0` for a file with decimal commas.
+        // Accept both decimal marks, because a manifest may give the null value as `-999.0` even if the file
+        // uses decimal commas.
         let number =
             |text: &String| match (Value::of(text.as_bytes(), mark), Value::of(text.as_bytes(), b'.')) {
                 (Value::Number(number, None), _) | (_, Value::Number(number, None)) => Some(number),
@@ -79,7 +80,7 @@ impl Numbers {
     }
 }
 
-/// How rows are written.
+/// The format of a file's rows.
 #[derive(Clone)]
 pub(super) enum Syntax {
     Delimited(Arc<Layout>),

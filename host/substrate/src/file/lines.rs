@@ -45,7 +45,7 @@ impl Lines {
         self.is_held = true;
     }
 
-    /// Goes to the next line; false at the end.
+    /// Advances to the next line. Returns false at the end of the input.
     #[inline]
     pub(super) fn advance(&mut self) -> Result<bool, SourceError> {
         if std::mem::take(&mut self.is_held) {
@@ -74,8 +74,9 @@ impl Lines {
         }
     }
 
-    /// Passes the buffered input to `read`. If `read` has consumed the next line, it returns the length of
-    /// that line, including its LF. [`Self::line`] does not return a line that was consumed in this way.
+    /// A fast path that lets `read` parse the next line directly from the input buffer. If `read` succeeds,
+    /// it must return the length of that line, including its LF. Returns whether a line was consumed.
+    /// [`Self::line`] does not return a line that was consumed in this way.
     #[inline]
     pub(super) fn advance_with(&mut self, read: impl FnOnce(&[u8]) -> Option<usize>) -> bool {
         let buffer = self.input.buffer();
@@ -104,8 +105,8 @@ impl Lines {
     }
 }
 
-/// Converts an I/O error. Corrupt compressed data stay corrupt, so they count as malformed. Other errors may
-/// be temporary.
+/// Converts an I/O error. Corrupt compressed data count as malformed, because a retry would not help. Other
+/// errors may be temporary.
 pub(super) fn unreadable(error: &io::Error) -> SourceError {
     let message = format!("the file cannot be read: {error}");
     match error.kind() {

@@ -1,4 +1,5 @@
-//! The columns of a format in which each row names its own values. A nested value is named by its path, with dots.
+//! The columns of a format in which each row names its own values, such as JSON. The name of a nested value
+//! is its dot-separated path.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -73,7 +74,8 @@ impl Members {
         self.is_open || self.parents.contains(path)
     }
 
-    /// Sets a field to a number that is written with a decimal point in this format.
+    /// Stores a number in a field of `record`. `number` has a decimal point, which is replaced by a comma if
+    /// `has_comma` is set.
     pub(super) fn put_number(&self, record: &mut Record, field: usize, number: &str) {
         // These formats have only one number type, so `2.0` counts as an integer.
         let number = number.strip_suffix(".0").unwrap_or(number);

@@ -77,8 +77,8 @@ impl<'a> Opened<'a> {
         Self { file, path: name, start: 0, origin, is_sheet: false, stop: Arc::default() }
     }
 
-    /// Makes all reading end soon after `stop` is set. Reading can therefore run on a thread that cannot be
-    /// interrupted.
+    /// Makes all reading end soon after `stop` is set. This is how reading is cancelled on a thread that
+    /// cannot be interrupted.
     #[must_use]
     pub fn until(self, stop: Arc<AtomicBool>) -> Self {
         Self { stop, ..self }

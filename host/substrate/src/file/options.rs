@@ -39,8 +39,8 @@ pub(super) struct Options {
     /// Whether the text is a single message. A message need not have all the columns that the parameters
     /// name.
     pub(super) is_message: bool,
-    /// Whether the text was converted from a spreadsheet. If so, each cell stays in its column, however short
-    /// its row is.
+    /// Whether the text was converted from a spreadsheet. If so, a short row is no sign of damage, because
+    /// cells cannot have shifted to another column.
     pub(super) is_sheet: bool,
     pub(super) delimiter: Option<Delimiter>,
     /// The delimiter that `format` or the extension suggests.
@@ -102,7 +102,7 @@ const OF_TEXT: &[&str] = &["delimiter", "comment", "has_header", "headers", "uni
 
 /// The maximum length of a time pattern in bytes. The pattern is applied to each row.
 const MAX_PATTERN: usize = 64;
-/// The maximum number of columns in `join`. No time has more parts.
+/// The maximum number of columns in `join`. No timestamp is split into more columns than this.
 const MAX_JOINED: usize = 16;
 /// The maximum number of rows between the header and the data.
 pub(super) const MAX_UNIT_ROWS: usize = 16;

@@ -1,7 +1,7 @@
 //! Whether rows come from a finished file, a growing file or a live source.
 
-/// Where rows come from. Only the times in a finished file are taken as written. Times from the other origins
-/// are compared with the clock.
+/// Where rows come from. Times in a finished file are accepted as written. Times from the other origins are
+/// compared with the current time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Origin {
     /// A file that is complete.

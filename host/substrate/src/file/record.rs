@@ -102,7 +102,7 @@ impl Fault {
     }
 }
 
-/// The fields of a record. A field beyond the last one is empty.
+/// One record of a file, with its fields as text. Reading a field beyond the last one gives an empty text.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Record {
     bytes: Vec<u8>,
@@ -236,7 +236,7 @@ impl Record {
         self.named.iter_mut().for_each(|named| named.resize(fields, false));
     }
 
-    /// Replaces a field that exists.
+    /// Replaces the text of an existing field.
     pub(super) fn set(&mut self, field: usize, text: &[u8]) {
         self.fields[field] = (self.bytes.len(), self.bytes.len() + text.len());
         self.bytes.extend_from_slice(text);
@@ -352,7 +352,7 @@ impl Record {
                     self.fields.push((start, self.bytes.len()));
                     return true;
                 };
-                // Two quotes stand for one.
+                // Inside a quoted field, `""` is an escaped quote.
                 is_quoted = rest.get(quote + 1) == Some(&b'"');
                 self.bytes.extend_from_slice(&rest[..quote + usize::from(is_quoted)]);
                 rest = &rest[quote + 1 + usize::from(is_quoted)..];

@@ -40,12 +40,12 @@ enum Held {
 /// The selected rows that could not be read, in whole or in part.
 struct Losses {
     timeline: Timeline,
-    /// The number of selected rows. `count` is the number of those that have a marker.
+    /// The total number of selected rows, readable or not.
     rows: u64,
     count: u64,
     /// The row number of the last row that got a marker.
     last: u64,
-    /// The reason that the first of these rows could not be read.
+    /// The reason that the first unreadable row could not be read.
     first: Option<Cause>,
 }
 
@@ -90,7 +90,7 @@ pub(super) struct FileRecords {
     time: Option<i64>,
     /// The columns that are selected or have a condition.
     used: Vec<usize>,
-    /// The reason why all cells of the current row are withheld, if they are.
+    /// If the current row is unreadable as a whole, the reason. None of its cells are then passed on.
     void: Option<UnreadableRow>,
     losses: Losses,
     /// The numeric columns that are selected, with their counts.
@@ -165,8 +165,8 @@ impl FileRecords {
         cells::read(&self.dialect, column, &self.record, &mut self.column_states.borrow_mut()[column])
     }
 
-    /// Adds the value of a withheld row to the reason in `void`. Returns false if the row has values only in
-    /// columns that are not used.
+    /// For a row whose time cannot be read, adds the row's first reading to the reason in `void`. Returns
+    /// false if the row has values only in columns that this reader does not use.
     fn note_untimed(&mut self) -> bool {
         let columns = &self.dialect.columns;
         let numeric = (0..columns.len())
@@ -174,8 +174,8 @@ impl FileRecords {
         let (used, others): (Vec<usize>, Vec<usize>) = numeric.partition(|column| self.used.contains(column));
         let is_filled = |column: &&usize| !self.record.trimmed(**column).is_empty();
         let Some(reading) = used.iter().find(is_filled) else {
-            // A truncated row has lost its end, so only a value after the time column shows that the row is
-            // complete.
+            // The used columns may be empty because the row was truncated. Only a value after the time column
+            // shows that the row is complete.
             return used.is_empty()
                 || !others.iter().filter(is_filled).any(|column| Some(*column) > self.clock);
         };
@@ -274,7 +274,8 @@ impl Records for FileRecords {
         self.read(column).map_err(|why| malformed(self.record.line, Cause::from(why.into_fault())))
     }
 
-    /// A row that might meet the condition is treated as a match, so that its loss is not overlooked.
+    /// Returns whether the current row matches a filter. A damaged row that might have matched is treated as
+    /// a match, so that its loss is not overlooked.
     fn matches(&mut self, filter: usize, column: usize, wanted: &Wanted) -> Result<bool, SourceError> {
         let info = &self.dialect.columns[column].info;
         let has_label = !self.record.trimmed(column).is_empty();

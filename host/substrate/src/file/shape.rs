@@ -8,7 +8,7 @@ use super::value::{Value, number};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Look {
     Empty,
-    /// A placeholder or an overload.
+    /// A placeholder such as `---`, or an out-of-range mark such as `Hi`.
     Missing,
     Number,
     /// A date, a time of day, or both.
@@ -18,7 +18,8 @@ pub(super) enum Look {
 
 impl Look {
     pub(super) fn of(text: &[u8]) -> Self {
-        // `20260302` is a number, unless the name of its column says otherwise.
+        // Treat a compact date such as `20260302` as a number here. Only the name of its column can show that
+        // it is a date.
         if Written::scan(text).is_some() && number(text).is_none() {
             return Self::Time;
         }
@@ -89,8 +90,8 @@ impl Shape {
             Look::of(text) == Look::Number || matches!(Value::of(text, b'.'), Value::Overload(_))
         };
         let has_value = self.numeric().any(is_value);
-        // If rows begin with a name, a remark differs from a row only by the meaning of its first word, or by
-        // lacking the other fields.
+        // If the data rows also begin with text, a remark can be recognized only by its first word, such as
+        // `Total`, or by its lack of the other fields.
         let rows_have_names = self.looks.first() == Some(&Look::Text);
         let is_alone = record.len() == 1 && self.looks.len() > 1;
         match self.time.map(|time| Look::of(record.trimmed(time))) {
@@ -114,7 +115,8 @@ fn is_summary(text: &[u8]) -> bool {
         .is_some_and(|word| SUMMARIES.iter().any(|summary| word.eq_ignore_ascii_case(summary.as_bytes())))
 }
 
-/// Returns whether a text consists of words and is not an error text in place of a value or a time.
+/// Returns whether a text consists of words. An error text that a logger writes in place of a value or a
+/// time, such as `Err`, does not count.
 fn is_label(text: &[u8]) -> bool {
     let letters = text.iter().filter(|byte| byte.is_ascii_alphabetic() || !byte.is_ascii()).count();
     let lower = text.to_ascii_lowercase();

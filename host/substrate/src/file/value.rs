@@ -10,7 +10,7 @@ pub(super) enum Value {
     Empty,
     /// A text that stands for a missing reading.
     Placeholder,
-    /// [`OVERLOAD`] with its sign.
+    /// An out-of-range mark such as `Hi`. The value is [`OVERLOAD`], with a sign for the direction.
     Overload(f64),
     /// A finite number, and the unit that follows it.
     Number(f64, Option<&'static str>),
@@ -71,7 +71,7 @@ fn measured(text: &str, mark: u8) -> Option<(f64, Option<&'static str>)> {
     }
 }
 
-/// A finite number.
+/// Parses a finite number that has a decimal point as its mark. Returns `None` for any other text.
 pub(super) fn number(text: &[u8]) -> Option<f64> {
     if let Some(number) = short_decimal(text, b'.') {
         return Some(number);

@@ -55,7 +55,8 @@ impl Window {
         &rest[..rest.len().min(MAX_LINE_BYTES)]
     }
 
-    /// Checks that the input ends with [`Self::rest`]. It is called for a row whose end is not within `rest`.
+    /// Returns an error if more input follows [`Self::rest`]. This is called when a row does not end within
+    /// `rest`, so any further input means that the row is too long.
     pub(super) fn check_end(&self) -> Result<(), SourceError> {
         match self.bytes.len() - self.start > MAX_LINE_BYTES {
             true => Err(malformed(self.line, format!("longer than {MAX_LINE_BYTES} bytes"))),

@@ -140,7 +140,7 @@ impl Dialect {
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(7), failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// [`export`] also reads each file with the parameters that were detected.
+    /// This also tests the detected parameters, because [`export`] reads each file a second time with them.
     #[test]
     fn a_record_reads_the_same_in_every_dialect(
         dialect in dialects(),

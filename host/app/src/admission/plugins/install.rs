@@ -151,8 +151,8 @@ impl Installation {
                 Refusal::VersionTaken { name: old.name, version: old.version, digest: old.digest }.into()
             );
         }
-        // The duration of the check must not reveal to a tenant whether other tenants have this component.
-        // Keys above tenants see everything anyway.
+        // For a tenant, check the component from scratch. Otherwise a fast check would reveal that another
+        // tenant has the same component. A key without a tenant can see all plugins anyway.
         let report = match &tenant {
             None => app.plugins.runtime.check(&bytes).await,
             Some(tenant) => app.plugins.runtime.check_anew(tenant, &bytes).await,
@@ -194,7 +194,8 @@ impl Installation {
         let command = Command::InstallPlugin { plugin: Box::new(record.clone()), at: now };
         let applied = match (app.gate.commit(permit, command).await, replaced) {
             (Err(refused), Some(old)) => {
-                // Reinstall the old plugin, which is better than having neither.
+                // The new plugin was refused after the old one was removed. Reinstall the old plugin, so that
+                // the host is not left with neither.
                 let again = Command::InstallPlugin { plugin: Box::new(old), at: now };
                 if let Err(error) = app.conductor.propose(again).await {
                     tracing::error!(%error, plugin = record.name, "a plugin was removed, and neither it nor its successor is there");
@@ -257,10 +258,10 @@ fn namesake(app: &App, tenant: Option<&str>, (name, version): (&str, &str)) -> O
         .cloned()
 }
 
-/// Remove an uploaded plugin.
+/// Removes an uploaded plugin.
 ///
 /// # Errors
-/// If an unfinished inquiry uses it.
+/// Fails if an unfinished inquiry uses the plugin.
 pub async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) -> Result<()> {
     let digest = plugin.digest.clone();
     let tenant = plugin.tenant.clone();
@@ -280,7 +281,8 @@ fn there(app: &App, digest: &str, tenant: Option<&str>) -> Option<Installed> {
     })
 }
 
-/// Converts a failed check of a component to a problem, with the same findings as `plugin check`.
+/// Converts the report of a failed component check to an error. The error lists the same findings as
+/// `plugin check`.
 fn refused(report: &CheckReport) -> AppError {
     let errors = || report.findings.iter().filter(|finding| finding.severity == Severity::Error);
     // An error of the host's disk or compiler is not the component's fault.

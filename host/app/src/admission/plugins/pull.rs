@@ -73,8 +73,8 @@ impl<'a> Pull<'a> {
     async fn download(mut self, app: &App, principal: &Principal) -> Result<(Vec<u8>, Pulled)> {
         let reference: Reference = self.reference.parse()?;
         let owner = self.tenant.or(principal.sees());
-        // Only administrators and operators above tenants may choose any registry and use the host's own
-        // logins.
+        // Only an administrator or operator whose key has no tenant may choose any registry and use the
+        // host's own logins.
         let way = if principal.tenant.is_none() && matches!(principal.role, Role::Admin | Role::Operator) {
             if self.login.is_none() {
                 self.login = Login::stored(&reference).await?;
@@ -122,7 +122,8 @@ impl<'a> Pull<'a> {
     }
 }
 
-/// The digests of the OCI manifests that this owner has installed under a reference.
+/// Returns the digests of the OCI manifests of the plugins that were pulled from `reference` for the tenant
+/// `owner`. An `owner` of `None` selects the plugins that all tenants share.
 pub(crate) fn pinned(app: &App, owner: Option<&str>, reference: &Reference) -> Vec<String> {
     let registry = app.conductor.registry();
     let tagged = reference.unpinned();

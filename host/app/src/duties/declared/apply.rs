@@ -1,4 +1,5 @@
-//! Submits and cancels the inquiries of declared files. No key is involved, but the tenant's policy applies.
+//! Submits and cancels the inquiries of declared files. These actions need no API key, but the tenant's
+//! policy still applies.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -8,8 +8,9 @@ use inquisitor_values::InquiryId;
 
 use super::plan::{End, Last, Live, Wanted};
 
-/// The maximum number of inquiries that are searched, newest first, to find the last inquiry of each text. An
-/// older inquiry is found by its idempotency key when the text is submitted again.
+/// The maximum number of inquiries that are searched, newest first, for the last inquiry of each file's
+/// current text. If that inquiry is older, the text is submitted again, and the idempotency key then finds
+/// the inquiry.
 const SEARCHED: usize = 10_000;
 /// The number of inquiries that are requested in one page.
 const PAGE: usize = 500;
@@ -24,8 +25,8 @@ struct Latest {
     inquiry: Option<(InquiryId, Option<End>)>,
 }
 
-/// Converts the summary of an unfinished inquiry. Returns `None` if the inquiry did not come from a declared
-/// file.
+/// Converts the summary of an unfinished inquiry to a [`Live`]. Returns `None` if the inquiry did not come
+/// from a declared file.
 pub(super) fn live(summary: &Summary) -> Option<Live> {
     let Origin::Declared { file } = &summary.origin else { return None };
     Some(Live {

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_values::InquiryId;
 
-/// A file that can be run.
+/// The inquiry that a usable file declares.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Wanted {
     pub(super) tenant: String,
@@ -27,7 +27,8 @@ pub(super) struct Wanted {
     /// SHA-256 of the text.
     pub(super) digest: String,
     pub(super) continuous: bool,
-    /// Whether the file's inquiry takes over from the inquiry of an earlier text.
+    /// Whether the file's inquiry takes over from the inquiry of the file's previous version, instead of
+    /// waiting for that inquiry to end.
     pub(super) takes_over: bool,
 }
 
@@ -189,7 +190,7 @@ fn take_predecessor<'l>(
     Some(unwanted.remove(position))
 }
 
-/// The state of a file that can be run and that owns its manifest id.
+/// Returns the state of a usable file whose manifest id is not taken by another file.
 fn file_state(
     file: &str,
     wanted: &Wanted,

@@ -70,7 +70,8 @@ struct Reconciler {
     unsettled: bool,
 }
 
-/// A text whose submission was refused. It is not retried until the text or the registry changes.
+/// A version of a file whose submission was refused. The submission is not retried until the file's text or
+/// the registry of tenants, keys and plugins changes.
 struct Refused {
     digest: String,
     registry: u64,
@@ -234,8 +235,8 @@ impl Reconciler {
         self.apply(plan).await
     }
 
-    /// Returns the inquiry that each file declares, or `None` for a file that cannot be used. Also drops the
-    /// refusals and holds of texts that have changed.
+    /// Returns the inquiry that each file declares, or `None` for a file that cannot be used. Also forgets
+    /// the refusals and retry delays of files whose text has changed.
     fn wanted(&mut self) -> BTreeMap<String, Option<plan::Wanted>> {
         let registry = self.app.conductor.registry().version;
         let checks = &self.checks;
@@ -379,8 +380,8 @@ impl Reconciler {
             files.insert(file.clone(), declaration);
         }
         let count = |state: &str| files.values().filter(|file| <&str>::from(file.state) == state).count();
-        // The plan treats a file that waits for a plugin as unusable. Such a file should be running, so count
-        // it as drift.
+        // The plan treats a file that waits for a plugin as unusable, and leaves it out of `plan.drift`. Such
+        // a file should be running, so add it to the drift here.
         let waits = |file: &&DeclaredManifest| {
             file.inquiry.is_none() && self.checks[&file.file].progress == Progress::Waiting
         };

@@ -19,7 +19,7 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    /// `wake` is notified after each change.
+    /// Creates a watch that notifies `wake` after each change.
     pub(super) fn new(wake: Arc<Notify>) -> Self {
         Self { wake, current: None, complained: false }
     }

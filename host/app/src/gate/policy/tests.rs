@@ -120,7 +120,7 @@ fn a_secret_goes_only_to_addresses_that_the_policy_names() {
     }
 }
 
-/// Returns a policy that allows exactly the plan above.
+/// Returns a policy that allows everything that `plan()` asks for, and nothing more.
 fn fitting() -> Policy {
     let names = |name: &str| BTreeSet::from([name.to_owned()]);
     Policy {

@@ -14,7 +14,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::STUCK_AFTER;
 
-/// The number of readings in a gauge's `course`.
+/// The maximum number of readings in [`Gauge::course`].
 pub(super) const POINTS: usize = 60;
 
 /// The current value of one quantity, from one instrument or combined from several instruments.
@@ -26,12 +26,12 @@ pub struct Gauge {
     pub subject: String,
     /// The name of the quantity.
     pub quantity: String,
-    /// Whether the gauge is identified by its subject. That is the case if its requirement is named after the
+    /// Whether the gauge is labelled with its subject. That is the case if its requirement is named after the
     /// subject, or if the inquiry has other gauges of the same quantity.
     pub goes_by_subject: bool,
     /// Whether its alarms are paused.
     pub is_paused: bool,
-    /// The current state. `None` if the value has no limits and is not missing.
+    /// The current state. `None` if a value is present but has no limits to be compared with.
     pub state: Option<State>,
     /// Whether the finding is too old to say anything about the present.
     pub(super) is_outdated: bool,
@@ -177,7 +177,7 @@ impl Gauge {
     }
 }
 
-/// The last [`POINTS`] values, converted to `unit`.
+/// Returns the last [`POINTS`] values of `spots`, converted from the unit `from` to `unit`.
 fn last_in(unit: &str, from: &str, spots: impl Iterator<Item = Spot>) -> Vec<Spot> {
     let Ok(converter) = Converter::between(from, unit) else { return Vec::new() };
     let mut spots: Vec<Spot> = spots.collect();

@@ -1,5 +1,5 @@
-//! An overview of all running inquiries: a gauge for each watched value, and the problems that need
-//! attention.
+//! The board, which is an overview of all running inquiries. It has a gauge for each watched value, and lists
+//! the problems that need attention.
 
 mod gauges;
 mod waiting;
@@ -25,10 +25,11 @@ pub(crate) use self::waiting::Waiting;
 pub const GAUGES_ON_A_PAGE: usize = 48;
 /// How long an inquiry may make no progress before it counts as stuck.
 pub const STUCK_AFTER: TimeSpan = TimeSpan::MINUTE;
-/// A board is reused for this multiple of the time that it took to read, so that reading boards uses at most
-/// one hundredth of a processor.
+/// A board is cached for this multiple of the time that it took to build, so that building boards uses at
+/// most one hundredth of a processor.
 const FRESH_SHARE: u32 = 100;
-/// The maximum number of inquiries without a gauge that are listed and have their steps examined.
+/// The limit on inquiries without a gauge. At most this many are listed on the board and have their steps
+/// examined.
 const MAX_OTHERS: usize = 64;
 
 /// The running inquiries that a principal sees.
@@ -36,7 +37,8 @@ const MAX_OTHERS: usize = 64;
 pub struct Board {
     /// One page of gauges, the worst states first.
     pub gauges: Vec<Gauge>,
-    /// The number of gauges in each state, on all pages. A value without limits has no state.
+    /// The number of gauges in each state, over all pages. The key `None` counts the values that have no
+    /// limits.
     pub states: BTreeMap<Option<State>, usize>,
     /// The instruments that have been silent for longer than their requirements tolerate.
     pub silent: Vec<(Arc<Summary>, Silence)>,
@@ -51,8 +53,8 @@ pub struct Board {
     pub is_cut: bool,
 }
 
-/// Returns the board with the given page of gauges, counted from 0. All of a tenant's browser pages share the
-/// result for a second or more.
+/// Returns the board with the given page of gauges. Pages are counted from 0. The result is cached for a
+/// second or more, and all of a tenant's browser pages share it.
 pub async fn board(app: &App, principal: &Principal, page: u16) -> Result<Arc<Board>> {
     app.gate.require(principal, Action::InquiryRead).await?;
     let key = format!("{page} {}", principal.sees().unwrap_or_default());
@@ -126,8 +128,8 @@ pub fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
         .collect()
 }
 
-/// Loads the latest readings into the gauges of instruments. The finding itself only has the recent values of
-/// combined subjects.
+/// Fills the empty `course` of each instrument's gauge with that instrument's latest readings. They must be
+/// loaded separately, because a finding has recent values only for subjects that combine several instruments.
 async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
     let mut of_inquiries: BTreeMap<u64, Vec<&mut Gauge>> = BTreeMap::new();
     for gauge in gauges.iter_mut().filter(|gauge| gauge.course.is_empty()) {

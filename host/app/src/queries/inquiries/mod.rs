@@ -31,13 +31,14 @@ pub(crate) use view::{new_inquiry, outcome, plan_summary};
 
 /// The maximum length of an id that is looked up. Real ids are UUIDs, which are shorter.
 const MAX_ID: usize = 64;
-/// The number of steps that may need one MiB while their details are rendered. Failure messages can be long.
+/// Rendering the details of an inquiry reserves one MiB for this many steps. Steps need so much memory
+/// because failure messages can be long.
 const STEPS_IN_A_MIB: usize = 32;
 /// The number of ledger entries that [`last_entry`] reads in one batch.
 const LOOK_BACK: usize = 32;
 /// The assumed upper bound on the difference between the clocks of two members.
 const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;
-/// The number of running inquiries after which `running_of` stops reading.
+/// The limit on how many running inquiries `running_of` reads. It stops once it has this many.
 const MAX_RUNNING: usize = 5000;
 /// The maximum number of attempts whose logs a response contains.
 const MAX_LOGGED_ATTEMPTS: usize = 20;
@@ -232,9 +233,10 @@ pub async fn finding(app: &App, principal: &Principal, id: InquiryId) -> Result<
     })
 }
 
-/// Returns the inquiry's last ledger entry of this kind, which is expected at the time `at`. The search goes
-/// backwards, because few entries follow a finding. The entry may not exist, because an interim finding that
-/// equals the previous one gets none. The search therefore stops at entries that are older than `at`.
+/// Returns the inquiry's last ledger entry of this kind, which should have been written at the time `at`.
+///
+/// The search goes backwards, because few entries follow a finding. It stops at entries that are older than
+/// `at`, because the entry may not exist: an interim finding that equals the previous one gets no entry.
 async fn last_entry(app: &App, id: &InquiryId, kind: &str, at: Timestamp) -> Result<Option<Entry>> {
     // Times in the ledger have a fixed width, so they sort as text.
     let earliest = inquisitor_ledger::rfc3339(at - CLOCKS_DIFFER);
@@ -282,7 +284,8 @@ pub async fn logs(
     let rounds = round.map_or(0..=u32::MAX, |round| round..=round);
     let last = app.conductor.attempts(id, position, rounds, MAX_LOGGED_ATTEMPTS, true).await?;
     let large = last.iter().filter(|one| matches!(one.record.logs, Some(Attached::Blob(_)))).count();
-    // Parsing and serializing a log takes several times the log's size in memory.
+    // Reserve memory for large logs, because parsing and serializing a log takes several times the log's
+    // size.
     let _memory = match large {
         0 => None,
         large => Some(app.budgets.reading.wait(principal.sees(), 2 * large).await),

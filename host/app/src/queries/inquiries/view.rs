@@ -223,8 +223,8 @@ fn plan_step(plan: &Plan, position: usize) -> Option<PlanStep> {
     })
 }
 
-/// Returns the reason why no step can run now, if there is one. A lack of slots is reported only by the
-/// leader, because only the leader knows the slots of other hosts.
+/// Returns the reason why no step can run now, if there is one. Only the leader reports that no host accepts
+/// steps, because only the leader knows how many steps the other hosts can run.
 fn obstacle(engine: &Engine, leads: bool) -> Option<&'static str> {
     if engine.executor().disk().is_full() {
         return Some("instruments wait, because the disk of this host is almost full");

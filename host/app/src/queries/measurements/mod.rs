@@ -19,10 +19,9 @@ use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};
 use series::{Exposition, Shown};
 
-/// The maximum number of unfinished inquiries that are considered. The same number of latest inquiries is
-/// considered too.
+/// A scrape considers at most this many unfinished inquiries, and at most this many of the latest inquiries.
 const LOOKED_AT: usize = 1000;
-/// A response is reused for this multiple of the time that it took to build, so that scrapes use at most one
+/// A response is cached for this multiple of the time that it took to build, so that scrapes use at most one
 /// twentieth of a processor.
 const FRESH_SHARE: u32 = 20;
 
@@ -73,8 +72,8 @@ async fn write(app: &App, tenant: &str) -> Result<Bytes> {
 }
 
 /// Chooses the inquiry to show for each manifest. `recent` is sorted newest first. A one-off inquiry has no
-/// results until it ends, so the previous inquiry is shown while it runs. The result lists running continuous
-/// inquiries first, and then the newest.
+/// results until it ends, so the previous inquiry is shown while it runs. The result lists the running
+/// continuous inquiries first, and then the others, newest first.
 fn choose(recent: Vec<Summary>) -> Vec<Shown> {
     let mut chosen: BTreeMap<String, Shown> = BTreeMap::new();
     for inquiry in recent {

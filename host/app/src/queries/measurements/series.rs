@@ -126,7 +126,8 @@ impl Exposition {
         of.set(&RUNNING, &[], flag(shown.is_running))?;
         for &(ref id, interval) in intervals {
             of.set(&INTERVAL, &[id], interval.as_secs_f64())?;
-            // Start with the time of submission. The finding overwrites it once there is a reading.
+            // Until the instrument has a reading, report the time of submission. The time of the last reading
+            // in the finding overwrites this value.
             of.set(&READING_TIME, &[id], seconds(inquiry.submitted))?;
         }
         if matches!(inquiry.stage, SummaryStage::Aborted { .. }) {

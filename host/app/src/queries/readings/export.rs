@@ -65,7 +65,8 @@ impl Stored {
         })
     }
 
-    /// Writes a line for each reading for which `line` returns cells.
+    /// Calls `line` for each stored reading, and writes the returned cells to `sheet` as one line. Skips a
+    /// reading if `line` returns `None`.
     async fn write<const N: usize>(
         &self,
         sheet: &mut Sheet,
@@ -113,8 +114,8 @@ impl Export {
 
     async fn write(mut self, mut sheet: Sheet) -> Result<()> {
         let inquiry = self.revisions.newest.clone();
-        // Read all rounds of a step first, because the step's history keeps advancing while the older
-        // readings are sent.
+        // Read all of a step's rounds before sending its archived readings, because the step's history keeps
+        // advancing while those are sent.
         while let Some((position, parts)) = self.parts.next_step(&sheet.app).await? {
             let step = &inquiry.plan.steps[position];
             if inquiry.plan.probe_interval(step).is_some() {

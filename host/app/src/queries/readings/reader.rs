@@ -64,7 +64,7 @@ struct Observed {
     counts: bool,
 }
 
-/// The parts whose readings may match the selection, in order. Each part is read on demand.
+/// Yields, in order, each [`Part`] whose readings may match the selection. Each part is read on demand.
 pub(super) struct Parts {
     inquiry: InquiryId,
     steps: VecDeque<Observed>,
@@ -74,7 +74,7 @@ pub(super) struct Parts {
 }
 
 impl Parts {
-    /// Begins at step `from.0`, round `from.1`.
+    /// Creates a sequence of parts that begins at step `from.0`, round `from.1`.
     pub(super) fn new(inquiry: &InquiryId, plan: &Plan, selection: &Selection, from: (usize, u32)) -> Self {
         let is_other = |asked: &Option<String>, own: &str| asked.as_deref().is_some_and(|asked| asked != own);
         let steps = plan.steps.iter().enumerate().skip(from.0).filter_map(|(position, step)| {
@@ -150,7 +150,8 @@ pub(super) struct Reader {
     part: Part,
     observation: Observation,
     index: usize,
-    /// The series and the row of the next reading. They apply once all single readings have been returned.
+    /// The index of the series that holds the next reading. `row` is the row in that series. Both apply only
+    /// after all single readings have been returned.
     series: usize,
     row: usize,
     /// Memory of the host, reserved for readings that come from a blob.
@@ -159,13 +160,13 @@ pub(super) struct Reader {
 
 /// The number of readings that are processed before yielding to other tasks on the thread.
 const AT_ONCE: usize = 1000;
-/// This many readings take a MiB once they are parsed.
+/// The number of parsed readings that fit in one MiB.
 const IN_A_MIB: usize = 4000;
-/// This many readings take a MiB if they are stored in columns, including their blob.
+/// The number of readings that fit in one MiB if they are stored in columns. The MiB includes their blob.
 const COLUMNS_IN_A_MIB: usize = 20_000;
 
 impl Reader {
-    /// Loads the readings of a part. `tenant` is the key's tenant, or `None` for a key above tenants.
+    /// Loads the readings of a part. `tenant` is the key's tenant, or `None` for a key without a tenant.
     pub(super) async fn open(app: &App, mut part: Part, tenant: Option<&str>) -> Result<Self> {
         let mut memory = None;
         let observation = match std::mem::replace(&mut part.content, Content::Here(Observation::default())) {

@@ -18,7 +18,7 @@ use crate::error::{AppError, Result};
 use crate::gate::Principal;
 use crate::state::App;
 
-/// Bytes that are sent at once.
+/// The size in bytes of one batch of lines.
 const PART: usize = 64 << 10;
 
 /// A streamed response body. The response's headers have already been sent, so an error can only truncate the
@@ -57,13 +57,14 @@ impl Sheet {
             .boxed())
     }
 
-    /// Notes that an instrument reports numeric readings of a quantity. Some calibrations apply only if the
-    /// instrument reports no other quantity.
+    /// Notes that an instrument reports numeric readings of a quantity. This is tracked because some
+    /// calibrations apply only if the instrument reports a single quantity.
     pub(super) fn note(&mut self, instrument: &str, quantity: &str) {
         self.quantities.entry(instrument.to_owned()).or_default().insert(quantity.to_owned());
     }
 
-    /// Adds the line of a reading that was taken under this plan.
+    /// Adds the CSV line of a reading. `plan` is the plan under which the reading was taken, and supplies the
+    /// calibrations.
     pub(super) async fn add<const N: usize>(
         &mut self,
         cells: [String; N],
@@ -93,9 +94,9 @@ impl Sheet {
     }
 }
 
-/// Puts an apostrophe before a cell that a spreadsheet would treat as a formula, which marks the cell as
-/// text. Spreadsheets evaluate text that begins with one of these characters even if it is quoted, and a
-/// formula can leak the rest of the table.
+/// Puts an apostrophe before a cell that a spreadsheet would treat as a formula. The apostrophe marks the
+/// cell as text. Quoting is not enough, because spreadsheets also evaluate quoted text that begins with a
+/// character such as `=`. A formula could leak the rest of the table.
 fn no_formula(cell: String) -> String {
     let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r']) && cell.parse::<f64>().is_err();
     if is_formula { format!("'{cell}") } else { cell }

@@ -40,7 +40,7 @@ pub(super) async fn run(
     };
     if args.file == Path::new("-") {
         let bar = bar(Path::new("backup"), from.bytes(), args.quiet);
-        // Standard output must hold nothing but the backup.
+        // Mark the output as begun, so that nothing but the backup is written to standard output.
         print::begun();
         copy(&mut from, &bar, &mut std::io::stdout().lock()).await.context("the backup is not whole")?;
         return Ok(ExitCode::SUCCESS);

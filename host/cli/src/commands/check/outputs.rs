@@ -32,8 +32,8 @@ impl Outputs {
             let real = |path: &Path| std::fs::canonicalize(path).ok();
             let is_input = real(path)
                 .is_some_and(|output| args.files.iter().any(|input| real(input).as_ref() == Some(&output)));
-            // An earlier report may be overwritten if there are other files, because it is then not read as
-            // an input.
+            // An output may overwrite an input only if that input is an earlier report and there are other
+            // files. The check does not read the report in that case.
             if is_input && (files.len() == 1 || !is_report(path)) {
                 bail!("{option} {} would overwrite one of the files to check", path.display());
             }

@@ -30,8 +30,8 @@ pub(super) async fn run(global: &Global, client: &Client, args: &Monitor) -> any
             }
             Ok((_, None)) => {}
             Ok((latest, Some(why))) => return alarm(global, &args.state, &latest, &why),
-            // Fail on the first check, which reveals a wrong address or key. A later error may only mean that
-            // the host is restarting.
+            // Exit if the first check fails, because that suggests a wrong address or key. Only warn about a
+            // later error, which may just mean that the host is restarting.
             Err(error) if is_first => return Err(error),
             Err(error) => print::note(&format!("warning: the ledger was not checked this time: {error:#}")),
         }

@@ -28,7 +28,8 @@ pub(super) async fn keys(global: &Global, source: Source<'_>) -> anyhow::Result<
     Ok(ExitCode::SUCCESS)
 }
 
-/// Prints the verifier keys for local runs. No origin is printed, because each local run has its own.
+/// Prints the keys that verify the ledgers of local runs. The ledger's name (its origin) is not printed,
+/// because each local run has a different one.
 pub(super) fn local_keys(global: &Global, settings: &Settings) -> anyhow::Result<ExitCode> {
     let keys: Vec<String> = ledger_key::local(settings, None)?
         .context(ledger_key::NO_KEY)?

@@ -43,7 +43,7 @@ struct ProjectFile {
 #[derive(Deserialize)]
 struct Package {
     name: String,
-    /// The version. It may not be a string, because a crate can inherit it from its workspace.
+    /// The version. It is not always a string, because a crate can inherit its version from its workspace.
     #[serde(default)]
     version: serde_json::Value,
 }
@@ -92,8 +92,9 @@ impl Project {
         let unlabelled = work.join(format!("{name}.wasm"));
         std::fs::create_dir_all(&work).with_context(|| format!("cannot make {}", work.display()))?;
         match self.language {
-            // A Rust component gets no label with its name and version. Its code defines the name, and a host
-            // compiles it quickly.
+            // Unlike other components, a Rust component gets no label (a custom section with its name and
+            // version). Its code defines the name. The label only saves a host a slow compilation, and a Rust
+            // component compiles quickly.
             Language::Rust => {
                 let bytes = inquisitor_component_build::build_to_file(
                     &self.dir,

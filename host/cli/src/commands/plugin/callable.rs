@@ -30,7 +30,8 @@ use super::build::Project;
 use crate::args::plugin::{CallOptions, Language};
 use crate::{host, input, shipped};
 
-/// The plugin that runs scripts and staged projects.
+/// The name of the plugin that runs scripts and staged projects. A staged project is a Python project that
+/// runs from a prepared folder, without being built into a component.
 const PYTHON: &str = "python";
 
 pub(super) struct Callable {
@@ -40,8 +41,8 @@ pub(super) struct Callable {
     /// The file of its component; `None` for a staged project.
     pub(super) file: Option<PathBuf>,
     script: Option<String>,
-    /// The staged folder, if the plugin is a Python project. The `python` plugin also stores compiled modules
-    /// in that folder.
+    /// The prepared folder from which a Python project runs, or `None` for other plugins. The `python` plugin
+    /// also stores compiled modules in that folder.
     staged: Option<FileGrant>,
 }
 
@@ -49,8 +50,8 @@ pub(super) struct Callable {
 #[derive(Deserialize)]
 struct Staged {
     schemas: [Value; 2],
-    /// Whether the project must be built, because a compiled module can only be used by linking it into a
-    /// component.
+    /// Whether the project must be built into a component instead of running from the staged folder. That is
+    /// the case if it uses a natively compiled module, which has to be linked into a component.
     needs_build: bool,
 }
 

@@ -46,8 +46,8 @@ pub(crate) async fn run(
             }
         }
     };
-    // Building a Python component takes a minute, so calls continue during the upload. All saves in that time
-    // trigger one more upload.
+    // Upload concurrently with the calls, because building a Python component takes a minute. If files are
+    // saved during an upload, exactly one more upload follows.
     let replacing = async {
         loop {
             latest.changed().await?;

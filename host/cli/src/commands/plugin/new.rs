@@ -135,7 +135,8 @@ fn sdk_manifest() -> anyhow::Result<String> {
     Ok(toml::to_string(&sdk)?)
 }
 
-/// Replace each `workspace = true` by the workspace's value, and add the features listed beside it.
+/// Replaces each `workspace = true` in `section` with the workspace's value from `shared`. Features that are
+/// listed beside `workspace = true` are added to that value.
 fn write_out(section: &mut Table, shared: &Table) {
     for (name, value) in section.iter_mut() {
         if value.get("workspace").is_none() {

@@ -49,7 +49,8 @@ pub(super) fn show(global: &Global, report: &Report) -> anyhow::Result<()> {
 pub(super) fn with_flag(failure: &Failure) -> String {
     let Failure::CapabilityDenied { asked } = failure else { return failure.to_string() };
     let flag = match asked {
-        // The SDKs treat an address without a port as a serial port, and give it port number 1.
+        // The SDKs treat an address without a port number as the name of a serial port, and append `:1`. So
+        // `:1` here suggests that the user forgot the port number.
         Denial::Tcp(address) if address.ends_with(":1") => {
             return format!(
                 "capability denied: {asked}; the address lacks its port, so write it as HOST:PORT"

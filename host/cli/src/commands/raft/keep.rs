@@ -15,12 +15,12 @@ use crate::quantity::Period;
 /// The pause between two polls of the cluster's status.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// The next action towards a cluster that has only the members to keep.
+/// The next action that is needed to shrink the cluster to the members that the user wants to keep.
 #[derive(Debug, PartialEq, Eq)]
 enum Next<'a> {
     Done,
-    /// Transfer the leadership. The member that this command talks to must lead, because only the leader
-    /// knows which members respond.
+    /// Transfer the leadership to this member. The member that this command talks to must be the leader,
+    /// because only the leader knows which members respond.
     Transfer(&'a str),
     Remove(&'a str),
     /// Wait and poll again. The text describes the obstacle, which may still go away.
@@ -69,8 +69,8 @@ pub(super) async fn run(
     }
 }
 
-/// Returns the reason why a change failed if a retry may help, or `None` if the change succeeded. Other
-/// errors are passed on.
+/// Classifies the outcome of a change. Returns `Ok(None)` if the change succeeded, and `Ok(Some(reason))` if
+/// it failed but a retry may help. Any other error is returned unchanged.
 fn obstacle<T>(outcome: anyhow::Result<T>) -> anyhow::Result<Option<String>> {
     let Err(error) = outcome else { return Ok(None) };
     match error.downcast_ref() {

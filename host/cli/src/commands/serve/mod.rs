@@ -88,7 +88,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
         }
         let mut shutdown = stopping.clone();
         let shutdown = Box::pin(async move {
-            // An error means that the signal task is gone.
+            // Ignore the error, which only means that the task that listens for signals has ended.
             let _ = shutdown.wait_for(|stop| *stop).await;
         });
         let executor = executor(args, &effective, &serial_ports);
@@ -105,8 +105,8 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
         has_served |=
             matches!(&served, Err(error) if matches!(error.downcast_ref(), Some(ServerError::Stopped(_))));
         match served {
-            // Restart, because the cause, such as a full disk, may go away. All acknowledged data are on the
-            // disk.
+            // Restart the host, because the cause of the failure may go away, as with a full disk. No data
+            // are lost, because all acknowledged data are on the disk.
             Err(error) if has_served && !*stopping.borrow() => {
                 tracing::error!(error = %format!("{error:#}"), "this host starts again in {RESTART_AFTER:?}");
                 tokio::time::sleep(RESTART_AFTER).await;
@@ -249,7 +249,7 @@ struct AddressFile(PathBuf);
 
 impl Drop for AddressFile {
     fn drop(&mut self) {
-        // The file may not exist.
+        // Ignore errors, because the file may not exist.
         let _ = std::fs::remove_file(&self.0);
     }
 }
@@ -264,7 +264,8 @@ fn write_address(path: &Path, scheme: &str, address: SocketAddr) -> std::io::Res
     Ok(())
 }
 
-/// An address at which this machine can be reached. The unspecified address becomes loopback.
+/// Returns an address at which this machine can connect to the listener. An unspecified IP address, such as
+/// `0.0.0.0`, is replaced with loopback.
 fn reachable(address: SocketAddr) -> SocketAddr {
     let ip = match address.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),

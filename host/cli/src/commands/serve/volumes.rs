@@ -11,7 +11,7 @@ use super::mounts::{Mounts, real};
 use crate::secret::Secret;
 use crate::settings::Settings;
 
-/// The data directory that the container image names.
+/// The default data directory of the container image.
 pub(super) const IMAGE_DATA_DIR: &str = "/app/data";
 
 /// The name of the host's own subfolder in the artifact folder. The other subfolders are named after tenants.

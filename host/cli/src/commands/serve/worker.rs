@@ -40,7 +40,8 @@ pub(super) fn parts(
             "only members use these settings; remove them from this worker"
         );
     }
-    // Keep the crash guard's markers in the cache folder, which survives a restart of the container.
+    // The crash guard leaves a marker on the disk while work runs. Keep these markers in the cache folder,
+    // which survives a restart of the container.
     let running_dir = effective.cache_dir.as_ref().map(|cache| cache.join("running").join(&executor.name));
     Ok(WorkerParts {
         name: executor.name.parse().context("RAFT_NODE_ID")?,

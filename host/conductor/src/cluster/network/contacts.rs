@@ -21,7 +21,7 @@ pub(crate) struct Contact {
     pub(crate) heard: Option<Instant>,
     /// The reason why a request failed after the member's last answer, if one did.
     pub(crate) problem: Option<String>,
-    /// Whether the problem is that no connection could be made to its address.
+    /// Whether the failure in `problem` is that no connection could be made to the member's address.
     pub(crate) is_unreachable: bool,
 }
 

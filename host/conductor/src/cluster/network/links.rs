@@ -85,7 +85,8 @@ impl Links {
         Ok(self.peers.channel(&address, Some(&name)))
     }
 
-    /// Returns whether a member has answered within two election timeouts. The leader uses this.
+    /// Returns whether the member `id` has answered within the last two election timeouts. The leader uses
+    /// this to tell which members are alive.
     pub(crate) fn answers(&self, id: u64) -> bool {
         self.contacts.of(id).heard.is_some_and(|heard| heard.elapsed() <= 2 * self.config.election_timeout)
     }
@@ -104,7 +105,7 @@ impl Links {
         Envelope { cluster: self.local.cluster(), from, to }
     }
 
-    /// Asks a member, and notes whether it answered.
+    /// Sends a request to a member, and records in `contacts` whether the member answered.
     pub(crate) async fn ask<A: DeserializeOwned>(
         &self,
         from: u64,
@@ -120,7 +121,7 @@ impl Links {
         answer
     }
 
-    /// Asks a member without noting whether it answered.
+    /// Sends a request to a member like [`Self::ask`], but records nothing in `contacts`.
     pub(crate) async fn exchange<A: DeserializeOwned>(
         &self,
         from: u64,

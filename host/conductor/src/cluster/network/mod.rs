@@ -3,8 +3,9 @@
 //! - this module: Raft's requests to other members.
 //! - `links`: any request to any member; `contacts`: when each member last answered; `wire`: the messages.
 //!
-//! Every request names the sender's id and the receiver's. A member with another id refuses it: names and addresses may pass
-//! to another disk, which must not get what was meant for the old one.
+//! Every request carries the ids of its sender and its intended receiver. A member refuses a request that is
+//! addressed to another id. A new disk can take over a member's name and address, and must not receive
+//! requests that were meant for the old disk.
 
 pub(crate) mod contacts;
 pub(crate) mod links;
@@ -116,7 +117,7 @@ impl Peer {
         self.links.clone().ok_or_else(|| Unreachable::new(&Alone))
     }
 
-    /// Sends a snapshot. Returns the member's vote.
+    /// Sends a snapshot to the peer piece by piece. Returns the vote from the peer's last reply.
     async fn send_snapshot(&self, vote: Vote, snapshot: Snapshot) -> Result<Vote, SnapshotError> {
         let (links, Snapshot { meta, snapshot }) = (self.links()?, snapshot);
         let SnapshotData::Rows(write) = *snapshot else {
@@ -147,7 +148,8 @@ impl Peer {
         answer.map(|SnapshotReply::Taken(vote)| vote).map_err(|error| Unreachable::new(&error))
     }
 
-    /// Sends entries in a task that outlives this call's deadline, and sends heartbeats until they have arrived.
+    /// Sends large entries in a background task that outlives this call's deadline. Until the entries have
+    /// arrived, sends heartbeats to the peer.
     async fn append_large(
         &mut self,
         rpc: AppendEntriesRequest<TypeConfig>,

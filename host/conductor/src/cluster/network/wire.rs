@@ -38,23 +38,26 @@ pub(crate) const READ_INDEX: &str = "/log/read-index";
 pub(crate) const CHANGE_MEMBERS: &str = "/cluster/change";
 /// Asks the leader to switch the cluster to a [`DataFormat`].
 pub(crate) const SWITCH_FORMAT: &str = "/cluster/switch-format";
-/// The response to this request is the stream that [`inquisitor_leases::stream`] describes.
+/// The path of the leader's request to run an attempt at a step. The response is the stream that
+/// [`inquisitor_leases::stream`] describes.
 pub(crate) const STEP_RUN: &str = "/step/run";
 pub(crate) const STEP_OFFER: &str = "/step/offer";
-/// Asks for the names of the member's serial ports. Releases that read only data format 4 refuse this
-/// request.
+/// The path that asks a member for the names of its serial ports. Releases whose newest data format is 4
+/// refuse this request.
 pub(crate) const STEP_PORTS: &str = "/step/ports";
-/// Asks a member to fetch the blobs that it lacks. The reply says how many are still missing. Releases that
-/// read only data format 5 refuse this request.
+/// The path that asks a member to fetch the blobs that it lacks. The reply says how many are still missing.
+/// Releases whose newest data format is 5 refuse this request.
 pub(crate) const BACKFILL: &str = "/cluster/backfill";
-/// A path prefix. The blob's digest follows it.
+/// The path prefix of a request that asks whether the receiver holds a blob. The blob's digest follows the
+/// prefix.
 pub(crate) const BLOB_HOLD: &str = "/blob/hold/";
-/// A path prefix. The blob's digest follows it.
+/// The path prefix of a request that sends a blob in its body. The blob's digest follows the prefix.
 pub(crate) const BLOB_PUT: &str = "/blob/put/";
 /// The path prefix of a request that tells the receiver to fetch a blob from the sender. The blob's digest
 /// follows the prefix.
 pub(crate) const BLOB_PULL: &str = "/blob/pull/";
-/// A path prefix. The blob's digest, `/` and the offset follow it.
+/// The path prefix of a request that downloads one piece of a blob. The blob's digest, `/` and the offset
+/// follow the prefix.
 pub(crate) const BLOB_GET: &str = "/blob/get/";
 
 /// The most bytes of a blob in one message. A blob up to this size is pushed to the receiver. The receiver
@@ -65,8 +68,8 @@ pub(crate) const BLOB_CHUNK_BYTES: usize = 1 << 20;
 pub(crate) const MAX_PROPOSE_BYTES: usize = 1 << 20;
 /// The size limit of a request in bytes, not counting its payload.
 const FRAME_BYTES: u64 = 64 << 10;
-/// The largest append request. An entry holds a batch of 4 MiB plus at most one more command, so twice the
-/// largest command is enough.
+/// The size limit of an append request in bytes. A log entry holds a batch of 4 MiB plus at most one more
+/// command, so twice the size of the largest command is enough.
 const MAX_APPEND_BYTES: u64 = 2 * MAX_COMMAND_BYTES as u64 + FRAME_BYTES;
 
 /// How large a request may be, by path. `None` if the path is unknown.
@@ -84,7 +87,8 @@ pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
     }
 }
 
-/// Sender, receiver and cluster of a request. Another disk can take over a name or an address, but not an id.
+/// The ids of a request's sender, receiver and cluster. Requests are addressed by id, because another disk
+/// can take over a member's name or address, but not its id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Envelope {
     /// The cluster's id, or `None` if the sender does not know it yet.
@@ -101,7 +105,7 @@ pub(crate) struct Target {
 }
 
 impl Target {
-    /// The leader, as far as this member knows. It may have stopped.
+    /// Returns the leader that this member currently knows of. That leader may have stopped in the meantime.
     pub(crate) fn leader(raft: &Raft) -> Option<Self> {
         let metrics = raft.server_metrics();
         let metrics = metrics.borrow();
@@ -206,7 +210,8 @@ pub(crate) enum SnapshotReply {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum ProposeReply {
-    /// The command is committed. `applied` is JSON, because postcard cannot encode refusals.
+    /// The command is committed at log index `index`. `applied` is its result as JSON, because postcard
+    /// cannot encode a result that is a refusal.
     Committed { index: u64, applied: Vec<u8> },
     /// Try again. The command may still be committed, if the leader lost its leadership while committing it.
     NotNow(String),
@@ -223,7 +228,7 @@ impl ProposeReply {
     }
 }
 
-/// `Ok` once the cluster has the format that was asked for.
+/// The reply to a request to switch the data format. It is `Ok` once the cluster has the requested format.
 pub(crate) type SwitchReply = Result<(), SwitchError>;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -245,7 +250,7 @@ pub(crate) type ReadIndexReply = Result<Option<u64>, String>;
 pub(crate) struct StepOrder {
     pub(crate) assignment: Assignment,
     pub(crate) applied: Option<u64>,
-    /// See [`Assignment::predecessor`].
+    /// The value of [`Assignment::predecessor`], sent as an optional last field of the message.
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) predecessor: Option<InquiryId>,
 }

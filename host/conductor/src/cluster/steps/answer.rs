@@ -21,7 +21,7 @@ pub(crate) fn offer(node: &Node, running: &Running, from: u64) -> OfferReply {
     node.worker.worker()?.offer().map_err(|declined| declined.to_string())
 }
 
-/// The names of this member's serial ports; `None` until it has a worker.
+/// Returns the names of this member's serial ports, or `None` if no [`Worker`] has been set to run its steps.
 pub(crate) fn serial_ports(node: &Node) -> Option<Vec<String>> {
     node.worker.worker().ok().map(|worker| worker.serial_ports())
 }

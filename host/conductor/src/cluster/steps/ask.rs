@@ -121,8 +121,8 @@ impl Executor for Member {
 }
 
 impl Member {
-    /// Records the record's blobs as held by a majority. The member that ran the attempt has already
-    /// replicated them, so the command that refers to them need not check again.
+    /// Notes that a majority holds the blobs that `record` refers to. The member that ran the attempt has
+    /// already replicated them, so the command that refers to them need not check again.
     fn confirm(&self, record: &StepRecord) {
         for digest in record.blobs().filter_map(|digest| digest.parse::<Hash>().ok()) {
             self.node.transfers.confirmed.note(digest);

@@ -1,9 +1,9 @@
-//! Attempts at steps that the leader leases to other members.
+//! Runs attempts at steps on other members, to which the leader leases them.
 //!
-//! With one request the leader asks a member to run an attempt. The answer is the stream of [`inquisitor_leases::stream`]. The
-//! member ends the attempt if the leader no longer leads.
+//! The leader sends one request to ask a member to run an attempt. The response is the stream that
+//! [`inquisitor_leases::stream`] describes. The member ends the attempt if the leader loses its leadership.
 //!
-//! `ask` is the leader's side, and `answer` the other member's.
+//! `ask` is the leader's side, and `answer` is the other member's side.
 
 pub(crate) mod answer;
 pub(crate) mod ask;

@@ -1,9 +1,9 @@
-//! One ledger entry for many rounds. Otherwise continuous inquiries would fill the ledger: a thousand meters that are read
-//! each second make 86 million records a day.
+//! Summarizes many rounds in one ledger entry. Otherwise continuous inquiries would fill the ledger: a
+//! thousand meters that are read each second make 86 million records a day.
 //!
-//! Entries about later rounds go into a small Merkle tree of their inquiry. Every few minutes, and at the end of the inquiry,
-//! the ledger gets one entry with the root of that tree. The gathered entries are kept about as long as the rounds, so that
-//! each can be proved.
+//! Entries about the rounds after the first are called gathered entries. They go into a small Merkle tree of
+//! their inquiry. Every few minutes, and at the end of the inquiry, the ledger gets one entry with the root
+//! of that tree. The gathered entries are kept about as long as the rounds, so that each can be proved.
 
 use inquisitor_ledger::{Frontier, Hash};
 use inquisitor_values::{InquiryId, TimeSpan};
@@ -35,7 +35,7 @@ pub(super) enum Place {
     Ledger,
     /// Among the gathered entries.
     Gathered,
-    /// Not separately, because the entry for the round's record covers it.
+    /// The change gets no entry of its own, because the entry for the round's record covers it.
     Record,
 }
 
@@ -107,14 +107,14 @@ pub(super) fn close(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Option<
     Ok(Some(note))
 }
 
-/// Like `close`, but returns a summary of an empty tree too. This is for a ledger entry that carries other
-/// data besides the root.
+/// Like `close`, but returns a summary even if the tree is empty. Use this when the ledger entry must be
+/// written anyway, because it carries other data besides the root.
 pub(super) fn close_even_if_empty(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Note> {
     let empty = Note::Gathered { first: row(rows, inquiry)?.next, count: 0, root: Frontier::new().root() };
     Ok(close(rows, inquiry)?.unwrap_or(empty))
 }
 
-/// Removes all entries of an inquiry.
+/// Removes all gathered entries of an inquiry.
 pub(super) fn remove(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
     if rows.has(Table::GatheredUntil, inquiry.as_bytes())? {
         rows.delete_starting_with(Table::Gathered, &inquiry_prefix(inquiry))?;

@@ -34,7 +34,7 @@ pub(super) fn create_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Resul
     if rows.has(Table::RemovedTenants, tenant.name.as_bytes())? {
         return refused(Refusal::TenantRemoved { tenant: tenant.name.clone() });
     }
-    // The default tenant exists even without a row.
+    // The default tenant counts towards the limit even if it has no row.
     let unwritten = !rows.has(Table::Tenants, DEFAULT_TENANT.as_bytes())?;
     if rows.count(Table::Tenants)? + u64::from(unwritten) >= MAX_TENANTS as u64 {
         return refused(Refusal::TooMany { what: "tenants".into(), limit: MAX_TENANTS });
@@ -131,7 +131,7 @@ pub(super) fn create_key(rows: &mut RowWriter, key: &KeyFacts, push_to: Option<&
 }
 
 /// Returns the id of the key that authorized the action, if that key is revoked. Keys from the environment
-/// and the keys of declared manifests have no row, so they never count as revoked.
+/// and the keys of declared manifests are not stored in the table of keys, so they never count as revoked.
 pub(super) fn revoked<'a>(rows: &impl ReadRows, access: &'a Access) -> Result<Option<&'a str>> {
     let Some(id) = access.key.as_deref() else { return Ok(None) };
     let row: Option<KeyRow> = rows.row(Table::Keys, id.as_bytes())?;
@@ -175,8 +175,8 @@ pub(super) fn install_plugin(
         None => vec![None],
         own => vec![own, None],
     };
-    // A pulled plugin is compared only with the tenant's own plugins. So the tenant keeps its own signatures
-    // even if the same plugin is installed globally.
+    // A plugin that was pulled from a registry counts as already installed only if its owner has it. A tenant
+    // thus gets its own row, with its own signatures, even if the same plugin is installed globally.
     for tenant in seen.iter().take(if pulled.is_some() { 1 } else { 2 }) {
         if rows.has(Table::Plugins, &plugin_key(*tenant, &plugin.digest))? {
             return already_done();

@@ -5,9 +5,9 @@
 //! produces readings. Rows that all steps have read are removed.
 //!
 //! A round may fail because it has too many rows. So after a failed round, the next round reads only the
-//! first half of them. After each successful part, the next part is 50 % larger, until the step has caught
-//! up. If a part is a single push and the instrument rejects it, the step skips that push. Otherwise the push
-//! would hide every violation in later rows.
+//! first half of the unread rows. After each successful part, the next part is 50 % larger, until the step
+//! has caught up. If a part is a single push and the instrument rejects it, the step skips that push.
+//! Otherwise the push would hide every violation in later rows.
 
 use std::collections::BTreeMap;
 
@@ -54,8 +54,8 @@ pub(super) fn push(rows: &mut RowWriter, inquiry: &InquiryId, pushed: &[u8], for
     done()
 }
 
-/// Fixes the rows that a round reads, when the round is leased. These are all rows pushed so far, or the next
-/// part of the step's backlog.
+/// Determines which pushed rows a round will read, at the moment when the round is leased. These are all rows
+/// pushed so far or, if the step is behind, the next part of its backlog.
 pub(super) fn leased(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
     let next = reading.next;

@@ -80,8 +80,9 @@ pub(super) fn lease(
     Ok(Applied::Leased(Token { term: asked.term, attempt: asked.attempt }).into())
 }
 
-/// Leases the attempt of a record whose token is from the `current` term. If the lease is not granted,
-/// [`record`] then refuses the record or finds that it is already stored.
+/// Grants the lease that the record of a round after the first needs, if the record's token is from the
+/// `current` term. A refused lease is not an error here: [`record`] then refuses the record, or finds that it
+/// is already stored.
 pub(super) fn renew(
     rows: &mut RowWriter,
     record: &Change,
@@ -128,8 +129,8 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
     if round > leased.round {
         return refused(Refusal::RoundOutOfOrder { asked: round, last: leased.round });
     }
-    // An earlier round must already have its final record, because otherwise the latest round would not have
-    // begun.
+    // Refuse a record for a round that already has its final record. That includes every round before the
+    // leased one, because the leased round could not have begun otherwise.
     if round < leased.round || leased.final_attempt.is_some() {
         return refused(Refusal::StepDone);
     }
@@ -160,7 +161,7 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
     Ok(Effect { applied: Applied::Done, changed: true, note })
 }
 
-/// Removes the oldest round's records if there are more than the history keeps.
+/// Removes the records of a step's oldest round, if the step has more rounds than the history keeps.
 fn prune(
     rows: &mut RowWriter,
     inquiry: &InquiryId,
@@ -174,7 +175,8 @@ fn prune(
     }
     let prefix = step_key(inquiry, step);
     let mut round = leased.pruned.map_or(0, |round| round + 1);
-    // Rounds are seldom missed, so the next number is tried first.
+    // Look up the expected round number first, because rounds are seldom missed. If that round has no
+    // records, search for the next round that has some.
     let mut oldest = rows.starting_with(Table::Records, &round_key(inquiry, step, round), usize::MAX)?;
     if oldest.is_empty() {
         round = rows

@@ -60,7 +60,8 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     }
     let manifest_prefix = text_key(&[&facts.tenant, &facts.manifest_id]);
     let manifest_end = prefix_end(&manifest_prefix);
-    // Checking the newest running inquiry is enough, because it was itself checked against the one before it.
+    // Check for a conflict with a running inquiry that has the same manifest id. The newest such inquiry is
+    // enough, because it was itself checked against the one before it.
     if let Some((_, running)) =
         rows.range(Table::ManifestUse, &manifest_prefix, &manifest_end, 1, true)?.pop()
     {
@@ -168,8 +169,8 @@ pub(super) fn count_manifest(
     }
 }
 
-/// Returns the effect of a submission whose idempotency key was used before, or `None` if the submission has
-/// no such key.
+/// Returns the effect of a submission whose idempotency key was used before. Returns `None` if the submission
+/// has no key, or if its key is new.
 fn made_before(rows: &impl ReadRows, facts: &PlanFacts) -> Result<Option<Effect>> {
     let Some(key) = &facts.idempotency else { return Ok(None) };
     let Some(made) = rows.row::<MadeRow>(Table::Idempotency, key)? else { return Ok(None) };

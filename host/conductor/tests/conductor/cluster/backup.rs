@@ -18,7 +18,7 @@ async fn a_backup_of_any_member_becomes_a_cluster_that_others_join() {
     }
     let report = old.member(&asked).put_blob(vec![5; 3 << 20]).await.unwrap();
     accepted(old.member(&asked), install(&report, "1.0.0", None)).await;
-    // The member fetches a missing blob from another one.
+    // Delete a blob from the member's disk, so that the member must fetch it from another one for the backup.
     let taken = old.take_disk(&asked);
     let file = taken.path().join("data/blobs").join(&report[..2]).join(&report[2..]);
     old.give_disk(&asked, taken);
@@ -55,7 +55,7 @@ async fn a_backup_of_any_member_becomes_a_cluster_that_others_join() {
         assert!(new.has(name, "q4").await);
         assert_eq!(new.member(name).blob(&report).await.unwrap(), vec![5; 3 << 20]);
     }
-    // The restored member is no longer needed.
+    // The new cluster must keep working without the member that was restored.
     new.kill("a");
     new.submit("b", "after").await;
     // The old cluster is not affected by the restored one.

@@ -204,7 +204,8 @@ async fn a_leader_that_was_replaced_amid_a_command_can_lead_again() {
         .await;
     });
     assert!(matches!(lost, Err(JournalError::Unavailable(_))), "{lost:?}");
-    // A snapshot replaces the entries that the old leader had appended, so it never gets an answer for them.
+    // Reconnect the old leader. A snapshot replaces the entries that it had appended, so it never gets an
+    // answer for them.
     cluster.net.isolate(&old, &THREE, false);
     cluster.formed().await;
     cluster.agree().await;

@@ -19,8 +19,8 @@ use crate::support::*;
 const SECRET: &[u8] = b"a secret of the tests, drawn by nobody";
 pub(crate) const THREE: [&str; 3] = ["a", "b", "c"];
 
-/// Twice the default. A follower must store entries within one heartbeat, and storing takes longer on a busy
-/// machine.
+/// The election timeout of test clusters, which is twice the default. A follower must store entries within
+/// one heartbeat, and storing takes longer on a busy machine.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Awaits a future that must complete, with a timeout that is generous enough for a busy machine.
@@ -89,7 +89,7 @@ impl Cluster {
         Self::three_with_snapshots(10_000).await
     }
 
-    /// Members make a snapshot after this many log entries.
+    /// Configures the members to make a snapshot after every `every` log entries.
     pub(crate) fn with_snapshots(self, every: u64) -> Self {
         Self { snapshot_every: every, ..self }
     }
@@ -99,9 +99,9 @@ impl Cluster {
         Self::new(&THREE).with_snapshots(every).started().await
     }
 
-    /// Starts a cluster with a doubled election timeout, for tests that fail if the leader changes
-    /// unprompted. The timeout cannot be longer, or a handover or an election would exceed the five seconds
-    /// that members wait for it.
+    /// Starts a cluster with a doubled election timeout, for tests that would fail if an unplanned election
+    /// changed the leader. The timeout cannot be longer, or a handover or an election would exceed the five
+    /// seconds that members wait for it.
     pub(crate) async fn steady(list: &[&str]) -> Self {
         Self { election_timeout: 2 * ELECTION_TIMEOUT, ..Self::new(list) }.started().await
     }
@@ -202,7 +202,7 @@ impl Cluster {
         .await;
     }
 
-    /// The name of the leader, once one of the running members leads.
+    /// Waits until one of the running members is the leader, and returns its name.
     pub(crate) async fn leader(&self) -> String {
         let mut leader = None;
         soon("a leader", async {

@@ -120,7 +120,8 @@ impl Process {
         process
     }
 
-    /// The rest of the next line that begins with `begin`; `None` when the process has ended.
+    /// Reads output until a line starts with `begin`, and returns the rest of that line. Returns `None` if
+    /// the process ends first.
     async fn line(&mut self, begin: &str) -> Option<String> {
         loop {
             let line = soon("a line of the member", self.lines.recv()).await?;

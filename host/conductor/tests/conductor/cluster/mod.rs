@@ -1,4 +1,5 @@
-//! Clusters of members over real connections, in one process: how they form, what they survive, what they refuse.
+//! Tests of clusters whose members run in one process and talk over real connections. They cover how a
+//! cluster forms, which faults it survives, and which requests it refuses.
 
 mod backup;
 mod blobs;

@@ -44,7 +44,7 @@ impl Net {
         self.0.lock().unwrap().members.remove(name);
     }
 
-    /// Cuts a member off from all others, or connects it again.
+    /// Cuts the routes between `name` and each of `others` if `is_cut` is set, and restores them otherwise.
     pub(crate) fn isolate(&self, name: &str, others: &[&str], is_cut: bool) {
         for other in others.iter().filter(|other| **other != name) {
             for (from, to) in [(name, *other), (other, name)] {

@@ -28,8 +28,8 @@ pub struct Model {
     pub plugins: BTreeMap<(Option<String>, Digest), PluginRecord>,
     /// The number of ledger entries.
     pub entries: u64,
-    /// By inquiry: how many gathered entries the ledger does not have yet, and the last verdict that got a ledger entry of
-    /// its own.
+    /// For each inquiry, the number of gathered entries that the ledger does not cover yet, and the last
+    /// verdict that got its own ledger entry.
     gathered: BTreeMap<InquiryId, (u64, Option<Verdict>)>,
 }
 
@@ -56,7 +56,7 @@ impl Model {
         applied
     }
 
-    /// Counts the ledger entries that a change adds.
+    /// Adds the ledger entries that a change causes to the count in `entries`.
     fn tell(&mut self, change: &Command) {
         let (gathered, verdict) = match change {
             Command::Lease { round: 1.., .. } => return,

@@ -77,7 +77,7 @@ pub fn submit(inquiry: &str, manifest: &str, plan: Plan) -> Command {
     }
 }
 
-/// A submission of a tenant, with an idempotency key if one is given.
+/// Builds a command that submits an inquiry for `tenant`, with `key` as its optional idempotency key.
 pub fn submit_as(tenant: &str, inquiry: &str, manifest: &str, plan: Plan, key: Option<&str>) -> Command {
     Command::Submit {
         inquiry: inquiry.into(),

@@ -21,8 +21,8 @@ pub struct BudgetLine {
     pub standard_uncertainty: f64,
     /// Degrees of freedom; `None` if they are infinite.
     pub degrees_of_freedom: Option<f64>,
-    /// This component's share of the result's variance. The shares sum to 1. A line with a negative share is
-    /// subtracted from the variance.
+    /// This component's share of the result's variance. The shares sum to 1. A negative share means that the
+    /// component reduces the variance.
     pub share: f64,
 }
 
@@ -112,7 +112,8 @@ impl BudgetLine {
         lines
     }
 
-    /// As [`Self::with_shares`], with one more line for `rest` if the lines do not combine to `total`.
+    /// Like [`Self::with_shares`], but for a known combined uncertainty `total`. If the lines do not add up
+    /// to `total`, adds a line for the difference, with `rest` as its source.
     pub(crate) fn combining_to(total: f64, mut lines: Vec<Self>, rest: BudgetSource) -> Vec<Self> {
         lines.retain(|line| line.standard_uncertainty > 0.0);
         if total == 0.0 || !total.is_finite() {

@@ -86,7 +86,8 @@ pub enum Refusal {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum NoInterval {
-    /// No accuracy is stated, and the mean of a record has no other source of uncertainty.
+    /// No instrument states an accuracy, and accuracy is the only source of uncertainty for the mean of a
+    /// record.
     NoAccuracy,
     /// No accuracy is stated, and the readings show no scatter.
     NoUncertainty,

@@ -76,7 +76,7 @@ pub enum ExpressionError {
     /// Evaluating the expression takes too many steps, even with sample values.
     #[error("it takes more than {limit} steps for one reading: make its lists and texts smaller")]
     TooManySteps {
-        /// Most steps allowed for one reading.
+        /// The maximum number of interpreter steps for one reading.
         limit: u64,
     },
     /// The expression calls a function that does not exist.

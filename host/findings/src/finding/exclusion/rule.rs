@@ -5,7 +5,8 @@ use inquisitor_values::TimeSpan;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A rule that a reading must satisfy. The first five are axioms of the manifest, and the host always applies the others.
+/// A rule that a reading must satisfy. `Bounds`, `Rate`, `Agreement`, `Frozen` and `Expression` are axioms of
+/// the manifest. The other rules are built in, and the host always applies them.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum Rule {
@@ -13,7 +14,7 @@ pub enum Rule {
     Bounds {
         /// Name of the quantity.
         quantity: String,
-        /// UCUM code of the bounds; `None` is the reading's own unit.
+        /// The UCUM code of the bounds. If `None`, the bounds are in the reading's own unit.
         unit: Option<String>,
         /// Lower bound.
         min: Option<f64>,
@@ -24,7 +25,7 @@ pub enum Rule {
     Rate {
         /// Name of the quantity.
         quantity: String,
-        /// UCUM code of `max_rate`; `None` is the quantity's unit.
+        /// The UCUM code of `max_rate`. If `None`, `max_rate` is in the quantity's unit.
         unit: Option<String>,
         /// Largest change within `per`.
         max_rate: f64,
@@ -35,11 +36,11 @@ pub enum Rule {
     Agreement {
         /// Name of the quantity.
         quantity: String,
-        /// UCUM code of `agree_within`; `None` is the quantity's unit.
+        /// The UCUM code of `agree_within`. If `None`, `agree_within` is in the quantity's unit.
         unit: Option<String>,
-        /// Largest distance from the centre.
+        /// The largest allowed distance of a reading from the median or mean of the instruments (see `of`).
         agree_within: f64,
-        /// What the centre is: `median` or `mean`.
+        /// Whether readings are compared with the `median` or the `mean` of the instruments.
         #[schemars(with = "String")]
         of: Center,
     },

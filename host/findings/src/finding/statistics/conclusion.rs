@@ -82,7 +82,7 @@ pub enum TestConclusion {
     },
     /// The result of a correlation.
     Correlation {
-        /// Whether the two sides are shown to be correlated.
+        /// Whether the test shows that the two variables are correlated.
         significant: bool,
         /// Pearson's coefficient.
         r: f64,

@@ -56,11 +56,12 @@ pub enum TestRefusal {
         /// The set of values that is autocorrelated.
         of: TestedValues,
     },
-    /// Readings without times are paired by position, and the two sides differ in length.
+    /// The two groups have different numbers of readings. They cannot be paired, because readings without
+    /// times are paired by position.
     UnequalCounts {
-        /// The number of readings on the first side.
+        /// The number of readings in the first group.
         first: usize,
-        /// The number of readings on the second side.
+        /// The number of readings in the second group.
         second: usize,
     },
     /// The readings leave no degrees of freedom.
@@ -179,7 +180,7 @@ impl From<TestParameterError> for TestRefusal {
     }
 }
 
-/// The values whose scatter a test needs.
+/// Identifies the set of values from which a test estimates the scatter.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum TestedValues {

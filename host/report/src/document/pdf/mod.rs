@@ -47,7 +47,8 @@ impl Document {
         let mut pdf = Pdf::new();
         let mut next = Ref::new(1);
         let mut painter = Painter::default();
-        // `appendix` relies on the object numbers that are assigned here.
+        // The `appendix` module relies on the object numbers that are assigned here, when it attaches a
+        // bundle.
         let [catalog, tree, resources, outline, info] = [(); 5].map(|()| next.bump());
         let pages: Vec<Ref> = laid_out.pages.iter().map(|_| next.bump()).collect();
         pdf.pages(tree).kids(pages.iter().copied()).count(pages.len() as i32);

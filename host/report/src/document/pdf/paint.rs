@@ -13,7 +13,8 @@ use crate::ReportError;
 use crate::drawing::font::{Font, Run};
 use crate::drawing::{Anchor, Drawing, Ink, Point, Shape, Text};
 
-/// Glyphs are addressed by their numbers in the embedded font.
+/// The PDF character collection `Adobe-Identity`, in which glyphs are addressed by their numbers in the
+/// embedded font.
 const IDENTITY: SystemInfo<'_> =
     SystemInfo { registry: Str(b"Adobe"), ordering: Str(b"Identity"), supplement: 0 };
 
@@ -38,7 +39,7 @@ impl Painter {
     /// The content stream of a page.
     pub(super) fn page(&mut self, page: &Drawing) -> Vec<u8> {
         let mut content = Content::new();
-        // The y axis of a PDF points up.
+        // Flip the y axis, because it points down in a drawing and up in a PDF.
         content.transform([1.0, 0.0, 0.0, -1.0, 0.0, rounded(page.height)]);
         content.set_line_cap(LineCapStyle::RoundCap).set_line_join(LineJoinStyle::RoundJoin);
         for shape in &page.shapes {

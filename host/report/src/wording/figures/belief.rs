@@ -28,7 +28,7 @@ pub fn invalid_belief(invalid: &InvalidBelief) -> String {
     }
 }
 
-/// Explains why the decision on a state is withheld regardless of the probabilities.
+/// Explains why the belief decides on no state, regardless of how probable the states are.
 pub fn withheld(why: &Withheld, reader: Reader<'_>) -> String {
     match why {
         Withheld::NoAccuracy { quantity } => format!(

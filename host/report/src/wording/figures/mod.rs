@@ -17,7 +17,8 @@ pub use self::exclusion::{axiom, evaluation_error, not_applied, overdue_calibrat
 use self::statistics::{test_conclusion, test_refusal};
 use crate::wording::reader::Reader;
 
-/// Fills in the sentences that a newly computed finding stores next to the structured details of its figures.
+/// Fills in the text fields of a newly computed finding's figures, such as its estimates. Each text is worded
+/// from the matching `_detail` field.
 pub fn fill(finding: &mut Finding) {
     for estimate in &mut finding.estimates {
         fill_estimate(estimate);

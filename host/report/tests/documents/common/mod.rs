@@ -298,7 +298,8 @@ pub(crate) fn good() -> Case {
     )
 }
 
-/// The same shipment, too warm for a while at two places. Shorter excursions are permitted.
+/// A shipment in which two locations were too warm for a while. The requirement permits only shorter
+/// excursions.
 pub(crate) fn violated() -> Case {
     let mut plan = shipment_plan();
     plan.requirements[0].allow = vec![Allowance {
@@ -322,7 +323,7 @@ pub(crate) fn violated() -> Case {
     )
 }
 
-/// The same shipment. One logger was silent for half a day, and another lost its readings.
+/// A shipment in which one logger was silent for half a day and another lost its readings.
 pub(crate) fn undecided() -> Case {
     let mut case = shipment_with(
         |logger, times, values| {

@@ -38,9 +38,9 @@ pub(crate) fn config(folder: &std::path::Path) -> RuntimeConfig {
     config
 }
 
-/// Returns the runtime that all tests of a program share, because its results for one guest must not depend
-/// on other guests. Its compiled code outlasts the process, so a guest is compiled only once even if each
-/// test has its own process.
+/// Returns the runtime that all tests of a program share. Sharing is intended, because the result for one
+/// guest must not depend on other guests. The compiled code stays on disk after the process exits, so a guest
+/// is compiled only once even if each test has its own process.
 pub(crate) fn runtime() -> Runtime {
     static SHARED: LazyLock<Runtime> = LazyLock::new(|| {
         Runtime::new(config(&PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("sandbox-cache"))).unwrap()

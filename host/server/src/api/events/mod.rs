@@ -153,7 +153,7 @@ struct Follower {
     id: InquiryId,
     watcher: Watcher,
     names: Arc<Names>,
-    /// Position of the first ledger entry that the client does not have.
+    /// The position of the first ledger entry that the client has not received yet.
     next: u64,
     /// Whether to wait for further entries.
     follow: bool,
@@ -194,7 +194,7 @@ impl Follower {
         }
     }
 
-    /// Read the next slice of entries from the ledger.
+    /// Reads the next batch of the inquiry's entries from the ledger.
     async fn read(&mut self) {
         if !self.app.gate.still_holds(&self.principal) {
             return self.lose_key();

@@ -72,7 +72,7 @@ pub(super) async fn remove(
             }
         },
     };
-    // Removing a plugin that all tenants share requires a key above tenants.
+    // Removing a plugin that all tenants share requires a key that does not belong to a tenant.
     let permit =
         app.gate.permit(&principal, Action::PluginRemove, &record.digest, record.tenant.as_deref()).await?;
     uninstall(&app, permit, record).await?;

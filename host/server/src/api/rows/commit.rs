@@ -51,7 +51,8 @@ pub(super) struct Sent {
 }
 
 /// Reads the body of a push. A body with an unsupported `Content-Encoding` is rejected with the error that
-/// `other_encoding` creates. Parsing such a body would wrongly record its rows as lost.
+/// `other_encoding` creates. Without this check, the encoded body would be parsed as it is, and its rows
+/// would wrongly be recorded as lost.
 pub(super) async fn body(
     headers: &HeaderMap,
     body: Body,
@@ -72,8 +73,8 @@ pub(super) async fn body(
     Ok(body)
 }
 
-/// Passes the rows to a running inquiry. The readable rows are committed first, even if a problem with the
-/// other rows is then returned.
+/// Passes the rows to a running inquiry. The readable rows are committed even if other rows are unreadable
+/// and this function returns an error for them.
 pub(super) async fn keep(
     app: &App,
     principal: &Principal,

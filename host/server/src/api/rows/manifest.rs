@@ -10,13 +10,16 @@ use inquisitor_journal::{AttemptStore as _, Outline};
 use super::commit::{Sent, is_conflict, keep};
 use crate::problem::{HttpError, Result};
 
-/// The number of recent inquiries that are searched for an inquiry of the manifest.
+/// The number of a tenant's recent inquiries that are searched to find out whether a manifest id is known.
 const LOOKED_AT: usize = 100;
 /// The `Retry-After` value, in seconds, when the manifest has no running inquiry.
 const RETRY_AFTER: u64 = 10;
 
-/// Pushes rows to the running inquiry of a manifest. `sent` is awaited only if the principal may push to the
-/// manifest, and either an inquiry is running or a sensor that is being added awaits messages.
+/// Pushes rows to the running inquiry of a manifest.
+///
+/// The future `sent` yields the request body. It is awaited only if the principal may push to the manifest
+/// and the rows have a recipient. The recipient is either a running inquiry, or the page “Add a sensor” while
+/// it waits for messages.
 pub(super) async fn push(
     app: &App,
     principal: &Principal,
@@ -63,8 +66,8 @@ async fn give(
         if !kept.as_ref().is_err_and(is_conflict) {
             return kept;
         }
-        // A successor may have taken over in the meantime. Retry with the successor here, because a gateway
-        // does not resend its rows.
+        // A successor may have replaced the inquiry in the meantime. Retry with the successor here, because a
+        // sensor gateway does not resend its rows.
         app.conductor.linearize().await?;
         running = app.conductor.running_of(tenant, manifest)?.filter(|newest| *newest != inquiry);
         if running.is_none() && !app.conductor.outline(&inquiry).await?.is_some_and(is_ending) {

@@ -14,8 +14,8 @@ use inquisitor_values::Timestamp;
 
 use super::message::Delivery;
 
-/// The host pings whenever `1 / PING_DIVISOR` of the queue's capacity has arrived, so that ordinary traffic
-/// is never mistaken for a full queue.
+/// The host sends a ping each time it has received `1 / PING_DIVISOR` as many messages as the broker's queue
+/// can hold. Pinging this often ensures that ordinary traffic is never mistaken for a full queue.
 const PING_DIVISOR: u64 = 10;
 
 pub(super) struct Backlog {
@@ -61,7 +61,8 @@ impl Backlog {
         self.in_flight = 0;
     }
 
-    /// Handles the answer to a ping. While the queue may be overflowing, returns the loss up to now.
+    /// Handles the answer to a ping. If the broker's queue may have overflowed, returns a loss that extends
+    /// to `now`.
     pub(super) fn answered(&mut self, now: Timestamp) -> Option<Loss> {
         let loss = (self.count > self.max_queued).then(|| self.loss(now));
         if self.in_flight < self.most_in_flight.max(1) {

@@ -24,7 +24,8 @@ pub(crate) trait Decode: Send + Sync {
 pub(crate) struct Rows {
     /// JSON Lines.
     pub(crate) lines: String,
-    /// Pairs of an index into `Topics::enough` and the number of these rows that count towards that entry.
+    /// The progress that these rows make towards the row counts in `Topics::enough`. Each pair is an index
+    /// into that list and the number of rows that count towards that entry.
     pub(crate) counts: Vec<(usize, u64)>,
     /// An explanation of why the message gave no rows. Set only if the reason may be a mistake in the
     /// manifest.
@@ -75,8 +76,9 @@ impl Decode for Decoder {
     }
 }
 
-/// Tracks whether a subscription has ever produced a row. Before the first row, messages without a row
-/// probably indicate a mistake in the manifest. After it, they are treated as events of another kind.
+/// Tracks whether a subscription has ever produced a row. Before the first row, a message that produces no
+/// row probably indicates a mistake in the manifest. After the first row, such a message is treated as an
+/// unrelated event.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) enum RowsSoFar {
     #[default]

@@ -12,10 +12,10 @@ use super::decode::RowsSoFar;
 use super::message::Delivery;
 use super::subscription::Heard;
 
-/// The KiB of message memory that each tenant is guaranteed.
+/// The memory for buffered messages that each tenant is guaranteed, in KiB.
 pub(crate) const MIN_MESSAGE_KIB: usize = 4 << 10;
-/// The KiB that a listener reserves at its start for the rows of one round, regardless of what other
-/// listeners take later.
+/// The memory, in KiB, that a listener reserves for the rows of one round when it starts. Other listeners
+/// cannot take this memory later.
 pub(super) const RESERVED: usize = 128;
 
 #[derive(Default)]
@@ -24,13 +24,15 @@ pub(super) struct Inbox {
     fresh: Batch,
     /// Rows that a round has taken. They are kept until a round acknowledges them.
     given: Vec<Arc<Batch>>,
-    /// Losses, in the same two stages as `fresh` and `given`.
+    /// Losses that no round has taken yet. `given_losses` holds the losses that a round has taken but not
+    /// acknowledged.
     losses: Vec<Loss>,
     given_losses: Vec<Loss>,
     /// The ongoing loss while the host is not listening, or while the messages that the broker kept are still
     /// arriving. It is recoverable if the broker is expected to keep the messages.
     outage: Option<Loss>,
-    /// The number of further kept messages after which the broker's queue must be assumed to have been full.
+    /// The number of messages that the broker may still deliver from its queue before the host must assume
+    /// that the queue overflowed.
     queue_left: u64,
     /// Whether every message so far was durable; `None` before the first.
     is_durable: Option<bool>,
@@ -48,17 +50,19 @@ pub(super) struct Batch {
 }
 
 impl Inbox {
-    /// Creates the inbox for a step that an earlier driver began. Messages that this driver did not record
-    /// count as lost, unless it handed over in an orderly way.
+    /// Creates the inbox for a step that another host, or an earlier run of this host, began. Messages that
+    /// the previous host did not record count as lost, unless it left a handover mark (see
+    /// [`Inbox::handover`]).
     pub(super) fn after(step: &StepState, submitted: Timestamp) -> Self {
         let outage = |record: &StepRecord| record.losses.iter().find(|loss| loss.is_recoverable).cloned();
         let earlier = step.history.iter().map(|(_, record)| record);
         let completed = earlier.chain(&step.record).rfind(|record| record.result.is_completed());
         let since =
             completed.map_or(submitted, |record| outage(record).map_or(record.started, |loss| loss.from));
-        // A host connects only during a leased round. So if no lease follows the handover mark, no host has
-        // taken a message from the broker since then. Only a mark of zero length counts: during a longer
-        // outage, the earlier driver may have been receiving the kept messages.
+        // A host connects only during a round for which it holds a lease. So if no lease was granted after
+        // the handover mark, no host has taken a message from the broker since the mark. Only a loss of zero
+        // length counts as a mark, because during a longer outage the previous host may have been receiving
+        // the queued messages.
         let last = step.record.as_ref().filter(|last| last.result.is_completed());
         let mark = last.and_then(outage).filter(|loss| loss.length() == TimeSpan::ZERO);
         let is_kept = mark.is_some();
@@ -76,7 +80,8 @@ impl Inbox {
         }
     }
 
-    /// Adds the rows and losses that arrived at `now`. `memory` counts in KiB.
+    /// Adds the rows and losses that arrived at `now`. `memory` is the pool of memory for messages, measured
+    /// in KiB.
     pub(super) fn push(&mut self, heard: Heard, now: Timestamp, memory: &Shares, tenant: &str) {
         self.so_far.note(&heard.rows, heard.delivery);
         if let Some(delivery) = heard.delivery.filter(|delivery| !delivery.is_retained) {
@@ -131,7 +136,8 @@ impl Inbox {
         outage.is_recoverable &= is_kept;
     }
 
-    /// Returns the mark of an orderly stop at `now`, provided that the broker will keep all later messages.
+    /// Returns a handover mark: a recoverable loss of zero length, which records that the host stopped
+    /// listening cleanly at `now`. Returns `None` unless the broker will keep all later messages.
     /// [`Inbox::after`] looks for this mark.
     pub(super) fn handover(&self, now: Timestamp) -> Option<Loss> {
         if self.outage.is_some() || self.is_durable != Some(true) {
@@ -279,7 +285,7 @@ mod tests {
         for (messages, is_recoverable) in [(&[true, true][..], true), (&[false, true], false), (&[], false)] {
             let mut inbox = Inbox::default();
             messages.iter().for_each(|is_durable| {
-                inbox.push(heard("a", *is_durable), Timestamp::from_nanos(1), &memory(), "acme")
+                inbox.push(heard("a", *is_durable), Timestamp::from_nanos(1), &memory(), "acme");
             });
             inbox.disconnected(Timestamp::from_nanos(2), cut(), true);
             assert_eq!(take(&mut inbox, Timestamp::from_nanos(5)).1, [(2, 5, is_recoverable)]);

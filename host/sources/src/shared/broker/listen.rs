@@ -21,8 +21,8 @@ use crate::context::{Context, Leaving, Request, Wanted};
 use crate::failure::{ReadError, failed, invalid, problems, unavailable};
 use crate::shared::spool::Spool;
 
-/// Returns whether the host keeps listening for a step between its rounds. It does not if the manifest sets
-/// `rows`, which asks only for samples.
+/// Returns whether the host keeps listening to the broker between the rounds of a step. The host does not
+/// keep listening if the manifest sets `rows`, because that parameter asks only for a sample of the messages.
 pub fn keeps_listening(plan: &Plan, step: &PlannedStep) -> bool {
     matches!(plan.source_of_step(step), Some(Substrate::Stream { parameters, .. }) if !parameters.contains_key("rows"))
         && plan.probe_interval(step).is_some()

@@ -28,8 +28,8 @@ use crate::context::{CONNECT_TIMEOUT, Context, Leaving};
 use crate::failure::unavailable;
 use crate::shared::spool::{CHUNK, Spool};
 
-/// The number of times that a resumed session gets more time to deliver its kept messages, about a minute in
-/// total. A limit is needed because, on a busy topic, kept messages cannot be distinguished from new ones.
+/// How many times the wait for a resumed session's queued messages is extended, which adds up to about a
+/// minute. A limit is needed because, on a busy topic, queued messages cannot be distinguished from new ones.
 const MORE_CATCHING_UP: usize = 20;
 
 /// The listeners of one source.
@@ -63,7 +63,8 @@ enum Link {
     Up {
         task: AbortOnDropHandle<Result<(), Failure>>,
         stop: CancellationToken,
-        /// Asks the task to read the retained messages again. The task drops the guard once it has read them.
+        /// A channel for asking the task to read the retained messages again. Each request is a guard, which
+        /// the task drops once it has read the messages.
         reread: mpsc::Sender<DropGuard>,
     },
     /// The host has stopped listening for this step.
@@ -71,7 +72,8 @@ enum Link {
 }
 
 impl Listeners {
-    /// Returns the listener of a step. If this round is the listener's last, also returns the reason.
+    /// Returns the listener of a step. If the host stops listening after this round, also returns the reason
+    /// for stopping.
     pub(super) fn of(
         &self,
         inquiry: &Inquiry,
@@ -119,7 +121,7 @@ impl Listeners {
         }
     }
 
-    /// Stop listening for an inquiry.
+    /// Stops listening for an inquiry.
     pub(crate) fn close(&self, inquiry: &InquiryId) {
         self.0.lock().remove(inquiry);
     }
@@ -259,7 +261,7 @@ impl Listener {
     }
 
     /// Stops listening. Returns a handover mark, which is a loss of zero length, if the broker keeps all
-    /// further messages for the next driver.
+    /// further messages for the next host that drives the inquiry.
     pub(super) async fn close<P: Protocol>(
         &self,
         endpoint: &Endpoint,

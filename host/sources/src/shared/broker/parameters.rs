@@ -39,7 +39,7 @@ const KEEP_ALIVES: RangeInclusive<u16> = 3..=3600;
 const USUAL_KEEP_ALIVES: [u16; 3] = [60, 30, 10];
 const PING_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The name of the rows in messages.
+/// The name that error messages use for the rows from a broker, in place of a file name.
 pub(crate) const NAME: &str = "the messages";
 
 pub(crate) const WRONG_WILDCARD: &str =
@@ -149,8 +149,8 @@ impl Topics {
         self.keep_alive.as_ref().map_or(&USUAL_KEEP_ALIVES, std::slice::from_ref)
     }
 
-    /// Builds a client id from the first of these hexadecimal digits. A short id has 23 letters and digits
-    /// (MQTT 3.1.1, 3.1.3.1).
+    /// Builds a client id from a prefix of the hexadecimal string `digits`. If `has_short_id` is set, the id
+    /// has 23 letters and digits, which every broker must accept (MQTT 3.1.1, 3.1.3.1).
     pub(crate) fn client_id(&self, digits: &str) -> String {
         if self.has_short_id { format!("inquisitor{digits:.13}") } else { format!("inquisitor-{digits:.32}") }
     }

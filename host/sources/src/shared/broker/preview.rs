@@ -40,7 +40,8 @@ impl Decode for Viewer {
     }
 }
 
-/// Subscribes. The returned future listens until the connection breaks.
+/// Subscribes to the source's topics. The returned future sends each message to `viewer` until the connection
+/// breaks.
 pub(crate) async fn preview<P: Protocol>(
     host: &Host,
     source: &Substrate,

@@ -15,7 +15,7 @@ use super::parameters::Topics;
 use super::protocol::{Incoming, Protocol};
 use crate::failure::unavailable;
 
-/// How long messages are read before yielding to other tasks.
+/// How long the subscription reads messages before it yields to other tasks.
 const TURN: Duration = Duration::from_millis(1);
 /// The maximum time spent waiting for messages that are still in transit.
 const CATCH_UP: Duration = Duration::from_secs(3);
@@ -118,8 +118,8 @@ impl<P: Protocol> Subscription<P> {
     /// Returns false if durable messages were still arriving when the time ran out.
     pub(super) async fn catch_up(&mut self, mut take: impl FnMut(Heard)) -> Result<bool, Failure> {
         let began = Instant::now();
-        // If a ping is already pending, another one is needed: its answer does not cover the messages since
-        // it was sent.
+        // If a ping is already pending, another one is needed, because the pending ping's answer does not
+        // prove that the messages published after that ping have arrived.
         let mut needs_ping = self.is_pinging;
         let mut is_alive = false;
         if !self.is_pinging {

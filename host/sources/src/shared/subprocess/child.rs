@@ -76,7 +76,7 @@ impl Write for Output {
 fn limit(task: &Task) -> rustix::io::Result<()> {
     let open_files = if task.table.is_some() { OPEN_FILES } else { OPEN_FILES_OF_CLIENT };
     limit_child(task.cpu_seconds, task.memory_bytes + OF_PROGRAM, open_files)?;
-    // This limit counts only writable memory, which is all that the child can fill.
+    // This limit counts only writable memory, which is the only memory that the child can fill with data.
     let writable = Some(task.memory_bytes + OF_ALLOCATOR);
     setrlimit(Resource::Data, Rlimit { current: writable, maximum: writable })?;
     setrlimit(Resource::Fsize, Rlimit { current: Some(task.output_bytes), maximum: Some(task.output_bytes) })
@@ -89,7 +89,7 @@ pub(crate) struct Rows<W> {
 }
 
 impl<W: std::io::Write> Rows<W> {
-    /// Write a row with these members. `null` is an absent value.
+    /// Writes one row as a JSON object with these members. A `null` member is an absent value.
     pub(crate) fn write<'n>(
         &mut self,
         members: impl Iterator<Item = Result<(&'n str, Value), String>>,
@@ -107,8 +107,8 @@ impl<W: std::io::Write> Rows<W> {
     }
 }
 
-/// Converts a number to JSON. A value that JSON cannot represent, such as `NaN`, becomes text, which the
-/// manifest may declare as absent.
+/// Converts a number to JSON. A number that JSON cannot represent, such as `NaN`, becomes a string. The
+/// manifest can declare that this string means an absent value.
 pub(crate) fn number(number: f64) -> Value {
     serde_json::Number::from_f64(number).map_or_else(|| number.to_string().into(), Value::Number)
 }

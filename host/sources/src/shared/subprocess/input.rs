@@ -8,7 +8,7 @@ pub(crate) fn length() -> u64 {
     rustix::fs::fstat(io::stdin()).map_or(0, |stat| u64::try_from(stat.st_size).unwrap_or(0))
 }
 
-/// A reader of the file, starting at this byte.
+/// A reader of the file on standard input. The field is the byte offset of the next read.
 #[derive(Clone)]
 pub(crate) struct From(pub(crate) u64);
 

@@ -98,7 +98,8 @@ fn cell(field: &Field, kind: Option<&LogicalType>) -> Result<Value, String> {
         Field::UShort(integer) => (*integer).into(),
         Field::UInt(integer) => (*integer).into(),
         Field::ULong(integer) => (*integer).into(),
-        // Convert through the decimal string, so that 8.1 stays 8.1.
+        // Convert through the decimal string, because widening an `f32` directly would turn 8.1 into
+        // 8.100000381….
         Field::Float(real) => number(real.to_string().parse().unwrap_or(f64::from(*real))),
         Field::Double(real) => number(*real),
         Field::Str(text) => text.as_str().into(),
@@ -169,7 +170,8 @@ fn out_of_range(count: i64) -> Value {
     format!("out of range ({count})").into()
 }
 
-/// Formats a time as text. A local time gets no `Z`, and the manifest then specifies its time zone.
+/// Formats a time as text. If the time is not in UTC, the text has no `Z` suffix, and the manifest specifies
+/// the time zone.
 fn moment(time: i64, unit: &TimeUnit, is_utc: bool) -> Value {
     let since = match unit {
         TimeUnit::MILLIS => SignedDuration::from_millis(time),

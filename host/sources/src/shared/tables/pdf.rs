@@ -74,7 +74,8 @@ fn direct(value: MaybeRef<Object<'_>>) -> Option<Object<'_>> {
     }
 }
 
-/// The name and the content of a file specification (ISO 32000-1, 7.11.3).
+/// Returns the file name and the content of an attachment, given its file specification dictionary (ISO
+/// 32000-1, 7.11.3).
 fn attachment<'p>(specification: &Dict<'p>) -> Option<(String, Stream<'p>)> {
     let files = specification.get::<Dict<'p>>("EF")?;
     let stream = ["F", "UF"].into_iter().find_map(|key| files.get::<Stream<'p>>(key))?;

@@ -51,7 +51,7 @@ const HEAD_CELLS: usize = 1000;
 /// The features that distinguish a sheet of readings from a summary.
 struct Outline {
     numbers: u64,
-    /// The last row that consists of several texts and is above a row with a number.
+    /// The sheet's header: the last row that consists of several text cells and is above a row with a number.
     header: Option<Vec<String>>,
 }
 
@@ -167,7 +167,7 @@ fn field(value: &Data) -> String {
 
 /// Formats a cell as a time of day, as a date, or as a date with a time.
 fn time_text(time: ExcelDateTime) -> String {
-    /// The serial day of 9999-12-31.
+    /// The date 9999-12-31 as a spreadsheet's serial day number.
     const LAST_DAY: f64 = 2_958_465.0;
     let days = time.as_f64();
     if !(0.0..LAST_DAY).contains(&days) {

@@ -76,7 +76,7 @@ fn stated_zone(name: &str, column: usize, layout: Option<&Layout>) -> Option<(Na
     })
 }
 
-/// The evidence from which the clock for a file's times is built.
+/// The inputs for building the [`Clock`] that parses a file's times.
 pub(super) struct Evidence<'a> {
     pub(super) times: &'a Times,
     /// The name of the column with the time of each row.
@@ -148,7 +148,7 @@ impl Evidence<'_> {
             }
         });
         if matches!(clock.format, Format::Counted(_)) && !is_local {
-            // Times that are given as counts do not accept the parameter `time_zone`.
+            // The parameter `time_zone` is not allowed for numeric times, such as seconds since the epoch.
             description.parameters.remove("time_zone");
         }
         let order = order.filter(|_| clock.format == Format::Written).map(DateOrder::name);

@@ -100,8 +100,8 @@ pub(super) fn dialect(
     Ok(Dialect { syntax, columns, join, time_column, clock, numbers })
 }
 
-/// Returns the columns that are neither times nor labels. If there are none, the label columns are taken as
-/// the measured values.
+/// Returns the indexes of the columns with measured values, which are the numeric and boolean columns. If
+/// there are none, returns the text columns instead, except for the one named [`MEASUREMENT`].
 pub(in crate::file) fn values(columns: &[Column]) -> impl Iterator<Item = usize> {
     let is_value = |column: &Column| is_numeric(column) || column.info.kind == ColumnType::Boolean;
     let has_values = columns.iter().any(is_value);
@@ -140,8 +140,8 @@ fn column_names(layout: &Layout, options: &Options) -> Result<Vec<String>, Refus
     }
 }
 
-/// Extracts the channel name from a preamble line such as `Channel 1:`, `Temperature (°C)`. The channels
-/// correspond to the last columns.
+/// Extracts the channel name from a preamble line whose fields are, for example, `Channel 1:` and
+/// `Temperature (°C)`. The channels correspond to the last columns of the table.
 fn channel(line: &Record) -> Option<String> {
     let is_key = |field: &usize| line.text(*field).ends_with(':') && words(&line.text(*field)) == ["channel"];
     let key = (0..line.filled().saturating_sub(1)).find(is_key)?;
@@ -344,9 +344,9 @@ impl Table<'_> {
         }
     }
 
-    /// Answers the questions that the sampled rows leave open, and reads further rows only while a question
-    /// remains. The questions are the order of dates, whether integer columns stay integer, and whether all
-    /// units in a unit column are of one kind.
+    /// Determines the properties that the sampled rows leave undecided: the order of day and month in dates,
+    /// whether integer columns contain only integers, and whether all units in a unit column are of one kind.
+    /// Reads further rows only while one of these is undecided.
     fn survey(&mut self, times: Option<&Times>) -> Result<Votes, Refusal> {
         let is_whole = |column: &usize| {
             self.columns[*column].info.kind == ColumnType::Integer && !self.columns[*column].is_declared

@@ -9,9 +9,9 @@ use crate::file::record::Delimiter;
 use crate::file::time::written::is_bare_clock;
 use crate::file::value::{Value, boolean, integer};
 
-/// Returns the decimal mark that most numbers use. A value such as `1,234` could have a thousands separator,
-/// so it counts for the comma only where that is ruled out: in a semicolon-delimited file, or in a column of
-/// temperatures or percentages.
+/// Returns the decimal mark that most numbers use. In a value such as `1,234`, the comma could be a thousands
+/// separator. Such a value therefore counts as evidence of a decimal comma only in a semicolon-delimited
+/// file, or in a column of temperatures or percentages.
 pub(super) fn decimal_mark(sample: &Sample, delimiter: Delimiter, units: &[Option<&str>]) -> u8 {
     let (mut points, mut commas) = (0, 0);
     for (column, unit) in units.iter().enumerate() {

@@ -96,7 +96,8 @@ pub(super) fn detect(
     };
     let splits_numbers = options.mark != Some(b'.') && best.splits_numbers();
     if splits_numbers {
-        // `4,6,` may also be two whole numbers and a delimiter at the end of the line.
+        // A row such as `4,6,` is ambiguous: besides 4.6 with a decimal comma, it may be two whole numbers
+        // followed by a trailing delimiter.
         let width = best.header.map_or(0, |header| best.lines[header].looks.len());
         if options.mark.is_none()
             && best.rows().all(|row| row.record.filled() <= width && row.looks.len() <= width + 1)
@@ -132,8 +133,8 @@ fn best_reading<'a>(lines: &Head, options: &'a Options) -> Reading<'a> {
     let usual = options.usual_delimiter.unwrap_or(Delimiter::COMMA);
     let occurs = |byte: u8| lines.iter().any(|(_, line)| memchr::memchr(byte, line).is_some());
     let mut best = read(usual);
-    // Also try a semicolon that does not occur, because that is how a single column of numbers with decimal
-    // commas is read.
+    // Try the semicolon even if the text has none. Splitting by it leaves each line whole, which is how a
+    // single column of numbers with decimal commas is read.
     let may_be_single = occurs(b',') && best.header.is_none_or(|header| best.lines[header].looks.len() == 1);
     let others = DELIMITERS.into_iter().filter(|byte| occurs(*byte) || (*byte == b';' && may_be_single));
     let others = others
@@ -275,8 +276,9 @@ impl<'a> Reading<'a> {
         self.shape.numeric().chain(self.shape.time)
     }
 
-    /// Returns the first line that looks like a row. The search also covers earlier runs, because a broken
-    /// line between two runs must not turn the first run into a preamble.
+    /// Returns the index of the first line that looks like a row. The search also covers the lines before
+    /// `run`, because a broken line in the middle of the table must not turn the rows above it into a
+    /// preamble.
     fn first_row(&self) -> usize {
         let Some(model) = self.rows().next() else { return 0 };
         let is_timed_like = |line: &Line| self.shape.time.is_some() && line.signature() == model.signature();

@@ -7,7 +7,8 @@ use crate::file::record::Record;
 use crate::file::shape::Look;
 use crate::words::words;
 
-/// The maximum number of characters in a fact. A longer text is treated as a remark.
+/// The maximum number of characters in a detail about the logger, such as its serial number. A longer text is
+/// treated as a remark.
 const LONGEST: usize = 60;
 
 pub(super) fn find(preamble: &[Record], columns: &[&str], sample: &Sample) -> Logger {
@@ -20,7 +21,8 @@ pub(super) fn find(preamble: &[Record], columns: &[&str], sample: &Sample) -> Lo
         parts.windows(2).filter(is_meant).for_each(|pair| note(&mut logger, &pair[0], &pair[1]));
     }
     for (column, name) in columns.iter().enumerate() {
-        // Column names may contain facts, as in `Temp, °C (LGR S/N: 20024354, SEN S/N: 20024355)`.
+        // Column names may contain details about the logger, as in `Temp, °C (LGR S/N: 20024354, SEN S/N:
+        // 20024355)`.
         for (key, value) in name.split(['(', ')', ',']).filter_map(|part| part.split_once(':')) {
             note(&mut logger, key, value.trim());
         }
@@ -73,8 +75,8 @@ fn field<'l>(logger: &'l mut Logger, key: &str) -> Option<(&'l mut Option<String
     let has = |starts: &[&str]| words.iter().any(|word| starts.iter().any(|start| word.starts_with(start)));
     let is = |keys: &[&str]| keys.contains(&words.join(" ").as_str());
     let is_date: Test = |text| Look::of(text.as_bytes()) == Look::Time;
-    // A serial number needs a digit other than 0. Loggers that all report the same default would otherwise be
-    // taken for one logger.
+    // A serial number must contain a digit other than 0. Otherwise, different loggers that all report a
+    // default such as `0000` would be treated as one logger.
     let is_serial: Test =
         |text| text.contains(|digit| ('1'..='9').contains(&digit)) && Look::of(text.as_bytes()) != Look::Time;
     Some(match () {

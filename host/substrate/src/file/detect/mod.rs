@@ -84,9 +84,10 @@ pub(super) fn dialect(
     input.take(BUFFER_BYTES as u64).read_to_end(&mut start).map_err(|error| unreadable(&error))?;
     description.first_lines = shown_lines(format::lines(&start));
     let format = format::of_file(&start, options, &mut description.parameters)?;
-    // Cut off a half-written last line, with two exceptions. A JSON object shows by itself whether it is
-    // complete. UTF-16 has two-byte line ends, but a half-written line is rare there, and the next round
-    // reads it.
+    // If the file is still growing, ignore a half-written last line. There are two exceptions. JSON needs no
+    // cut, because the parser can tell whether an object is complete. UTF-16 is not cut, because its line
+    // endings have two bytes. A half-written line is rare in UTF-16, and the next round reads the complete
+    // line.
     let is_growing = origin == Origin::Growing;
     let is_wide = content.encoding.is_some_and(|encoding| encoding.name().starts_with("UTF-16"));
     if is_growing && format != TextFormat::Json && !is_wide {

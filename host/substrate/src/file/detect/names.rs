@@ -111,14 +111,16 @@ pub(super) fn is_temperature(name: &str) -> bool {
 /// The UCUM code of the unit in a name, as in `Temp, °F (S/N 12)`, `RH [%]` or `temp_c`.
 pub fn unit(name: &str) -> Option<&'static str> {
     let is_bracketed = |text: &str| bracketed(name).any(|inside| inside == text);
-    // A single letter needs more evidence to count as a unit, as `Logger C` and `Phase (A)` show.
+    // A single letter needs more evidence to count as a unit. For example, the letters in `Logger C` and
+    // `Phase (A)` are not units.
     let is_clear = |text: &str, code| match text.trim() {
         letter @ ("C" | "F") if is_bracketed(letter) => {
             !words(name).iter().any(|word| word.starts_with("capacit") || word == "charge")
         }
         "C" | "F" | "K" | "c" | "f" | "k" => is_temperature(name),
         "A" => words(name).iter().any(|word| word == "current"),
-        // A whole name such as `min` or `h` is usually just the column's name, and not its unit.
+        // If the whole name is a unit symbol such as `min` or `h`, it is usually just the column's name, and
+        // not its unit.
         text => text != name.trim() || inquisitor_units::is_temperature(code) || code == "%",
     };
     let clear = |text| units::spelled(text).filter(|code| is_clear(text, *code));

@@ -60,8 +60,9 @@ impl Votes {
         (0..3).filter(|order| !self.is_out[*order])
     }
 
-    /// Returns the only order under which every date exists. If several remain, returns the order in which
-    /// passing midnight leads to the next day.
+    /// Returns the index of the only order under which every date is valid. If several orders remain, returns
+    /// the one under which the date most often advances by one day at midnight. Returns `None` if no order is
+    /// better than all the others.
     fn winner(&self) -> Option<usize> {
         let beats = |order: usize, other: usize| {
             self.has_several_a_day && self.midnights[order] > self.midnights[other]

@@ -23,8 +23,8 @@ pub(super) struct Sample {
 }
 
 impl Sample {
-    /// Reads the sample. If the rows name their values, the names in the sampled rows become the columns.
-    /// Rows with a fault are left out.
+    /// Reads the sample, leaving out rows with a fault. In JSON and line protocol, the field names in the
+    /// sampled rows become the columns.
     pub(super) fn read(content: &Content, syntax: &mut Syntax) -> Result<Self, Refusal> {
         let mut reader = syntax.rows(content.open())?;
         let mut rows = Vec::new();

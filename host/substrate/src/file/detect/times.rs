@@ -131,8 +131,9 @@ impl Search<'_> {
         }
     }
 
-    /// Returns whether a column has times of day such as `08.10`. The column must directly follow a date
-    /// column, and must either be named like a time or increase within each day.
+    /// Returns whether a column has times of day without a colon, such as `08.10`. The column must directly
+    /// follow a date column. It must also either have a name that suggests a time, or have values that
+    /// increase within each day.
     fn has_bare_clocks(&self, column: usize) -> bool {
         let Some(dates) = column.checked_sub(1).filter(|_| self.mostly(column, is_bare_clock)) else {
             return false;
@@ -184,7 +185,7 @@ impl Search<'_> {
     }
 
     /// Returns the columns that together form the time, if no single column has it. They are either a date
-    /// and a time of day, or separate numbers from the year downwards.
+    /// column and a time-of-day column, or separate columns for the year, the month, the day and so on.
     pub(super) fn parts(&self) -> Vec<usize> {
         if self.open().any(|column| self.holds(column) == Holds::Moments) {
             return Vec::new();
@@ -197,7 +198,8 @@ impl Search<'_> {
         let holds: Vec<(usize, Holds)> = self.open().map(|column| (column, self.holds(column))).collect();
         let with =
             |wanted| holds.iter().filter(move |(_, holds)| *holds == wanted).map(|(column, _)| *column);
-        // A column named like `Time` is joined with the date, even if the row has other times.
+        // A time-of-day column with a name such as `Time` is joined with the date, even if the row has other
+        // times.
         let has_own_clock = with(Holds::Clocks).any(|column| names::is_time(self.name(column)));
         let is_whole = |column: usize| names::is_time(self.name(column)) || !has_own_clock;
         if self.declared().next().is_some()
@@ -352,8 +354,8 @@ impl Search<'_> {
         }
     }
 
-    /// Returns whether the rows are a record over time. A single row that a device has just returned
-    /// describes the present, whatever times it contains.
+    /// Returns whether the rows are a time series. A single row that a device has just returned is not one:
+    /// it describes the present, regardless of the times that it contains.
     fn is_record(&self) -> bool {
         self.origin == Origin::Finished || self.sample.rows.len() > 1
     }
@@ -451,9 +453,9 @@ impl Search<'_> {
         self.values(column).is_some_and(|values| values.is_sorted() && values.first() < values.last())
     }
 
-    /// Returns whether dates without a time of day are the rows' times, which is the case if each label has
-    /// one row per day. Otherwise the dates are labels themselves, such as the day on which a batch of
-    /// tablets was weighed.
+    /// Returns whether a column of dates without a time of day gives the times of the rows. It does if there
+    /// is about one row per day, either overall or for each label. Otherwise the dates are just labels, such
+    /// as the day on which a batch of tablets was weighed.
     fn dates_are_times(&self, column: usize, assumptions: &mut Vec<Explanation>) -> bool {
         if !(names::is_time(self.name(column))
             || column == 0
@@ -488,8 +490,8 @@ impl Search<'_> {
         are_times
     }
 
-    /// Returns the refusal for a column that looks like times but cannot be read. Without the refusal, all
-    /// rows would count as one moment.
+    /// Returns the error for a column that looks like times but cannot be parsed. Without this error, all
+    /// rows would be treated as having the same time.
     fn unread_times(&self, holds: &[(usize, Holds)]) -> Option<Refusal> {
         if self.sample.rows.len() < 2
             || self.options.parameter.is_some_and(|name| name != "time_zone" && name != "date_order")

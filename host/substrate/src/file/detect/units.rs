@@ -23,8 +23,8 @@ pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option
         let of_name = || names::unit(name).filter(|_| !names::is_lettered(name, names));
         let in_row =
             |row: &Record| units::spelled(&row.text(column)).or_else(|| names::unit(&row.text(column)));
-        // Be stricter above the header, where a single letter is more often a label, and a value with a unit
-        // is a setting.
+        // Be stricter for lines above the header. There, a single letter is more often a label than a unit,
+        // and a number with a unit is a setting of the logger.
         let is_clear = |line: &&&Record| {
             let text = line.trimmed(column);
             (text.len() > 1 || is_of_units(line)) && !text.first().is_some_and(u8::is_ascii_digit)
@@ -36,15 +36,15 @@ pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option
     names.iter().enumerate().map(unit).collect()
 }
 
-/// Returns whether a line is labelled as a line of units. The label is in the first or second field, above
-/// the date or the time of day.
+/// Returns whether a line is marked as a line of units by a word such as `unit`. The word must be in the
+/// first or second field, which are above the date and the time of day.
 fn is_of_units(line: &Record) -> bool {
     (0..line.len().min(2)).any(|field| names::mentions_units(&line.text(field)))
 }
 
-/// Returns whether the header gives a column a unit that is missing from the table of known units and is
-/// clearly not a temperature. Such a unit is a UCUM code, empty brackets, or any text without degrees in the
-/// row of units.
+/// Returns whether the header gives the column a unit that is not in the table of known units and is clearly
+/// not a temperature. This is the case for a UCUM code, for empty brackets, and for any text without degrees
+/// in the row of units.
 pub(super) fn is_foreign(column: usize, name: &str, layout: Option<&Layout>) -> bool {
     let is_code = |text: &str| {
         let code = text.replace(['µ', 'μ'], "u").replace('^', "");
@@ -58,8 +58,8 @@ pub(super) fn is_foreign(column: usize, name: &str, layout: Option<&Layout>) -> 
         || below.is_some_and(|text| text.len() > 1 && !names::has_degrees(&text))
 }
 
-/// Returns the text that the header has where a column's unit would be, for a column whose unit was not
-/// recognized.
+/// Returns the text in the header that looks like the column's unit. This is used for a column whose unit was
+/// not recognized.
 pub(super) fn strange(column: usize, names: &[&str], layout: Option<&Layout>) -> Option<String> {
     // In `Logger (A)`, `Logger (B)` and `Logger (C)`, the letters enumerate the columns and are not units.
     let is_counted = |text: &&str| {

@@ -45,7 +45,7 @@ impl JsonRows {
         Self { window, members, items: None, is_growing }
     }
 
-    /// Reads the next row; false at the end.
+    /// Reads the next row into `record`. Returns false at the end of the input.
     pub(super) fn read(&mut self, record: &mut Record) -> Result<bool, SourceError> {
         let is_there = self.skip_to_row()?;
         record.reset(self.members.names.len(), self.window.line);

@@ -48,7 +48,8 @@ impl<'a> Reading<'a> {
     ) -> Result<(Json, Option<i64>), Unreadable> {
         let info = &self.dialect.columns[source].info;
         let numbers = &self.dialect.numbers;
-        // If no unit is declared, the reader that runs during the round takes the unit from the cells.
+        // If the column has no declared unit, store the value as text together with its unit. The reader that
+        // later reads the stored rows takes the unit from that text.
         let needs_unit = target.info.unit.is_none() && info.kind == ColumnType::Number;
         if needs_unit && matches!(numbers.value(record.trimmed(source)), Value::Number(_, Some(_))) {
             return Ok((record.text(source).replace(',', ".").into(), None));
@@ -108,8 +109,8 @@ pub(super) struct Collector<'a> {
     message: &'a Message<'a>,
     decoded: Decoded,
     timeline: Timeline,
-    /// How often each value column occurred without a time, for each set of labels. The labels identify the
-    /// thing that a row describes.
+    /// For each set of labels, the number of times that each value column has occurred in rows without a
+    /// time. The labels identify the thing that a row describes.
     untimed: HashMap<Labels, HashMap<&'a str, i64>>,
     has_values: bool,
 }

@@ -175,8 +175,8 @@ impl Decoder {
         }
     }
 
-    /// Reads rows that name their values. If no row had a declared value, returns the names that the rows did
-    /// have.
+    /// Reads rows in JSON or line protocol. If no row had a value for a declared column, returns the field
+    /// names that the rows did have.
     fn read_named(
         &self,
         text: &[u8],
@@ -251,8 +251,8 @@ impl Decoder {
         collector.take(&record, &mut Reading::new(dialect, &self.sources))
     }
 
-    /// Returns the field names to list and the notice for a message without a declared value. Names that
-    /// resemble a declared name come first.
+    /// Returns [`Decoded::fields`] and [`Decoded::notice`] for a message that has no value for any declared
+    /// column. Field names that resemble a declared name come first.
     fn notice(&self, mut names: Vec<String>) -> (Vec<String>, String) {
         let values =
             || self.schema.columns.iter().filter(|column| column.is_value).map(|column| &column.info.name);

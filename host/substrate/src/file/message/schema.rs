@@ -21,8 +21,8 @@ pub const TOPIC: &str = "topic";
 /// The name of the column that holds a message's arrival time.
 pub const RECEIVED: &str = "received";
 
-/// The name for the messages in reports of parameter problems. It has no file extension, so it implies no
-/// format.
+/// The file name that is used for the messages when their parameters are checked. It has no file extension,
+/// so it implies no format.
 const NAME: &str = "the messages";
 
 pub(super) struct Schema {

@@ -21,8 +21,9 @@ use super::time::written::DAY;
 use super::window::Window;
 use crate::batch::SourceError;
 
-/// No real point lies in the first year after the Unix epoch. A time in seconds falls into that year if it is
-/// misread as milliseconds, microseconds or nanoseconds.
+/// The length of the first year after the Unix epoch, in nanoseconds. A timestamp within that year is
+/// rejected: no real point is that old, but a time in seconds falls there if it is misread as milliseconds,
+/// microseconds or nanoseconds.
 const FIRST_YEAR: i64 = 365 * DAY;
 
 pub(super) use self::syntax::{MEASUREMENT, is_point};
@@ -30,8 +31,8 @@ pub(super) use self::syntax::{MEASUREMENT, is_point};
 pub(super) struct PointRows {
     window: Window,
     pub(super) members: Arc<Members>,
-    /// The unit of a point's time, in nanoseconds. With `None`, the number is passed on unchanged for the
-    /// clock to interpret.
+    /// The unit of a point's time, in nanoseconds. If it is `None`, the number is passed on unchanged, and
+    /// the time parser (`Clock`) interprets it.
     unit: Option<i64>,
     /// The number of following lines that are inside a string, although they look like points.
     swallowed: usize,
@@ -42,7 +43,7 @@ impl PointRows {
         Self { window, members, unit, swallowed: 0 }
     }
 
-    /// Reads the next row; false at the end.
+    /// Reads the next row into `record`. Returns false at the end of the input.
     pub(super) fn read(&mut self, record: &mut Record) -> Result<bool, SourceError> {
         while self.swallowed > 0 {
             if self.read_swallowed(record)? {
@@ -69,9 +70,9 @@ impl PointRows {
         if let Some(why) = fault {
             lose(record, &point, &self.members, why);
         }
-        // Two stray quotes turn all points between them into one string. This is suspected if the string's
-        // last line starts like a point. The string's lines still never become rows, because the string may
-        // be real text that quotes points.
+        // Two stray quotes turn all points between them into one string. The reader suspects this if the
+        // string's last line starts like a point. Even then, the string's lines never become rows, because
+        // the string may be real text that quotes points.
         let mut lines = text.split(|byte| *byte == b'\n');
         let first = lines.next().unwrap_or_default().len();
         if lines.clone().next_back().is_some_and(|last| Point::parse(last, &self.members).has_field) {
@@ -82,8 +83,8 @@ impl PointRows {
         Ok(true)
     }
 
-    /// Reads the next line inside a suspect string. The window must be at the line break before that line.
-    /// Returns whether the line contains a value that is lost.
+    /// Reads the next line of a string that may have swallowed points because of stray quotes. The window
+    /// must be at the line break before that line. Returns whether the line contains a value that is lost.
     fn read_swallowed(&mut self, record: &mut Record) -> Result<bool, SourceError> {
         self.swallowed -= 1;
         self.window.consume(1);

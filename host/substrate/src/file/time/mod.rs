@@ -1,5 +1,5 @@
-//! Converts the text of a time to a moment. The result depends on how the time is written or counted, and on
-//! the zone of the clock.
+//! Parses the text of a time into a timestamp. The result depends on the time's format and on the time zone
+//! of the logger's clock.
 
 mod offset;
 pub(super) mod written;

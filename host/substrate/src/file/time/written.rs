@@ -121,7 +121,8 @@ impl Written {
             [] => None,
             _ if clock.is_none() => return None,
             b"Z" | b"z" => Some(0),
-            // An abbreviation that several zones use gives no offset.
+            // Ignore an ambiguous zone abbreviation such as `CST`: the time is accepted, but without an
+            // offset.
             rest @ ([_, _, b'T'] | [_, _, _, b'T']) if rest.iter().all(u8::is_ascii_uppercase) => {
                 offset_of(rest)
             }

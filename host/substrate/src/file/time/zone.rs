@@ -125,8 +125,9 @@ impl Placer {
         }
     }
 
-    /// Chooses between the two moments that an ambiguous local time may mean. It prefers the one that exactly
-    /// continues the last step. Otherwise it takes the first one that keeps the rows in order.
+    /// Chooses between the two moments that an ambiguous local time may mean. Prefers the moment that is
+    /// exactly one `step` after the previous row. Otherwise takes the first moment that keeps the rows in
+    /// order.
     fn choose(&self, earlier: i64, later: i64) -> Result<i64, Unplaced> {
         let previous = self.previous.ok_or(Unplaced::ShownTwice)?;
         let expected = self.step.map(|step| previous.saturating_add(step));

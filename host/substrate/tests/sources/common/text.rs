@@ -41,7 +41,7 @@ pub(crate) fn cells(batch: &Batch) -> Vec<Vec<String>> {
     (0..batch.rows).map(|row| (0..batch.columns.len()).map(|column| cell(row, column)).collect()).collect()
 }
 
-/// All rows of a selection as text, however they were batched.
+/// Returns all rows of a selection as text, regardless of how they were split into batches.
 pub(crate) fn rows(
     source: &dyn Source,
     selection: &Selection,

@@ -181,8 +181,8 @@ enum Happening {
     Reconcile,
 }
 
-/// Returns the manifest for a text number. The number determines the manifest's id and whether it is
-/// continuous.
+/// Returns the manifest for version `number` of a file's text. The number determines the manifest's id and
+/// whether the inquiry is continuous.
 fn text(number: u8) -> Wanted {
     wanted(&number.to_string(), &format!("id{}", number % 3), number.is_multiple_of(2))
 }

@@ -56,8 +56,9 @@ pub(super) fn transition(
                 Standing { is_open: true, at: incident.raised },
             )
         }
-        // After a takeover, only the successor's limits can close an alarm. A closing with a reading must be
-        // later than the alarm's last transition, but a closing without one need not be.
+        // An inquiry that has been taken over cannot close an alarm, because its successor's limits apply. If
+        // a reading closes the alarm, the closing must be later than the alarm's last transition. A closing
+        // without a reading may have any time.
         (Transition::Close(_, closing), Some(latest))
             if latest.standing.is_open
                 && link.successor.is_none()
@@ -79,9 +80,9 @@ pub(super) fn transition(
     Ok(Effect { applied: Applied::Done, changed: true, note: Note::Alarm(alarm) })
 }
 
-/// Updates an open alarm with new readings. Readings in another unit than the alarm's are ignored, which can
-/// happen after an edit of the limits. They are not converted, because the result could differ between
-/// releases.
+/// Updates an open alarm with new readings. Readings are ignored if their unit differs from the alarm's,
+/// which can happen after the limits were edited. They are not converted, because the result of a conversion
+/// could differ between releases.
 fn go_on(rows: &mut RowWriter, id: u64, seen: Progress, unit: &str) -> Result<Effect> {
     let Some(mut stored) = lineages::alarm(rows, id)?.filter(|stored| stored.alarm.incident.unit == unit)
     else {
@@ -93,7 +94,8 @@ fn go_on(rows: &mut RowWriter, id: u64, seen: Progress, unit: &str) -> Result<Ef
     done_without_entry()
 }
 
-/// Returns the transitions that close the alarms which no inquiry will watch once this one has ended.
+/// Returns the transitions that close open alarms when `inquiry` ends. They cover only the alarms that no
+/// other inquiry will go on watching.
 pub(in crate::state::apply) fn left_open(
     rows: &impl ReadRows,
     inquiry: &InquiryId,
@@ -110,7 +112,8 @@ pub(super) fn acknowledge(rows: &mut RowWriter, alarm: u64, signature: &Signatur
         return refused(Refusal::NoSuchAlarm { alarm });
     };
     if let Some(earlier) = stored.alarm.acknowledgement.replace(signature.clone()) {
-        // A client may repeat its request if the answer was lost.
+        // If the same key gives the same reason, treat the request as a repetition. A client may repeat its
+        // request if the answer was lost.
         let is_same = (&earlier.key, &earlier.reason) == (&signature.key, &signature.reason);
         return if is_same {
             already_done()

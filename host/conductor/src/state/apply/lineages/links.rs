@@ -13,8 +13,8 @@ use crate::state::record::InquiryStage;
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-/// Returns the link of an inquiry, and stores it if it has no row yet. Removing the inquiry needs that row to
-/// find the lineage.
+/// Returns the inquiry's link to its lineage, and stores the link if it is not stored yet. When the inquiry
+/// is removed later, the stored link is needed to find its lineage.
 pub(super) fn stored_link(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Link> {
     let link = lineages::link(rows, inquiry)?;
     if !rows.has(Table::Links, inquiry.as_bytes())? {

@@ -1,4 +1,5 @@
-//! Applies changes to lineages.
+//! Applies changes to lineages. A lineage is a chain of inquiries in which each one took over from the one
+//! before.
 //!
 //! - `alarms`: alarms and pauses.
 //! - `periods`: the archive and closed periods.
@@ -32,7 +33,8 @@ pub(super) fn change(
     entry: u64,
     at: Timestamp,
 ) -> Result<Effect> {
-    // An alarm outlives the inquiry that opened it.
+    // Handle these changes without looking up the inquiry, because an alarm can outlive the inquiry that
+    // opened it.
     match change {
         LineageChange::Acknowledge { alarm, signature } => {
             return alarms::acknowledge(rows, *alarm, signature);

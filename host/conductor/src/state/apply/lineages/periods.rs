@@ -52,8 +52,8 @@ pub(super) fn close(rows: &mut RowWriter, id: &str, closed: &ClosedPeriod) -> Re
             lineage.open_readings.saturating_sub(decode::<Chunk>("a chunk", &chunk)?.readings);
         rows.delete(Table::Chunks, &key)?;
     }
-    // The leftover readings in `rest` are older than the chunks that were added meanwhile, so they get the
-    // highest number that has just been freed.
+    // Store the leftover readings in `rest` under the highest chunk number that was just freed. They are
+    // older than the chunks that were added meanwhile, so they must sort before those chunks.
     if let Some(number) = chunks_until.checked_sub(1) {
         rows.put_row(Table::Chunks, &numbered_key(&[id], number), rest)?;
         lineage.open_readings += rest.readings;
@@ -74,7 +74,8 @@ pub(super) fn delivered(rows: &mut RowWriter, id: &str, until: Timestamp) -> Res
     done_without_entry()
 }
 
-/// Removes the periods of a lineage that pass a filter, or only their readings. Returns how many periods changed.
+/// Removes the periods of a lineage that pass the filter `passes`. If `only_readings` is set, removes only
+/// their readings. Returns the number of periods that changed.
 pub(super) fn remove(
     rows: &mut RowWriter,
     lineage: &str,

@@ -31,7 +31,8 @@ pub(super) fn append(
     rows.put_row(Table::Lineages, id.as_bytes(), &lineage)
 }
 
-/// Replaces the numbered chunks with one merged, sealed chunk, which gets the number of the last of them.
+/// Replaces the chunks listed in `numbers` with the merged `chunk`. The merged chunk is marked as sealed, and
+/// is stored under the last of the numbers.
 pub(super) fn seal(rows: &mut RowWriter, id: &str, numbers: &[u64], chunk: &Chunk) -> Result<Effect> {
     let mut last = None;
     for number in numbers {
