@@ -87,8 +87,8 @@ pub(crate) fn instant(text: &str) -> Option<Timestamp> {
     Timestamp::from_jiff(time)
 }
 
-/// The length of a date without a time, such as `2026-02-16`. A longer text that parses as a date but has no
-/// UTC offset is a local time. It is rejected, because it does not identify a unique instant.
+/// The length of a date without a time, such as `2026-02-16`. jiff also parses `2026-02-16T10:00` as a date,
+/// so [`instant`] checks the length to reject such a time, which is ambiguous without a UTC offset.
 const DATE_BYTES: usize = 10;
 
 /// Converts a drift such as `0.05/a` into the change per year. Returns `None` if the text is not a drift.

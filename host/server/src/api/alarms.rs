@@ -22,7 +22,8 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// List the alarms that are open or unacknowledged, newest first.
 ///
-/// A page looks at a bounded number of alarms, so it may have fewer items than were asked for and still name a next one.
+/// The host examines a limited number of alarms for each page. So a page may have fewer items than you asked
+/// for, although a next page follows.
 #[utoipa::path(
     get, path = "/v1/alarms", tag = "monitoring", params(ListQuery),
     responses((status = 200, description = "A page of alarms.", body = Page<Alarm>), OfSomething)
@@ -50,8 +51,8 @@ async fn show(
 
 /// Acknowledge an alarm.
 ///
-/// The ledger and the reports get the key's name, the time and the reason. Reminders stop. No reading and no verdict changes, and
-/// an open alarm stays open.
+/// The ledger and the reports record the key's name, the time and the reason. Reminders stop. Readings and
+/// verdicts do not change, and an open alarm stays open.
 #[utoipa::path(
     post, path = "/v1/alarms/{id}/acknowledge", tag = "monitoring", request_body = NewAcknowledgement,
     params(("id" = u64, Path, description = "Id of the alarm.")),

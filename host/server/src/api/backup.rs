@@ -34,11 +34,12 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// Back the cluster up.
 ///
-/// The answer is a tar file for `inquisitor backup verify` and `restore`. It holds the state at one moment, with all blobs
-/// that it names: every inquiry, plugin and tenant, the ledger, and the hashes of all keys.
+/// The response is a tar file for `inquisitor backup verify` and `restore`. It holds the state at one moment:
+/// every inquiry, plugin and tenant with their blobs, the ledger, and the hashes of all keys.
 ///
-/// Any member can make one, but only one at a time. The ledger records the request, and the backup has that entry too. For
-/// administrators above tenants. An answer that is shorter than its `Content-Length` was cut off.
+/// Any member can make a backup, but only one at a time. The ledger records the request, and the backup
+/// includes that entry. Requires a host-wide administrator key. If the response is shorter than its
+/// `Content-Length`, it was cut off.
 #[utoipa::path(
     post, path = "/v1/backup", tag = "host",
     responses(

@@ -48,7 +48,8 @@ enum Format {
 
 /// The bundle of an inquiry that has concluded.
 ///
-/// A tar file with the finding and all that it rests on. `inquisitor verify` checks it without this host.
+/// The response is a tar file with the finding and the data from which it was computed. `inquisitor verify`
+/// checks the file without this host.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/bundle", tag = "inquiries",
     params(("id" = String, Path, description = "Id of the inquiry, or of its manifest."), BundleQuery),

@@ -25,7 +25,8 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// List keys.
 ///
-/// Oldest first, with revoked and expired ones. A key with a tenant sees only keys of its tenant.
+/// The oldest key comes first, and revoked and expired keys are included. A tenant's key sees only the keys
+/// of that tenant.
 #[utoipa::path(
     get, path = "/v1/keys", tag = "keys", params(ListQuery),
     responses((status = 200, description = "A page of keys.", body = Page<Key>), OfSomething)
@@ -39,7 +40,7 @@ async fn list(
 
 /// Create a key.
 ///
-/// Only this answer has the secret. A key with a tenant creates keys only for its own tenant.
+/// The secret appears only in this response. A tenant's key can create keys only for that tenant.
 #[utoipa::path(
     post, path = "/v1/keys", tag = "keys", request_body = NewKey,
     responses(

@@ -52,7 +52,8 @@ pub(super) struct CheckpointQuery {
 
 /// Size and root of the ledger.
 ///
-/// With `Accept: text/plain` the answer has the three lines that `inquisitor ledger verify` takes.
+/// With `Accept: text/plain`, the response is a checkpoint of three lines, which `inquisitor ledger verify`
+/// accepts.
 #[utoipa::path(
     get,
     path = "/v1/ledger/checkpoint",
@@ -79,7 +80,7 @@ async fn checkpoint(
 
 /// Ledger entries in their order.
 ///
-/// A key with a tenant gets its own tenant's entries in full, and only the hash of all others.
+/// A tenant's key gets that tenant's entries in full, and only the hash of each other entry.
 #[utoipa::path(
     get,
     path = "/v1/ledger/entries",
@@ -179,7 +180,8 @@ async fn consistency(
 
 /// The whole ledger.
 ///
-/// As JSON lines for `inquisitor ledger verify`: one entry each, and the checkpoint last. For keys above tenants.
+/// Returns JSON lines for `inquisitor ledger verify`. Each line is one entry, and the last line is the
+/// checkpoint. Requires a host-wide key.
 #[utoipa::path(
     get,
     path = "/v1/ledger/export",

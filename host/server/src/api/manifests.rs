@@ -20,8 +20,8 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// List declared manifests.
 ///
-/// The files in this host's directory of declared manifests, with their states and mistakes. A key with a tenant sees the
-/// files of its tenant. Only keys above tenants see files that could not be parsed.
+/// Returns the files in this host's directory of declared manifests, with their states and mistakes. A
+/// tenant's key sees the files of that tenant. Only host-wide keys see files that could not be parsed.
 #[utoipa::path(
     get,
     path = "/v1/manifests",

@@ -31,9 +31,10 @@ struct MeasurementsQuery {
 
 /// What a tenant's inquiries measure, for Prometheus.
 ///
-/// In Prometheus' text format 0.0.4. Shows the running inquiry of each manifest, or else its last one: estimates with their
-/// uncertainties, the last value of each instrument and whether it agrees, requirements, the verdict. An answer is reused
-/// for a second, or for twenty times as long as it took to make.
+/// The response is in Prometheus' text format 0.0.4. It covers the running inquiry of each manifest, or else
+/// the manifest's last inquiry. It has the estimates with their uncertainties, the requirements, the verdict,
+/// and each instrument's last value and agreement. The host caches the response for a second, or for twenty
+/// times as long as it took to compute.
 #[utoipa::path(
     get,
     path = "/v1/metrics",

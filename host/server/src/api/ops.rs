@@ -29,7 +29,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// Say that the host lives.
 ///
-/// For liveness probes. It answers for as long as the process can answer at all.
+/// Use this route for liveness probes. It succeeds as long as the process can answer requests.
 #[utoipa::path(
     get, path = "/health", tag = "host", security(()),
     responses((status = 200, description = "It lives.", body = Health))
@@ -60,7 +60,7 @@ pub(crate) fn answer_probe(ready: Ready) -> (StatusCode, axum::Json<Ready>) {
 
 /// Show the host at a glance.
 ///
-/// For keys above tenants.
+/// Requires a host-wide key.
 #[utoipa::path(
     get, path = "/v1/status", tag = "host",
     responses((status = 200, description = "The host at a glance.", body = HostStatus), Usual)

@@ -32,7 +32,8 @@ async fn list(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> R
 
 /// Plan a pause.
 ///
-/// No alarm opens during a pause, and no reminder is sent. Its readings are judged like all others, and the reports show it.
+/// No alarm opens during a pause, and no reminder is sent. Readings during the pause are judged like all
+/// others, and reports show the pause.
 #[utoipa::path(
     post, path = "/v1/inquiries/{id}/pauses", tag = "monitoring", request_body = NewPause,
     params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),

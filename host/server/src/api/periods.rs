@@ -88,8 +88,9 @@ async fn report(
 
 /// All readings of a period as CSV.
 ///
-/// `value` is as the instrument gave it, and `corrected_value` is after its calibration. The readings of a period are sorted by
-/// instrument and quantity, then by time. A long range has several such blocks.
+/// `value` is the instrument's own value, and `corrected_value` includes its calibration. The readings of a
+/// period are sorted by instrument and quantity, then by time. A long range consists of several blocks, and
+/// each block is sorted in this way.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods/{period}/readings", tag = "monitoring",
     params(

@@ -41,8 +41,8 @@ async fn raft_status(State(app): State<Arc<App>>) -> Result<axum::Json<Raft>> {
 
 /// Hand leadership over.
 ///
-/// Without `to`, a member that does not lead does nothing. So this can be sent to any member before it is stopped. For keys
-/// above tenants.
+/// If `to` is omitted, only the leader acts on the request. So you can send the request to any member that
+/// you are about to stop. Requires a host-wide key.
 #[utoipa::path(
     post, path = "/v1/raft/transfer-leader", tag = "host", request_body = Transfer,
     responses(
@@ -80,8 +80,8 @@ async fn transfer(
 
 /// Make a snapshot.
 ///
-/// On this member. It writes its newest rows to the disk, so that its log can be purged. Members also do that by themselves. For keys
-/// above tenants.
+/// The member that receives the request writes its newest rows to the disk, so that its log can be purged.
+/// Members also make snapshots automatically. Requires a host-wide key.
 #[utoipa::path(
     post, path = "/v1/raft/snapshot", tag = "host",
     responses((status = 202, description = "It is being made."), Usual)
@@ -95,8 +95,8 @@ async fn snapshot(Caller(app, principal): Caller, _: NoQuery) -> Result<StatusCo
 
 /// Remove a member from the cluster.
 ///
-/// This works whether or not the member lives. Data that only it held are lost. To add a member, start it with a list of
-/// peers that names others of the cluster. For keys above tenants.
+/// This works whether or not the member is running. Data that only this member held are lost. To add a
+/// member, start it with a list of peers that names other members of the cluster. Requires a host-wide key.
 #[utoipa::path(
     delete, path = "/v1/raft/members/{name}", tag = "host",
     params(("name" = String, Path, description = "Name of the member.")),

@@ -24,10 +24,10 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// The readings of an inquiry.
 ///
-/// Sorted by step of the plan, then by round, then as the instrument gave them. JSON comes in pages. CSV (RFC 4180, with a
-/// header) has all readings, also the archived ones of a continuous inquiry and its predecessors.
-/// In CSV everything but numbers is quoted, and a text that spreadsheets would take for a formula
-/// has an apostrophe before it.
+/// Readings are sorted by the plan's steps, then by round, then in the instrument's order. JSON comes in
+/// pages. CSV (RFC 4180, with a header) has all readings, including the archived readings of a continuous
+/// inquiry and its predecessors. In CSV, everything but numbers is quoted. A text that a spreadsheet would
+/// take for a formula gets a leading apostrophe.
 #[utoipa::path(
     get,
     path = "/v1/inquiries/{id}/readings",

@@ -53,7 +53,8 @@ async fn list(
 
 /// Add or replace a receiver.
 ///
-/// Its address and its secrets are never shown again. Running inquiries that name it use it at once.
+/// The receiver's address and secrets are never shown again. A change applies at once to running inquiries
+/// that use the receiver.
 #[utoipa::path(
     put, path = "/v1/receivers/{name}", tag = "monitoring", request_body = Receiver,
     params(("name" = String, Path, description = "Name of the receiver."), TenantQuery),

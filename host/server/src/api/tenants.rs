@@ -88,7 +88,7 @@ async fn show(
 
 /// Replace a tenant's description and policy.
 ///
-/// Inquiries that were submitted before keep the bounds that they were submitted with.
+/// Inquiries that were submitted earlier keep the permissions that they had at their submission.
 #[utoipa::path(
     put, path = "/v1/tenants/{name}", tag = "tenants", request_body = TenantChange,
     params(("name" = String, Path, description = "Name of the tenant.", example = "acme")),
@@ -115,7 +115,8 @@ async fn replace(
 
 /// Remove a tenant, its keys and its plugins.
 ///
-/// Not possible while it has inquiries that have not ended. Its ended inquiries stay readable for keys above tenants.
+/// The request fails while the tenant has unfinished inquiries. Host-wide keys can still read the tenant's
+/// ended inquiries.
 #[utoipa::path(
     delete, path = "/v1/tenants/{name}", tag = "tenants",
     params(("name" = String, Path, description = "Name of the tenant.", example = "acme")),

@@ -21,7 +21,8 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// Status of an upload.
 ///
-/// For an upload that was sent with `Prefer: respond-async`. This host remembers the last 1000 of them in memory.
+/// Shows an upload that was sent with `Prefer: respond-async`. This host keeps the last 1000 such uploads in
+/// memory.
 #[utoipa::path(
     get,
     path = "/v1/uploads/{id}",

@@ -153,7 +153,7 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
     leased.kept += 1;
     let note = prune(rows, inquiry, step, &mut leased, row.rounds.as_ref())?;
     rows.put_row(Table::Steps, &step_key, &leased)?;
-    // Count the step as recorded only for its first round. Later rounds begin after that one is recorded.
+    // Count each step only once, in round 0. A step that reaches a later round has already been counted.
     if round == 0 {
         row.recorded += 1;
         put_inquiry(rows, inquiry, &row)?;

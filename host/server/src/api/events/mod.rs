@@ -70,14 +70,20 @@ struct EventsQuery {
 
 /// Follow an inquiry.
 ///
-/// A stream of server-sent events. Durable events are the inquiry's ledger entries: `id` is the position in the ledger,
-/// `event` the kind of entry, `data` a `DurableEvent`.
+/// Returns a stream of server-sent events. Each ledger entry of the inquiry is sent as a durable event: `id`
+/// is its position in the ledger, `event` is its kind, and `data` is a `DurableEvent`.
 ///
-/// Live events have no id: `log` (a `LogEvent`), `progress` (a `ProgressEvent`), and `step-recorded` and others for the
-/// later rounds of a continuous inquiry (a `DurableEvent` without `index`). The last event is `end` (an `EndEvent`).
+/// Live events have no id:
 ///
-/// A silent stream sends a comment every 15 s. To resume after an interruption, send the last id as `Last-Event-ID` or
-/// `after`.
+/// - `log`, whose data is a `LogEvent`.
+/// - `progress`, whose data is a `ProgressEvent`.
+/// - Events of a continuous inquiry's later rounds, such as `step-recorded`. Their data has the fields of a
+///   `DurableEvent`, except for `index`.
+///
+/// The last event is `end`, whose data is an `EndEvent`.
+///
+/// A silent stream sends a comment every 15 s. To resume after an interruption, send the last id as
+/// `Last-Event-ID` or `after`.
 #[utoipa::path(
     get,
     path = "/v1/inquiries/{id}/events",

@@ -42,8 +42,8 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// List inquiries, newest first.
 ///
-/// A page looks at a bounded number of inquiries, so with filters it may have fewer items than were asked for, or none, and
-/// still name a next one.
+/// The host examines a limited number of inquiries for each page. So with filters, a page may be short or
+/// empty, although a next page follows.
 #[utoipa::path(
     get,
     path = "/v1/inquiries",
@@ -85,7 +85,8 @@ async fn details(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -
 
 /// Ask for an inquiry to end.
 ///
-/// One that runs once is aborted; a continuous one concludes with what it has. Asking again changes nothing.
+/// An inquiry that runs once is aborted. A continuous inquiry concludes with the readings that it has.
+/// Repeating the request changes nothing.
 #[utoipa::path(
     post,
     path = "/v1/inquiries/{id}/cancel",

@@ -51,9 +51,9 @@ pub(super) struct SubmitQuery {
 
 /// Submit an inquiry.
 ///
-/// After a 201 the inquiry is durable and will run. If the same tenant repeats an `Idempotency-Key` with the same manifest,
-/// the answer is the inquiry that the first request made. A file that is sent with the manifest is used instead of one on
-/// this host, and is kept with the inquiry.
+/// After a 201 response, the inquiry is durable and will run. If a tenant repeats an `Idempotency-Key` with
+/// the same manifest, the response is the inquiry that the first request created. A file that is sent with
+/// the manifest is used instead of the host's file of that name, and is kept with the inquiry.
 #[utoipa::path(
     post,
     path = "/v1/inquiries",
@@ -134,7 +134,7 @@ pub(super) async fn submit(
 
 /// Validate a manifest.
 ///
-/// Lists all mistakes at once, and what would run. Nothing is stored.
+/// Returns all mistakes at once, and the steps that would run. Nothing is stored.
 #[utoipa::path(
     post,
     path = "/v1/inquiries/validate",

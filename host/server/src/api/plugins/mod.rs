@@ -42,7 +42,8 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// List plugins.
 ///
-/// Plugins that ship with the host, uploads for all tenants, and the tenant's own, sorted by name, version and digest.
+/// Returns the built-in plugins, the plugins that were uploaded for all tenants, and the tenant's own. They
+/// are sorted by name, version and digest.
 #[utoipa::path(
     get,
     path = "/v1/plugins",
@@ -75,7 +76,8 @@ async fn details(
 
 /// Move running inquiries to this version.
 ///
-/// Each continuous inquiry that uses an older version is submitted again, and takes over from itself.
+/// Each continuous inquiry that uses an older version is submitted again. The new inquiry takes over from the
+/// old one, as after an edit.
 #[utoipa::path(
     post,
     path = "/v1/plugins/{ref}/rollout",

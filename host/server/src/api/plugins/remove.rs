@@ -16,8 +16,8 @@ use crate::problem::{HttpError, Result};
 
 /// Remove an uploaded plugin.
 ///
-/// Ended inquiries keep what they ran with. An unfinished inquiry that uses the plugin prevents the removal: cancel it or
-/// wait.
+/// Ended inquiries keep their copy of the plugin. The request fails while an unfinished inquiry uses the
+/// plugin, so cancel that inquiry or wait for its end.
 #[utoipa::path(
     delete,
     path = "/v1/plugins/{ref}",

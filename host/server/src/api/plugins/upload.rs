@@ -45,9 +45,9 @@ pub(super) struct UploadQuery {
 
 /// Upload a plugin.
 ///
-/// The component is checked, compiled and installed. Manifests may name it as soon as this is answered. Uploading the same
-/// bytes again changes nothing. With `Prefer: respond-async` the answer comes as soon as the component has arrived, and
-/// `Location` leads to the status of its installation.
+/// The host checks, compiles and installs the component. Manifests can use the plugin as soon as the response
+/// arrives. Uploading the same bytes again changes nothing. With `Prefer: respond-async`, the host responds
+/// as soon as it has received the component, and `Location` leads to the status of the installation.
 #[utoipa::path(
     post,
     path = "/v1/plugins",

@@ -53,8 +53,9 @@ struct InfluxError {
 
 /// Write as to InfluxDB 2.
 ///
-/// For Telegraf's output `influxdb_v2` and other clients of InfluxDB. Takes line protocol, gzip or not, for the running
-/// inquiry of a manifest. The key may come as `Authorization: Token KEY`. Errors have InfluxDB's format.
+/// This route serves Telegraf's output `influxdb_v2` and other clients of InfluxDB. It takes line protocol,
+/// optionally with gzip, for the running inquiry of a manifest. The key may come as
+/// `Authorization: Token KEY`. Errors have InfluxDB's format.
 #[utoipa::path(
     post,
     path = "/api/v2/write",

@@ -82,11 +82,13 @@ async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Se
 
 /// Push rows to an inquiry.
 ///
-/// When this is answered, the rows are durable. Every instrument with a `probeInterval` reads them in its next round. A row
-/// without `time` or `timestamp` gets the time of its arrival. If another inquiry has taken over, that one gets the rows.
+/// The rows are durable when the response arrives. Every instrument with a `probeInterval` reads them in its
+/// next round. A row without `time` or `timestamp` gets the time of its arrival. If another inquiry has taken
+/// over, the rows go to that inquiry.
 ///
-/// Every good row is taken, and a row that cannot be read is a loss. The answer is then 200 with `errors`. It is 400 if no row
-/// could be read, and for line protocol, where it begins with `partial write`.
+/// The host keeps every readable row, and records each unreadable row as a loss. The response is then 200
+/// with `errors`. The response is 400 if no row could be read. For line protocol, any unreadable row gives
+/// 400, with a message that begins with `partial write`.
 #[utoipa::path(
     post,
     path = "/v1/inquiries/{id}/rows",
@@ -138,8 +140,8 @@ async fn push(
 
 /// Push rows to the running inquiry of a manifest.
 ///
-/// The address stays the same when the manifest is edited or submitted again, so it suits a gateway's webhook. The rows are read as
-/// those of `POST /v1/inquiries/{id}/rows` are.
+/// The address stays the same when the manifest is edited or submitted again, so it suits a gateway's
+/// webhook. The body is the same as for `POST /v1/inquiries/{id}/rows`.
 #[utoipa::path(
     post,
     path = "/v1/manifests/{id}/rows",
