@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 
 use inquisitor_units::{Place, code_of};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
@@ -18,8 +17,9 @@ use crate::curves::{Scale, is_curved};
 pub const MAX_UNIT_BYTES: usize = 128;
 
 /// Why a code is not a valid unit, or why a value cannot be converted to another unit.
-#[derive(Debug, Clone, PartialEq, Eq, Error, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Error, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum UnitError {
     /// The code is empty.
     #[error("the unit is empty; use `1` for a number without a unit")]

@@ -3,14 +3,13 @@
 
 use std::fmt;
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::time_span::{TimeSpan, show_duration};
 use crate::timestamp::Timestamp;
 
 /// A parameter with a value. It displays as its line in a manifest, such as `max_gap: 2h`.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "code", rename_all = "snake_case")]
 pub enum Setting {
     /// The accuracy of an instrument.

@@ -4,18 +4,14 @@ use std::iter::Sum;
 use std::ops::{Add, AddAssign, Div, Mul, Sub};
 use std::time::Duration;
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A length of time. It is serialized as a number of nanoseconds.
 ///
 /// Arithmetic saturates at zero and at [`TimeSpan::MAX`], because lengths come from manifests and devices, and no input may
 /// cause a panic. Timers take a [`Duration`], and `From` converts in both directions.
-#[derive(
-    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
-#[schemars(inline, description = "")]
 pub struct TimeSpan(u64);
 
 impl TimeSpan {

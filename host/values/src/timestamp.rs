@@ -2,7 +2,6 @@
 
 use std::ops::{Add, AddAssign, Sub, SubAssign};
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::time_span::TimeSpan;
@@ -11,11 +10,8 @@ use crate::time_span::TimeSpan;
 ///
 /// Arithmetic saturates at [`Timestamp::MIN`] and [`Timestamp::MAX`], because times come from files and devices, and no input
 /// may cause a panic. For calendars and RFC 3339, convert with [`Timestamp::to_jiff`].
-#[derive(
-    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
-#[schemars(inline, description = "")]
 pub struct Timestamp(i64);
 
 impl Timestamp {

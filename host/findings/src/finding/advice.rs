@@ -1,13 +1,12 @@
 //! Settings that would make an undecided requirement decidable.
 
 use inquisitor_values::{Setting, TimeSpan, Timestamp};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::subject_reason::Side;
 
 /// A line that could be added to the manifest to make an undecided requirement decidable.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Advice {
     /// Name of the field, such as `max_gap`.
     pub field: String,
@@ -18,8 +17,9 @@ pub struct Advice {
 }
 
 /// A change that would settle an undecided requirement. Times are nanoseconds since the Unix epoch, and durations are nanoseconds.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Remedy {
     /// State the accuracy of the instruments.
     StateAccuracy {

@@ -1,7 +1,6 @@
 //! The probabilities of the states over time.
 
 use inquisitor_values::{TimeSpan, Timestamp};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::estimate::TooFewInstruments;
@@ -10,7 +9,7 @@ use crate::loss::LostData;
 use crate::units::UnitError;
 
 /// The probabilities of the states over time.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct BeliefFinding {
     /// The state that the model decided on, or `None` if it reached no decision.
     pub decision: Option<String>,
@@ -31,7 +30,7 @@ pub struct BeliefFinding {
 }
 
 /// A time interval in a state other than the asserted one.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Departure {
     /// The state.
     pub state: String,
@@ -46,8 +45,9 @@ pub struct Departure {
 }
 
 /// Why the model of a belief cannot be used.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum InvalidBelief {
     /// The model has no states, or too many.
     StateCount {
@@ -85,8 +85,9 @@ pub enum InvalidBelief {
 }
 
 /// The reason why the belief makes no decision, whatever the probabilities of its states are.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Withheld {
     /// An instrument that contributes to the result states no accuracy.
     NoAccuracy {
@@ -142,7 +143,7 @@ pub enum Withheld {
 }
 
 /// A reading outside of the asserted state's range.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct DissentingReading {
     /// Id of the instrument.
     pub instrument: String,

@@ -3,7 +3,6 @@
 mod formula_error;
 
 use inquisitor_values::TimeSpan;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::formula_error::FormulaError;
@@ -11,7 +10,7 @@ use super::detail;
 use super::estimate::{BudgetLine, NoInterval};
 
 /// A quantity that was calculated from others.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct DerivedFinding {
     /// Its name.
     pub quantity: String,
@@ -30,7 +29,7 @@ pub struct DerivedFinding {
 }
 
 /// The value of a derived quantity and its uncertainty.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct DerivedResult {
     /// The value.
     pub value: f64,
@@ -56,7 +55,7 @@ pub struct DerivedResult {
 }
 
 /// The result of propagating the input distributions by Monte Carlo (JCGM 101:2008).
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct MonteCarlo {
     /// The number of trials.
     pub trials: usize,
@@ -74,8 +73,9 @@ pub struct MonteCarlo {
 }
 
 /// Why a derived quantity has no result.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum NoResult {
     /// The formula is invalid.
     InvalidFormula {
@@ -117,8 +117,9 @@ impl From<FormulaError> for NoResult {
 }
 
 /// A remark on how a derived quantity was calculated.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum DerivedNote {
     /// The formula is not dimensionally consistent, so each quantity is used as a plain number in its own
     /// unit.
@@ -163,7 +164,7 @@ pub enum DerivedNote {
 }
 
 /// A quantity that a formula uses.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FormulaTerm {
     /// Its name.
     pub quantity: String,

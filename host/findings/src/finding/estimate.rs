@@ -4,7 +4,6 @@ mod budget;
 mod refusal;
 
 use inquisitor_values::Timestamp;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::budget::{BudgetLine, BudgetSource, Source};
@@ -14,7 +13,7 @@ use crate::coverage::Uncertainty;
 
 /// The estimate of one quantity: its mean over the record. If a requirement refers to the quantity, the
 /// estimate covers the requirement's period, and changes over time add nothing to its uncertainty.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Estimate {
     /// Name of the quantity.
     pub quantity: String,
@@ -76,7 +75,7 @@ pub struct Estimate {
 }
 
 /// A value at a moment.
-#[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
 pub struct Spot {
     /// Nanoseconds since the Unix epoch.
     pub time: Timestamp,
@@ -85,7 +84,7 @@ pub struct Spot {
 }
 
 /// The estimate at one moment.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Moment {
     /// Nanoseconds since the Unix epoch.
     pub time: Timestamp,
@@ -110,7 +109,7 @@ impl Moment {
 }
 
 /// What one instrument contributed to an estimate.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Contribution {
     /// Id of the instrument.
     pub instrument: String,
@@ -144,7 +143,7 @@ pub struct Contribution {
 }
 
 /// How well instruments agree.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Heterogeneity {
     /// Cochran's Q.
     pub q: f64,
@@ -167,8 +166,9 @@ pub struct Heterogeneity {
 }
 
 /// How the variance between instruments was estimated.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum TauSquaredBy {
     /// Estimated by the method of Paule and Mandel. The weights use this variance.
     MandelPaule,
@@ -179,7 +179,7 @@ pub enum TauSquaredBy {
 }
 
 /// A quantity without an estimate.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Undetermined {
     /// Name of the quantity.
     pub quantity: String,

@@ -5,7 +5,6 @@ mod notes;
 mod rule;
 
 use inquisitor_values::Timestamp;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::expression_error::ExpressionError;
@@ -15,7 +14,7 @@ use super::detail;
 use crate::units::UnitError;
 
 /// A reading that an axiom excluded.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Exclusion {
     /// Id of the instrument.
     pub instrument: String,
@@ -50,7 +49,7 @@ pub struct Exclusion {
 }
 
 /// How many readings of an instrument an axiom excluded.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ExclusionCount {
     /// Id of the instrument.
     pub instrument: String,
@@ -66,7 +65,7 @@ pub struct ExclusionCount {
 }
 
 /// The number of readings that one rule excluded, summed over all instruments.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RuleCount {
     /// Position of the axiom in the manifest, from 0; `None` for a rule of the host.
     pub axiom: Option<usize>,
@@ -79,8 +78,9 @@ pub struct RuleCount {
 }
 
 /// Why a rule could not be evaluated for a reading. The reading is then excluded, because the rule was not shown to hold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum EvaluationError {
     /// The value cannot be expressed in the axiom's unit. For example, a negative number cannot be converted
     /// to decibels.

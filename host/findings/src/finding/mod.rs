@@ -19,7 +19,6 @@ mod subject_reason;
 mod unjudged;
 
 use inquisitor_values::{TimeSpan, Timestamp};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::loss::InstrumentLoss;
@@ -41,11 +40,10 @@ pub use self::subject_reason::*;
 pub use self::unjudged::*;
 
 /// The answer to an inquiry.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 // `legacy::findings` implements serde's traits by wrapping the derived functions, so that every deserialized
 // finding has details.
 #[serde(remote = "Self")]
-#[schemars(rename = "Finding")]
 pub struct Finding {
     /// The overall result of the inquiry.
     pub verdict: Verdict,
@@ -141,7 +139,7 @@ pub fn has_times(requirements: &[RequirementFinding], instrument: &str) -> bool 
 pub const MAX_LISTED_EXCLUSIONS: usize = 1000;
 
 /// The overall result of an inquiry.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Verdict {
     /// Every requirement is met. If the manifest has a belief, its asserted state held too.
@@ -168,7 +166,7 @@ impl std::fmt::Display for Verdict {
 }
 
 /// An instrument that has been silent for too long.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Silence {
     /// Id of the instrument.
     pub instrument: String,
@@ -178,7 +176,7 @@ pub struct Silence {
 }
 
 /// What one instrument contributed to the inquiry.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct InstrumentSummary {
     /// Id of the instrument.
     pub instrument: String,
@@ -196,7 +194,7 @@ pub struct InstrumentSummary {
 }
 
 /// The last reading of a quantity that an instrument gave.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LatestReading {
     /// Name of the quantity.
     pub quantity: String,
@@ -209,7 +207,7 @@ pub struct LatestReading {
 }
 
 /// A summary of one instrument's non-numeric readings of one quantity.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Categorical {
     /// Id of the instrument.
     pub instrument: String,

@@ -1,7 +1,6 @@
 //! The reasons for a verdict.
 
 use inquisitor_values::TimeSpan;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::belief::{InvalidBelief, Withheld};
@@ -13,8 +12,9 @@ pub const MAX_OF_ONE_KIND: usize = 20;
 
 /// One reason for a verdict. A reason that refers to another part of the finding holds that part's zero-based
 /// position in its list.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Reason {
     /// There are too many readings for one finding.
     TooManyReadings {
@@ -201,7 +201,7 @@ pub enum Reason {
 }
 
 /// Identifies a list that a finding truncates to its first items.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ShortenedList {
     /// Silent instruments.

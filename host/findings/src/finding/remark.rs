@@ -1,15 +1,15 @@
 //! Remarks: facts that need attention whatever the verdict is.
 
 use inquisitor_values::{TimeSpan, Timestamp};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::exclusion::OverdueCalibration;
 use crate::loss::Loss;
 
 /// One remark. Times are nanoseconds since the Unix epoch, and durations are nanoseconds.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Remark {
     /// The clock of an instrument is ahead of the host's.
     ClockAhead {
@@ -197,7 +197,7 @@ pub enum Remark {
 }
 
 /// The start or the end of a record that is shorter than its requirement's period.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordEnd {
     /// Nanoseconds since the Unix epoch.
     pub at: Timestamp,
@@ -206,8 +206,9 @@ pub struct RecordEnd {
 }
 
 /// The source of an edit to a manifest.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Editor {
     /// The holder of an API key.
     Key {

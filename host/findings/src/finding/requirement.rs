@@ -1,7 +1,6 @@
 //! The answer to one requirement, with every number that its rule uses.
 
 use inquisitor_values::{TimeSpan, Timestamp};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::advice::{Advice, Remedy};
@@ -15,7 +14,7 @@ use super::subject_reason::SubjectReason;
 pub const ACTIVATION_ENERGY: f64 = 83.144;
 
 /// Whether a requirement was met.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RequirementFinding {
     /// The requirement's id in the manifest.
     pub id: String,
@@ -92,7 +91,7 @@ impl RequirementFinding {
 }
 
 /// The limits of an allowance, which permits certain excursions. Durations are in nanoseconds.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Permitted {
     /// The value above which time counts against the allowance. It is the requirement's upper limit, or the
@@ -126,7 +125,7 @@ pub struct Permitted {
 }
 
 /// One instrument's readings of one quantity.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RecordFinding {
     /// Id of the instrument.
     pub instrument: String,
@@ -149,7 +148,7 @@ pub struct RecordFinding {
 }
 
 /// How the instruments of a consensus are combined at each moment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Combination {
     /// Whether the consensus is the median of the instruments. If false, it is their weighted mean.
     pub is_median: bool,
@@ -158,7 +157,7 @@ pub struct Combination {
 }
 
 /// An answer to a requirement.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
 pub enum Decision {
     /// The requirement was met.
     #[serde(rename = "conforms")]
@@ -185,7 +184,7 @@ impl Decision {
 
 /// Whether one subject met a requirement. A subject is an instrument, the consensus of several instruments,
 /// or a derived quantity.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct SubjectFinding {
     /// Id of the instrument, `consensus`, or the name of a derived quantity.
     pub subject: String,
@@ -279,7 +278,7 @@ fn lacks_reasons(reasons: &[SubjectReason]) -> bool {
 }
 
 /// The means of a record. Each value is weighted by the time around it.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Mean {
     /// The time-weighted mean.
     pub value: f64,
@@ -299,7 +298,7 @@ pub struct Mean {
 /// The time that counts against an allowance, in nanoseconds. Each pair is a lower and an upper bound. The
 /// lower bound is the time in which the value exceeded the limit by more than the guard band. The upper bound
 /// also includes the time in which the value was within the guard band.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AllowanceUse {
     /// Position in [`RequirementFinding::allowances`], from 0.
     pub allowance: usize,
@@ -314,7 +313,7 @@ pub struct AllowanceUse {
 pub const MAX_STRETCHES: usize = 100;
 
 /// A lowest or highest value, with its time and uncertainty.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Extreme {
     /// Nanoseconds since the Unix epoch.
     pub time: Timestamp,
@@ -325,7 +324,7 @@ pub struct Extreme {
 }
 
 /// A time interval without usable readings.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Gap {
     /// The start of the gap, in nanoseconds since the Unix epoch.
     pub from: Timestamp,
@@ -334,7 +333,7 @@ pub struct Gap {
 }
 
 /// A time interval in which the value was beyond the limits.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Excursion {
     /// The start of the excursion, in nanoseconds since the Unix epoch.
     pub from: Timestamp,

@@ -1,11 +1,10 @@
 //! The current state of a requirement's subject. A running inquiry reports it in addition to its verdict.
 
 use inquisitor_values::Timestamp;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The current state of a subject. The variants are ordered from best to worst.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum State {
     /// The latest reading is within all limits.
@@ -31,7 +30,7 @@ impl State {
 }
 
 /// A state, and when it began.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Present {
     /// The state.
     pub state: State,

@@ -3,7 +3,6 @@
 mod conclusion;
 mod refusal;
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::conclusion::{FittedLine, Regressor, TestConclusion, TestedMean};
@@ -11,7 +10,7 @@ pub use self::refusal::{TestParameterError, TestRefusal, TestedValues};
 use super::detail;
 
 /// Result of a statistical test.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TestResult {
     /// Name of the test, as in the manifest.
     pub test: String,

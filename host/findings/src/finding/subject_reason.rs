@@ -2,7 +2,6 @@
 //! derived quantity.
 
 use inquisitor_values::{TimeSpan, Timestamp};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::derived::NoResult;
@@ -15,8 +14,9 @@ use crate::units::UnitError;
 /// One reason for a requirement's decision on a subject. Values are in the requirement's `unit`, times are
 /// nanoseconds since the Unix epoch, and durations are nanoseconds. An optional time is `None` if the rows
 /// have no timestamps.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum SubjectReason {
     /// A reading is beyond the limit by more than the guard band. It is also that far beyond the range of
     /// every allowance.
@@ -232,7 +232,7 @@ impl SubjectReason {
 }
 
 /// The upper or the lower end of a range.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Side {
     /// The upper end.
@@ -242,7 +242,7 @@ pub enum Side {
 }
 
 /// Whether the duration of an allowance applies to each excursion or to their total.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Counted {
     /// Each excursion by itself.
@@ -252,7 +252,7 @@ pub enum Counted {
 }
 
 /// A summary of all readings beyond one limit.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Exceedance {
     /// Which limit.
     pub side: Side,
@@ -267,7 +267,7 @@ pub struct Exceedance {
 }
 
 /// A value that was compared with the limits of a requirement.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct JudgedReading {
     /// The value, in the requirement's unit.
     pub value: f64,
@@ -276,7 +276,7 @@ pub struct JudgedReading {
 }
 
 /// One instrument's reading that contradicts the combined value at the same moment.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct InstrumentReading {
     /// Id of the instrument.
     pub instrument: String,
@@ -286,7 +286,7 @@ pub struct InstrumentReading {
 }
 
 /// An instrument that should have contributed to a subject, and gave no usable reading.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SilentInput {
     /// Id of the instrument.
     pub instrument: String,
@@ -296,8 +296,9 @@ pub struct SilentInput {
 }
 
 /// Why a subject has no usable reading.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum NoReadingCause {
     /// Some of the subject's instruments gave no usable reading.
     SilentInstruments {
@@ -313,7 +314,7 @@ pub enum NoReadingCause {
 }
 
 /// The rule that excluded the most readings of a subject.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ExcludedBy {
     /// The axiom; `None` for a rule of the host.
     pub axiom: Option<NumberedAxiom>,
@@ -324,7 +325,7 @@ pub struct ExcludedBy {
 }
 
 /// An axiom with its position in the manifest.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct NumberedAxiom {
     /// Its position, from 0.
     pub position: usize,
@@ -333,7 +334,7 @@ pub struct NumberedAxiom {
 }
 
 /// The readings of an instrument that were beyond its measuring range.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Overload {
     /// Which end of the range.
     pub side: Side,

@@ -2,12 +2,12 @@
 //! might refute a result that the judged data confirm.
 
 use inquisitor_values::{TimeSpan, Timestamp};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Why data were not judged.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Unjudged {
     /// Data reached the host and were dropped before they were judged.
     Dropped {

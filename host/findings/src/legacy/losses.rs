@@ -7,7 +7,6 @@ use std::fmt;
 
 use inquisitor_values::text::escape;
 use inquisitor_values::{Failure, TimeSpan};
-use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
@@ -29,7 +28,7 @@ const ALL_AT_ONCE: &str = "request all rows at once";
 const ONE_PAGE: &str = "write `next: false` to read only the first page";
 
 /// The JSON form of a cause.
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize)]
 pub(crate) struct StoredCause {
     /// The cause, such as `mqtt://broker closed the connection`.
     why: String,

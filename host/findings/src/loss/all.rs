@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use inquisitor_values::{TimeSpan, Timestamp};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::one::{Loss, MAX_LOSSES, Part};
@@ -18,7 +17,7 @@ const FIRST_ROWS: usize = 3;
 const YEAR: TimeSpan = TimeSpan::from_days(365);
 
 /// A loss as a finding lists it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InstrumentLoss {
     /// The id of the instrument that did not get the data.
     pub instrument: String,
@@ -28,7 +27,7 @@ pub struct InstrumentLoss {
 }
 
 /// The kind and time range of a loss, without its cause.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LostData {
     /// The part of the data that was not read.
     pub what: Part,

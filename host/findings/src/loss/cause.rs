@@ -1,7 +1,6 @@
 //! The causes of lost data. The `report` crate turns a cause into text for users.
 
 use inquisitor_values::TimeSpan;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::excerpt::Excerpt;
@@ -12,9 +11,9 @@ use super::row::{CellProblem, RowFault, UnreadableRow};
 pub const MAX_WHY: usize = 300;
 
 /// Why data were lost.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
-#[schemars(rename = "LossCause")]
+#[strum(serialize_all = "snake_case")]
 pub enum Cause {
     /// A cell or a row could not be read.
     UnreadableRow(Box<UnreadableRow>),
@@ -76,8 +75,9 @@ pub enum Cause {
 }
 
 /// Why a message could not be read at all.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum MessageProblem {
     /// The message is larger than the host accepts.
     TooLarge {

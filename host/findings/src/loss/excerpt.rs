@@ -2,14 +2,13 @@
 
 use std::fmt;
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of characters in an excerpt. This is enough to find the text in its file.
 const MAX_CHARACTERS: usize = 64;
 
 /// The beginning of a cell, a row or a name. It displays in quotes, with its control characters escaped.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Excerpt {
     /// The first characters of the original text.
     pub text: String,

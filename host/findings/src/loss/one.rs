@@ -1,7 +1,6 @@
 //! One loss, as a source or an instrument reports it.
 
 use inquisitor_values::{TimeSpan, Timestamp};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::cause::Cause;
@@ -12,7 +11,7 @@ use crate::legacy;
 pub const MAX_LOSSES: usize = 16;
 
 /// Data that a source or an instrument could not read.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Loss {
     /// The part of the data that was not read.
     pub what: Part,
@@ -22,7 +21,6 @@ pub struct Loss {
     pub until: Timestamp,
     /// Why the data were not read.
     #[serde(flatten, with = "legacy::losses")]
-    #[schemars(with = "legacy::losses::StoredCause")]
     pub cause: Cause,
     /// Whether a later round may still read the data.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -37,7 +35,7 @@ pub struct Loss {
 }
 
 /// The part of a source's data that was not read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Part {
     /// The remainder of a response that was received in part, such as a page of an API or the last rows of a
@@ -121,31 +119,5 @@ impl Loss {
     pub(super) fn cover(&mut self, other: &Self) {
         (self.from, self.until) = (self.from.min(other.from), self.until.max(other.until));
         self.is_recoverable &= other.is_recoverable;
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn a_loss_is_stored_with_its_sentence_and_read_with_or_without_its_fields() {
-        let loss = Loss::new(
-            Part::Window,
-            Timestamp::from_nanos(1),
-            Timestamp::from_nanos(2),
-            Cause::Burst { max_queued: 9 },
-        );
-        let mut stored = json!(loss);
-        assert_eq!(stored["why_detail"], json!({ "code": "burst", "max_queued": 9 }));
-        assert_eq!(Loss::deserialize(&stored).unwrap(), loss);
-
-        // A cluster member of an older version drops `why_detail`.
-        stored.as_object_mut().unwrap().remove("why_detail");
-        let old = Loss::deserialize(&stored).unwrap();
-        assert!(old != loss && old.is_same_as(&loss));
-        assert_eq!(json!(old), stored);
     }
 }

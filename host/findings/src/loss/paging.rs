@@ -1,6 +1,5 @@
 //! Why pages of an API's answer may be missing.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of JSON members that [`PagingProblem::NoNext`] suggests.
@@ -11,8 +10,9 @@ pub const MAX_SIMILAR: usize = 5;
 /// Several variants have a field `sign`, which names the part of the response that points to more data. It
 /// holds either the JSON Pointer of a member of the response or the name of a header. Only a pointer begins
 /// with a slash.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum PagingProblem {
     /// The host read fewer rows than the total that the response states.
     TooFewRows {

@@ -1,13 +1,12 @@
 //! Why a cell or a row could not be read, and where it is.
 
 use inquisitor_values::Timestamp;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::excerpt::Excerpt;
 
 /// A row that could not be read, in whole or in part.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnreadableRow {
     /// The name of the file, if the source has several.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -26,8 +25,9 @@ pub struct UnreadableRow {
 }
 
 /// How a message reached the host.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Channel {
     /// A client pushed the message to the host.
     Push,
@@ -39,7 +39,7 @@ pub enum Channel {
 }
 
 /// Where a row is in a text.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Place {
     /// The line on which the row begins, counted from 1.
     pub line: u64,
@@ -49,8 +49,9 @@ pub struct Place {
 }
 
 /// What is wrong with a row.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum RowFault {
     /// The text of a cell is not a valid value for its column.
     Cell {
@@ -166,7 +167,7 @@ pub enum RowFault {
 }
 
 /// Whether a comma is the decimal mark in a file whose delimiter is the comma.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DecimalComma {
     /// Nothing suggests a decimal comma.
@@ -178,8 +179,9 @@ pub enum DecimalComma {
 }
 
 /// Why the text of a cell is not a valid value.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum CellProblem {
     /// The text is not a number.
     NoNumber,
@@ -248,8 +250,9 @@ pub enum CellProblem {
 }
 
 /// What is wrong with a point of line protocol.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum PointProblem {
     /// The point has no measurement name.
     NoMeasurement,

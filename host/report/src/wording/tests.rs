@@ -7,10 +7,10 @@ use std::fmt::{Debug, Write as _};
 use inquisitor_findings::finding::{Finding, Reason, Remark, Remedy, SubjectFinding, SubjectReason};
 use inquisitor_findings::loss::LostData;
 use inquisitor_manifest::spec::time_zone_named;
-use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use strum::VariantNames;
 
 use super::{Reader, Scale, lost, reason, remark, remedy, subject, unjudged};
 use crate::audience::Audience;
@@ -21,6 +21,12 @@ fn cases(name: &str) -> Value {
 }
 
 /// The finding that the cases refer to.
+/// The name of a type without its path, which is the key of its cases.
+pub(super) fn name_of<T>() -> &'static str {
+    let path = std::any::type_name::<T>();
+    path.rsplit("::").next().unwrap_or(path)
+}
+
 fn finding() -> Finding {
     serde_json::from_value(cases("Finding")).unwrap()
 }
@@ -29,12 +35,12 @@ fn finding() -> Finding {
 /// its wording or times differ.
 fn sentences<T>(word: impl Fn(&T, Reader<'_>) -> String) -> String
 where
-    T: Serialize + DeserializeOwned + JsonSchema + PartialEq + Debug,
+    T: Serialize + DeserializeOwned + VariantNames + PartialEq + Debug,
 {
     let times = Times::of(&[], time_zone_named("Europe/Berlin"));
     let mut codes = BTreeSet::new();
     let mut text = String::new();
-    for case in cases(&T::schema_name()).as_array().unwrap() {
+    for case in cases(name_of::<T>()).as_array().unwrap() {
         let detail: T =
             serde_json::from_value(case.clone()).unwrap_or_else(|error| panic!("{case}: {error}"));
         assert_eq!(serde_json::from_str::<T>(&serde_json::to_string(&detail).unwrap()).unwrap(), detail);
@@ -48,17 +54,12 @@ where
             writeln!(text, "  form: {for_form}").unwrap();
         }
     }
-    assert_eq!(codes, codes_of::<T>(), "cases.json needs a case for each code");
+    assert_eq!(
+        codes,
+        T::VARIANTS.iter().map(ToString::to_string).collect(),
+        "cases.json needs a case for each code"
+    );
     text
-}
-
-fn codes_of<T: JsonSchema>() -> BTreeSet<String> {
-    let schema = schemars::schema_for!(T).to_value();
-    let variants = schema["oneOf"].as_array().unwrap();
-    variants
-        .iter()
-        .map(|variant| variant["properties"]["code"]["const"].as_str().unwrap().to_owned())
-        .collect()
 }
 
 #[test]

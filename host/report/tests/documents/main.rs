@@ -16,3 +16,4 @@ mod pages;
 mod pdf;
 mod readers;
 mod reports;
+mod stored;

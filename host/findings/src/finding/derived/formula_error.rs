@@ -1,14 +1,14 @@
 //! The errors of an invalid formula.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::finding::exclusion::ExpressionError;
 
 /// Why a text cannot be used as the formula of a derived quantity.
-#[derive(Debug, Clone, PartialEq, Eq, Error, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Error, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum FormulaError {
     /// The formula is too large, or is not valid CEL.
     #[error("{error}")]

@@ -1,6 +1,5 @@
 //! The lines of an uncertainty budget.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::arithmetic::{self, Squared};
@@ -8,7 +7,7 @@ use crate::coverage::Uncertainty;
 use crate::finding::detail;
 
 /// One line of an uncertainty budget.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct BudgetLine {
     /// What causes the uncertainty.
     pub source: String,
@@ -27,8 +26,9 @@ pub struct BudgetLine {
 }
 
 /// The cause of one component of an uncertainty.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum BudgetSource {
     /// The accuracy of one of the instruments of an estimate.
     Accuracy {
@@ -76,7 +76,7 @@ pub enum BudgetSource {
 }
 
 /// How a component of uncertainty was evaluated (GUM 2.3.2, 2.3.3).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Source {
     /// Type A: by the statistics of readings.
     #[serde(rename = "A")]

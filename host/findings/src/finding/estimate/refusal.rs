@@ -1,12 +1,12 @@
 //! Why a quantity has no estimate, or its estimate has no interval.
 
 use inquisitor_manifest::spec::Method;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Why a quantity has no estimate.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum NoEstimate {
     /// All readings of the quantity were excluded.
     AllExcluded {
@@ -28,15 +28,15 @@ pub enum NoEstimate {
 }
 
 /// Why the values of instruments cannot be combined.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Refusal {
     /// Nothing to combine.
     Nothing,
     /// There are too few instruments for the method to tolerate `max_faulty` faulty instruments.
     TooFew {
         /// The method.
-        #[schemars(with = "String")]
         method: Method,
         /// The number of instruments that measure the quantity.
         instruments: usize,
@@ -57,14 +57,12 @@ pub enum Refusal {
     /// The method weights inputs by their uncertainty, but an input's uncertainty is unknown or zero.
     UncertaintyNeeded {
         /// The method.
-        #[schemars(with = "String")]
         method: Method,
     },
     /// The method needs a stated accuracy. It assumes that the interval of a working instrument contains the
     /// true value, and an interval based only on scatter does not ensure that.
     AccuracyNeeded {
         /// The method.
-        #[schemars(with = "String")]
         method: Method,
     },
     /// There is no information from which to determine the value's uncertainty.
@@ -83,8 +81,9 @@ pub enum Refusal {
 }
 
 /// Why an estimate has a value, but no interval.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum NoInterval {
     /// No instrument states an accuracy, and accuracy is the only source of uncertainty for the mean of a
     /// record.
@@ -96,7 +95,7 @@ pub enum NoInterval {
 }
 
 /// Describes a consensus that has too few instruments to outvote the faulty instruments.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TooFewInstruments {
     /// Name of the quantity.
     pub quantity: String,

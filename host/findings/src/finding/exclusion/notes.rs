@@ -1,14 +1,14 @@
 //! Remarks on the axioms and calibrations of a manifest.
 
 use inquisitor_values::Timestamp;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::units::UnitError;
 
 /// An axiom or a calibration that could not be applied as written.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum NotApplied {
     /// The quantity of an axiom has no reading.
     AxiomWithoutReadings {
@@ -43,7 +43,7 @@ pub enum NotApplied {
 }
 
 /// A calibration that was overdue when its instrument last gave a reading.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OverdueCalibration {
     /// Id of the instrument.
     pub instrument: String,

@@ -2,13 +2,13 @@
 
 use inquisitor_manifest::spec::{Axiom, Center};
 use inquisitor_values::TimeSpan;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A rule that a reading must satisfy. `Bounds`, `Rate`, `Agreement`, `Frozen` and `Expression` are axioms of
 /// the manifest. The other rules are built in, and the host always applies them.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Rule {
     /// The value lies within bounds, both inclusive.
     Bounds {
@@ -41,7 +41,6 @@ pub enum Rule {
         /// The largest allowed distance of a reading from the median or mean of the instruments (see `of`).
         agree_within: f64,
         /// Whether readings are compared with the `median` or the `mean` of the instruments.
-        #[schemars(with = "String")]
         of: Center,
     },
     /// The value does not stay the same for too long.

@@ -1,11 +1,11 @@
 //! The conclusion of a statistical test.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The conclusion of a statistical test.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum TestConclusion {
     /// The test was not run. Its `refused_detail` says why.
     NotRun,
@@ -121,8 +121,9 @@ pub enum TestConclusion {
 }
 
 /// The mean that a t-test is about.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum TestedMean {
     /// The mean of one group.
     Group {
@@ -141,7 +142,7 @@ pub enum TestedMean {
 }
 
 /// The least-squares line y = intercept + slope · x.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FittedLine {
     /// The variable that is used as x.
     pub x: Regressor,
@@ -154,8 +155,9 @@ pub struct FittedLine {
 }
 
 /// The x of a regression.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Regressor {
     /// Seconds since the first reading.
     Time {

@@ -1,6 +1,5 @@
 //! Why a statistical test was not run.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use thiserror::Error;
@@ -8,8 +7,9 @@ use thiserror::Error;
 use super::conclusion::Regressor;
 
 /// Why a statistical test was not run.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum TestRefusal {
     /// A parameter is unknown or has a wrong value.
     InvalidParameter {
@@ -181,8 +181,9 @@ impl From<TestParameterError> for TestRefusal {
 }
 
 /// Identifies the set of values from which a test estimates the scatter.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum TestedValues {
     /// The readings of a group.
     Group {
@@ -196,8 +197,9 @@ pub enum TestedValues {
 }
 
 /// What is wrong with a parameter of a statistical test.
-#[derive(Debug, Clone, PartialEq, Error, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Error, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum TestParameterError {
     /// The test has no such parameter.
     #[error("{test} has no parameter `{name}`; it knows {}", .known.join(", "))]

@@ -10,28 +10,29 @@ use inquisitor_findings::finding::{
 };
 use inquisitor_findings::units::UnitError;
 use inquisitor_values::Timestamp;
-use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+use strum::VariantNames;
 
 use super::estimate::not_combined;
 use super::*;
 use crate::audience::Audience;
 use crate::times::Times;
+use crate::wording::tests::name_of;
 
 /// Returns the sentence for each test case of type `T`, followed by the wording for other readers where it
 /// differs.
 fn sentences<T>(word: impl Fn(&T, Reader<'_>) -> String) -> String
 where
-    T: Serialize + DeserializeOwned + JsonSchema + PartialEq + Debug,
+    T: Serialize + DeserializeOwned + VariantNames + PartialEq + Debug,
 {
     let all: Value = serde_json::from_str(include_str!("cases.json")).unwrap();
-    let name = T::schema_name();
+    let name = name_of::<T>();
     let times = Times::utc();
     let mut codes = BTreeSet::new();
     let mut text = format!("# {name}\n");
-    for case in all[name.as_ref()].as_array().unwrap() {
+    for case in all[name].as_array().unwrap() {
         let detail: T =
             serde_json::from_value(case.clone()).unwrap_or_else(|error| panic!("{case}: {error}"));
         let stored = serde_json::to_string(&detail).unwrap();
@@ -48,17 +49,12 @@ where
             }
         }
     }
-    assert_eq!(codes, codes_of::<T>(), "cases.json needs a case for each code of {name}");
+    assert_eq!(
+        codes,
+        T::VARIANTS.iter().map(ToString::to_string).collect(),
+        "cases.json needs a case for each code of {name}"
+    );
     text
-}
-
-fn codes_of<T: JsonSchema>() -> BTreeSet<String> {
-    let schema = schemars::schema_for!(T).to_value();
-    let variants = schema["oneOf"].as_array().unwrap();
-    variants
-        .iter()
-        .map(|variant| variant["properties"]["code"]["const"].as_str().unwrap().to_owned())
-        .collect()
 }
 
 #[test]
