@@ -54,9 +54,11 @@ where
             writeln!(text, "  form: {for_form}").unwrap();
         }
     }
+    // The variant `Sentence` holds the text of an earlier release. It is never stored, so it has no case.
+    let stored_codes = T::VARIANTS.iter().filter(|code| **code != "sentence");
     assert_eq!(
         codes,
-        T::VARIANTS.iter().map(ToString::to_string).collect(),
+        stored_codes.map(ToString::to_string).collect(),
         "cases.json needs a case for each code"
     );
     text
