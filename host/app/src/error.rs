@@ -5,6 +5,7 @@ use inquisitor_conductor::ConductorError;
 use inquisitor_engine::EngineError;
 use inquisitor_journal::{JournalError, Refusal};
 use inquisitor_manifest::Diagnostic;
+use inquisitor_values::text::shorten;
 use serde::Serialize;
 
 use crate::obstacle::Obstacles;
@@ -173,10 +174,7 @@ impl AppError {
 
 /// Truncates a text from a request to 100 characters, so that a response can quote it.
 pub fn shortened(text: &str) -> String {
-    match text.char_indices().nth(100) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
+    shorten(text, 100)
 }
 
 impl From<Refusal> for AppError {

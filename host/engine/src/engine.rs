@@ -16,7 +16,7 @@ use crate::conclude::{Concluder, Present, Presents, UnsavedNotices};
 use crate::drive::{Drive, Driver};
 use crate::error::EngineError;
 use crate::files::{FileProblem, check_files};
-use crate::periods::{Answer, Purpose, SeriesRange, asked};
+use crate::periods::{PeriodWithReport, Purpose, SeriesRange, asked};
 use crate::placement::Pool;
 use crate::series::Revisions;
 use crate::submit::{Intake, Submission, Submitted};
@@ -108,7 +108,7 @@ impl Engine {
         &'a self,
         id: &'a InquiryId,
         purpose: Purpose,
-    ) -> BoxFuture<'a, Result<Option<Answer>, EngineError>> {
+    ) -> BoxFuture<'a, Result<Option<PeriodWithReport>, EngineError>> {
         Box::pin(asked::running_period(&self.driver.concluder, id, purpose))
     }
 
@@ -123,7 +123,7 @@ impl Engine {
         revisions: Revisions,
         range: SeriesRange,
         purpose: Purpose,
-    ) -> BoxFuture<'_, Result<Answer, EngineError>> {
+    ) -> BoxFuture<'_, Result<PeriodWithReport, EngineError>> {
         Box::pin(asked::range(&self.driver.concluder, revisions, range, purpose))
     }
 

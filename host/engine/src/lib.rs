@@ -50,7 +50,7 @@ pub use self::engine::Engine;
 pub use self::error::EngineError;
 pub use self::files::FileProblem;
 pub use self::history::load::outcome as observed_in;
-pub use self::periods::{Answer, DrawnPeriod, Purpose, SeriesRange, observed_for};
+pub use self::periods::{DrawnPeriod, PeriodWithReport, Purpose, SeriesRange, observed_for};
 pub use self::run::next_attempt;
 pub use self::series::{Revisions, SeriesReader, read_chunk};
 pub use self::submit::{Submission, Submitted};

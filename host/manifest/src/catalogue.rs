@@ -6,6 +6,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use inquisitor_values::Digest;
+use inquisitor_values::text::shorten;
 use serde::{Deserialize, Serialize};
 
 use crate::diagnostic::similar;
@@ -188,7 +189,7 @@ fn selector(text: &str) -> Result<Selector, ReferenceError> {
     }
     match semver::Version::parse(text) {
         Ok(_) => Ok(Selector::Version(text.to_owned())),
-        Err(_) => Err(ReferenceError::Version(crate::diagnostic::shorten(text.to_owned(), 40))),
+        Err(_) => Err(ReferenceError::Version(shorten(text, 40))),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use inquisitor_values::text::shorten;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -231,7 +232,7 @@ impl Diagnostic {
             column,
             span,
             path: path.to_string(),
-            message: shorten(message.into(), MAX_TEXT),
+            message: shorten(&message.into(), MAX_TEXT),
             help: None,
             related: None,
         }
@@ -239,7 +240,7 @@ impl Diagnostic {
 
     /// Adds a suggested fix.
     pub(crate) fn help(mut self, help: impl Into<String>) -> Self {
-        self.help = Some(shorten(help.into(), MAX_TEXT));
+        self.help = Some(shorten(&help.into(), MAX_TEXT));
         self
     }
 
@@ -253,7 +254,7 @@ impl Diagnostic {
     /// Adds a related location.
     pub(crate) fn related(mut self, source: &Source, span: Span, message: impl Into<String>) -> Self {
         let Position { line, column } = source.position(span.start);
-        self.related = Some(Related { message: shorten(message.into(), MAX_TEXT), line, column, span });
+        self.related = Some(Related { message: shorten(&message.into(), MAX_TEXT), line, column, span });
         self
     }
 }
@@ -380,14 +381,6 @@ impl<'a> IntoIterator for &'a Diagnostics {
     }
 }
 
-/// Truncates a text to `most` characters, and appends an ellipsis if it was longer.
-pub(crate) fn shorten(text: String, most: usize) -> String {
-    match text.char_indices().nth(most) {
-        Some((at, _)) => format!("{}…", &text[..at]),
-        None => text,
-    }
-}
-
 /// Returns the candidate that the author most likely meant by `word`.
 pub(crate) fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     similar(word, candidates).first().copied()
@@ -445,7 +438,7 @@ fn join<'a>(words: impl IntoIterator<Item = &'a str>, conjunction: &str) -> Stri
 /// Quotes a word of the manifest for a message, in backquotes. A long word is truncated.
 pub(crate) fn quote(word: &str) -> String {
     const MOST: usize = 80;
-    format!("`{}`", shorten(word.to_owned(), MOST))
+    format!("`{}`", shorten(word, MOST))
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use inquisitor_values::text::shorten;
+
 /// The name of a field that the manifest format declares, such as `Requirement::MAX_GAP`. Fields are looked
 /// up by `Key` instead of by string, so a name that does not exist is a compile error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -73,7 +75,7 @@ impl fmt::Display for Path<'_> {
                     (true, Path::Root) => write!(formatter, "{key}"),
                     (true, _) => write!(formatter, "{parent}.{key}"),
                     (false, _) => {
-                        write!(formatter, "{parent}[{:?}]", crate::diagnostic::shorten((*key).to_owned(), 64))
+                        write!(formatter, "{parent}[{:?}]", shorten(key, 64))
                     }
                 }
             }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use inquisitor_values::text::shorten;
 use serde_json::{Map, Value};
 
 use crate::spec::Parameters;
@@ -59,7 +60,7 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Piece<'_>>, SecretError> {
         let end = inner.find('}').ok_or(SecretError::Unclosed)?;
         let name = &inner[..end];
         if !is_name(name) {
-            return Err(SecretError::Name(crate::diagnostic::shorten(name.to_owned(), 40)));
+            return Err(SecretError::Name(shorten(name, 40)));
         }
         pieces.push(Piece::Secret(name));
         rest = &inner[end + 1..];

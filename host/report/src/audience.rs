@@ -163,7 +163,20 @@ fn option_of(parameter: Parameter) -> Option<&'static str> {
         | Parameter::Since
         | Parameter::Join
         | Parameter::Encoding => Some(READ),
-        _ => None,
+        // `check` has no option that takes the value of these parameters as it is written in a manifest.
+        Parameter::Accuracy
+        | Parameter::Axioms
+        | Parameter::Calibration
+        | Parameter::Decision
+        | Parameter::Falsification
+        | Parameter::InTotal
+        | Parameter::Of
+        | Parameter::OnChange
+        | Parameter::PerExcursion
+        | Parameter::Time
+        | Parameter::Types
+        | Parameter::Unit
+        | Parameter::Where => None,
     }
 }
 

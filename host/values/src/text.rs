@@ -47,6 +47,14 @@ pub fn cut(text: &str, bytes: usize) -> String {
     }
 }
 
+/// Truncates a text to at most `characters` characters, and appends an ellipsis if anything was removed.
+pub fn shorten(text: &str, characters: usize) -> String {
+    match text.char_indices().nth(characters) {
+        Some((end, _)) => cut(text, end),
+        None => text.to_owned(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -56,6 +64,8 @@ mod tests {
         assert_eq!(bounded("short".into()), "short");
         let cut = bounded("ä".repeat(MAX_MESSAGE_BYTES));
         assert!(cut.ends_with("ä…") && cut.len() <= MAX_MESSAGE_BYTES + '…'.len_utf8());
+        assert_eq!(shorten("äöü", 2), "äö…");
+        assert_eq!(shorten("äöü", 3), "äöü");
     }
 
     #[test]

@@ -5,7 +5,9 @@ use std::fmt::Write as _;
 use futures::future::BoxFuture;
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::periods::{ListQuery, Period, PeriodDetails};
-use inquisitor_engine::{Answer, DrawnPeriod, Purpose, Revisions, SeriesReader, observed_for, read_chunk};
+use inquisitor_engine::{
+    DrawnPeriod, PeriodWithReport, Purpose, Revisions, SeriesReader, observed_for, read_chunk,
+};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::Observed;
 use inquisitor_findings::revisions::Combined;
@@ -43,7 +45,7 @@ pub async fn list(
 enum Found {
     Closed(lineage::Period),
     /// The running period or a range, with its finding computed on demand.
-    Drawn(Box<Answer>),
+    Drawn(Box<PeriodWithReport>),
 }
 
 pub(super) async fn closed(app: &App, id: &InquiryId, name: &str) -> Result<Option<lineage::Period>> {

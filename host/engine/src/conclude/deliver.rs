@@ -16,11 +16,12 @@ use inquisitor_journal::{AttemptStore, BASIS, Inquiry};
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Destination, Parameters};
 use inquisitor_net::Egress;
+use inquisitor_net::http::{error_text, retry_after};
 use inquisitor_net::redact::Redactor;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::memory::MemoryPool;
 use inquisitor_sources::Host;
-use inquisitor_sources::s3::{Keys, error_text, retry_after, signed_put};
+use inquisitor_sources::s3::{Keys, signed_put};
 use md5::{Digest as _, Md5};
 use url::Url;
 

@@ -170,14 +170,14 @@ impl Driver {
                 .conclude((&id, &inquiry.bounds.tenant), progress.history, continuous, &run.signals)
                 .await
             {
-                Ok(stop) => (stop.map(Outcome::from), Ok(())),
+                Ok(stop) => (stop.map(EarlyEnd::from), Ok(())),
                 Err(error) => (None, Err(error)),
             },
             outcome => (outcome, Ok(())),
         };
         let delivered = match outcome {
-            Some(Outcome::HandedBack) => return load(self.journal(), &id).await,
-            Some(Outcome::Aborted(reason)) => self.abort(&id, reason).await,
+            Some(EarlyEnd::HandedBack) => return load(self.journal(), &id).await,
+            Some(EarlyEnd::Aborted(reason)) => self.abort(&id, reason).await,
             None => delivered,
         };
         if let Err(error) = &delivered
@@ -201,7 +201,7 @@ impl Driver {
         run: &mut Run<'_>,
         progress: &mut Progress,
         notices: &Notices<'_>,
-    ) -> Result<Option<Outcome>, EngineError> {
+    ) -> Result<Option<EarlyEnd>, EngineError> {
         let request = run.continuous.then(|| self.successions.expect(&run.inquiry.id));
         if run.continuous {
             self.successions.inherit(run, progress).boxed().await?;
@@ -217,13 +217,13 @@ impl Driver {
             match checked {
                 Ok(Ok(())) => {}
                 Ok(Err(message)) => {
-                    return Ok(Some(Outcome::Aborted(Abort::Preflight {
+                    return Ok(Some(EarlyEnd::Aborted(Abort::Preflight {
                         message: inquisitor_values::text::bounded(message),
                     })));
                 }
                 // Only a hand-back is handled here. The steps see any other stop signal too, and decide
                 // whether this kind of inquiry aborts or concludes.
-                Err(Stop::HandedBack) => return Ok(Some(Outcome::HandedBack)),
+                Err(Stop::HandedBack) => return Ok(Some(EarlyEnd::HandedBack)),
                 Err(_) => {}
             }
         }
@@ -237,7 +237,7 @@ impl Driver {
                 run.schedule(progress, |_| true).boxed().await?
             }
         };
-        Ok(stop.map(Outcome::from))
+        Ok(stop.map(EarlyEnd::from))
     }
 
     async fn abort(&self, id: &InquiryId, reason: Abort) -> Result<(), EngineError> {
@@ -265,12 +265,12 @@ impl Drop for ForgetsAtEnd<'_> {
 }
 
 /// How the work on an inquiry ends if it does not conclude.
-enum Outcome {
+enum EarlyEnd {
     HandedBack,
     Aborted(Abort),
 }
 
-impl From<Stop> for Outcome {
+impl From<Stop> for EarlyEnd {
     fn from(stop: Stop) -> Self {
         match stop {
             Stop::Asked => Self::Aborted(Abort::Cancelled),

@@ -41,13 +41,13 @@ pub enum Purpose {
 
 /// The finding of a period or range, and the bytes of the requested report if the plan has a report of that
 /// name.
-pub type Answer = (DrawnPeriod, Option<Vec<u8>>);
+pub type PeriodWithReport = (DrawnPeriod, Option<Vec<u8>>);
 
 pub(crate) async fn running_period(
     concluder: &Concluder,
     id: &InquiryId,
     purpose: Purpose,
-) -> Result<Option<Answer>, EngineError> {
+) -> Result<Option<PeriodWithReport>, EngineError> {
     let journal = concluder.journal.as_ref();
     let now = concluder.clock.now();
     let mut spans = Spans::of(journal, id).await?.peekable();
@@ -77,7 +77,7 @@ pub(crate) async fn range(
     revisions: Revisions,
     range: SeriesRange,
     purpose: Purpose,
-) -> Result<Answer, EngineError> {
+) -> Result<PeriodWithReport, EngineError> {
     let SeriesRange { name, times, instrument } = range;
     let id = revisions.newest.id.clone();
     let began = revisions.at(Timestamp::MIN).submitted;
@@ -116,7 +116,7 @@ async fn answer(
     id: &InquiryId,
     drawing: Drawing,
     purpose: Purpose,
-) -> Result<Answer, EngineError> {
+) -> Result<PeriodWithReport, EngineError> {
     let (rendered, mut reports) = mpsc::channel(1);
     let is_wanted = move |name: &str| matches!(&purpose, Purpose::Report(wanted) if wanted == name);
     let drawn = Box::pin(draw(concluder, id, drawing, is_wanted, rendered)).await?;

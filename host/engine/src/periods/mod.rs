@@ -19,7 +19,7 @@ mod keeper;
 mod narrow;
 mod remarks;
 
-pub use self::asked::{Answer, Purpose, SeriesRange};
+pub use self::asked::{PeriodWithReport, Purpose, SeriesRange};
 pub use self::draw::DrawnPeriod;
 pub use self::judge::observed as observed_for;
 pub(crate) use self::keeper::Keeper;

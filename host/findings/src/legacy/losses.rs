@@ -8,9 +8,9 @@ use std::fmt;
 use inquisitor_values::text::escape;
 use inquisitor_values::{Failure, TimeSpan};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_json::Value;
 
 use super::rows;
+use crate::finding::detail::or_default;
 use crate::loss::cause::{Cause, MAX_WHY, MessageProblem, SkipReason};
 use crate::loss::excerpt::Excerpt;
 use crate::loss::paging::PagingProblem;
@@ -33,13 +33,8 @@ pub(crate) struct StoredCause {
     /// The cause, such as `mqtt://broker closed the connection`.
     why: String,
     /// The cause as a code with fields. It is missing if an earlier version recorded the loss.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "if_known")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "or_default")]
     why_detail: Option<Cause>,
-}
-
-/// Deserializes a cause. Returns `None` for an unknown code, which a later version may have written.
-fn if_known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Cause>, D::Error> {
-    Ok(serde_json::from_value(Value::deserialize(deserializer)?).ok())
 }
 
 /// Writes a cause as `why` and `why_detail`, for `#[serde(flatten, with)]`.
@@ -262,7 +257,7 @@ impl fmt::Display for SkipReason {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
     use crate::loss::row::{CellProblem, RowFault};

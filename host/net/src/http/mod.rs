@@ -1,6 +1,7 @@
 //! HTTP requests through a [`Gate`](crate::Gate). No redirect is followed.
 
 mod error;
+mod error_response;
 mod keep_alive;
 mod link;
 mod redact;
@@ -8,6 +9,7 @@ mod send;
 mod transport;
 
 pub use self::error::{Body, HttpError};
+pub use self::error_response::{error_text, retry_after};
 pub use self::keep_alive::{KEEP_ALIVE, KeepAlive};
 pub use self::link::RequestBody;
 pub use self::redact::HostRange;

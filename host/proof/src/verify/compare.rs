@@ -1,5 +1,6 @@
 //! Finds the first place at which two values differ.
 
+use inquisitor_values::text::shorten;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -40,10 +41,7 @@ pub(super) fn first_difference(
 
 fn shown(value: Option<&Value>) -> String {
     let text = value.map_or_else(|| "nothing".to_owned(), Value::to_string);
-    match text.char_indices().nth(MAX_SHOWN) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text,
-    }
+    shorten(&text, MAX_SHOWN)
 }
 
 #[cfg(test)]

@@ -5,14 +5,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::header::{ACCEPT, ETAG, IF_NONE_MATCH, LAST_MODIFIED, RANGE, USER_AGENT};
 use http::{HeaderName, HeaderValue, Request, Response, StatusCode};
-use inquisitor_net::http::HostRange;
+use inquisitor_net::http::{HostRange, retry_after};
 use inquisitor_net::{Grants, StreamedResponse};
 use inquisitor_values::Failure;
 use tokio::io::AsyncWriteExt as _;
 use url::Url;
 
 use super::range::{Part, Range, remainder};
-use super::refusal::{refusal, retry_after};
+use super::refusal::refusal;
 use crate::context::Context;
 use crate::failure::{failed, unavailable};
 use crate::shared::spool::{CHUNK, check_room};

@@ -15,7 +15,7 @@ mod paging;
 mod parameters;
 mod range;
 mod raw;
-pub(crate) mod refusal;
+mod refusal;
 mod signs;
 mod table;
 mod tries;

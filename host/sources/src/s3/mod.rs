@@ -7,4 +7,3 @@ mod sign;
 pub(crate) use self::address::path_style;
 pub use self::keys::Keys;
 pub use self::sign::{signed_get, signed_put};
-pub use crate::http::refusal::{error_text, retry_after};
