@@ -56,8 +56,8 @@ pub struct Alarm {
     /// When it ended; `null` while it is open.
     #[schema(value_type = Option<String>)]
     pub until: Option<Rfc3339>,
-    /// The reading that closed the alarm. If a closed alarm has no such reading, the host has stopped
-    /// monitoring its subject, and the incident may still be going on.
+    /// The reading that closed the alarm. If this is `null` for a closed alarm, the host stopped monitoring
+    /// the subject, and the incident may still be going on.
     pub closing_value: Option<f64>,
     /// Who acknowledged the alarm, when and why; `null` until somebody acknowledges it.
     pub acknowledgement: Option<Signature>,
@@ -159,7 +159,7 @@ pub struct ListQuery {
     pub cursor: Option<String>,
 }
 
-/// An acknowledgement that is to be recorded.
+/// A request to acknowledge an alarm.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewAcknowledgement {

@@ -5,9 +5,9 @@ use utoipa::ToSchema;
 
 use crate::inquiries::{InquirySummary, LogItem};
 
-/// Data of a durable event, which is an event that the ledger records. It has the fields of its ledger entry,
-/// and the names of the step and the instrument. Fields that this kind of entry lacks are left out. The whole
-/// entry is at `GET /v1/ledger/entries?from=INDEX&limit=1`.
+/// Data of a durable event, which is an event that the ledger records. The event has the fields of its ledger
+/// entry, and the names of the step and the instrument. Fields that this kind of entry lacks are left out.
+/// The whole entry is at `GET /v1/ledger/entries?from=INDEX&limit=1`.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, ToSchema)]
 pub struct DurableEvent {
     /// Index of the entry in the ledger. Absent for later rounds of a continuous inquiry, because several of
@@ -25,10 +25,10 @@ pub struct DurableEvent {
     /// Id of the step's instrument.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instrument: Option<String>,
-    /// The round, in continuous inquiries.
+    /// The step's round, in a continuous inquiry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub round: Option<u32>,
-    /// The attempt, from 1.
+    /// The number of the attempt, counted from 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub attempt: Option<u32>,
     /// The member that holds the lease and runs the step.
@@ -56,7 +56,8 @@ pub struct DurableEvent {
     /// SHA-256 of a finding, lower-case hex.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finding: Option<String>,
-    /// Why the inquiry was aborted, why something was not allowed, or the reason of an acknowledgement or a pause.
+    /// The reason why an inquiry was aborted or an action was refused, or the reason given for an
+    /// acknowledgement or a pause.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// The action that was asked for, such as `inquiry.cancel`.
@@ -102,7 +103,7 @@ pub struct EventValue {
 pub struct LogEvent {
     /// Name of the step.
     pub step: String,
-    /// The line.
+    /// The log line.
     #[serde(flatten)]
     pub line: LogItem,
 }

@@ -17,7 +17,7 @@ pub use inquisitor_journal::Checkpoint as LedgerCheckpoint;
 pub use inquisitor_journal::LogLine as LogItem;
 pub use inquisitor_policy::Origin as InquiryOrigin;
 
-/// An inquiry in the list.
+/// An inquiry as it appears in the list of inquiries.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct InquirySummary {
     /// Identifier.
@@ -58,14 +58,14 @@ pub struct InquirySummary {
     pub ended: Option<Rfc3339>,
     /// Number of steps in the plan.
     pub steps: u32,
-    /// Number of steps that have a final record. In a continuous inquiry, the final record of a step's first
-    /// round counts.
+    /// Number of steps that have a final record. In a continuous inquiry, a step is counted once its first
+    /// round has a final record.
     pub recorded: u32,
     /// Whether the inquiry repeats its observations until it is cancelled.
     pub continuous: bool,
     /// Whether cancellation of the inquiry was requested.
     pub cancel_requested: bool,
-    /// Rounds that were missed, over all steps.
+    /// Total number of rounds that the steps have missed.
     pub missed: u64,
     /// Whether the inquiry is waiting in the queue. A queued inquiry has the status `running`, but none of
     /// its steps has begun.
@@ -82,7 +82,7 @@ pub struct SubmittedInquiry {
     /// inquiry would have taken over from that inquiry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub also_running: Option<String>,
-    /// The inquiry that it took over from.
+    /// The inquiry that the new inquiry took over from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub predecessor: Option<Predecessor>,
     /// Warnings about the manifest.
@@ -131,7 +131,7 @@ pub struct ValidationReport {
     pub errors: usize,
     /// Number of warnings.
     pub warnings: usize,
-    /// How many diagnostics were left out, beyond the first 1000.
+    /// Number of diagnostics that were left out, because only the first 1000 are listed.
     pub omitted: usize,
     /// The errors and warnings, in the order in which they occur in the manifest.
     pub diagnostics: Vec<Diagnostic>,
@@ -220,7 +220,7 @@ pub struct InquiryDetails {
     /// The present state of each requirement and subject, while a continuous inquiry runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub states: Vec<RequirementState>,
-    /// Whether it opens alarms.
+    /// Whether the inquiry can open alarms.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_alarms: bool,
     /// The length and the time zone of its periods, such as `day, Europe/Berlin`.
@@ -240,7 +240,7 @@ pub struct InquiryDetails {
     pub step_details: Vec<StepDetails>,
 }
 
-/// The latest finding of a continuous inquiry that runs.
+/// The latest finding of a continuous inquiry that is still running.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct InterimFinding {
     /// The finding.
@@ -271,7 +271,7 @@ pub struct StepDetails {
     pub attempts: u32,
     /// The current round, from 0; more than 0 only in continuous inquiries.
     pub round: u32,
-    /// Rounds that were missed, because their time had passed.
+    /// Number of rounds that were missed because their scheduled time had already passed.
     pub missed: u64,
     /// Number of earlier rounds whose records are kept.
     pub history: usize,
@@ -286,14 +286,14 @@ pub struct StepDetails {
     /// When the running attempt began, or the last attempt if none is running (RFC 3339).
     #[schema(value_type = Option<String>)]
     pub started: Option<Rfc3339>,
-    /// When it ended (RFC 3339); `null` while it runs.
+    /// When the attempt ended (RFC 3339); `null` while it runs.
     #[schema(value_type = Option<String>)]
     pub ended: Option<Rfc3339>,
     /// The resources that the attempt used.
     pub usage: Option<StepUsage>,
     /// The instrument's requests that the host denied.
     pub denials: Vec<String>,
-    /// SHA-256 of the transcript of that attempt, lower-case hex, as the ledger has it.
+    /// SHA-256 of the attempt's transcript, lower-case hex, as recorded in the ledger.
     pub transcript: Option<String>,
 }
 
@@ -372,7 +372,7 @@ pub struct Provenance {
     /// Index of the ledger entry that committed the finding. `GET /v1/ledger/proofs/inclusion` proves that
     /// the entry is in the ledger. `null` for an interim finding that equals the previous finding.
     pub index: Option<u64>,
-    /// SHA-256 of the finding in that entry, lower-case hex.
+    /// SHA-256 of the finding, lower-case hex, as recorded in the ledger entry at `index`.
     pub finding_digest: Option<String>,
     /// SHA-256 of the manifest's text, lower-case hex.
     pub manifest_digest: String,
@@ -484,7 +484,7 @@ pub struct ListQuery {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum InquiryStatus {
-    /// Steps are running or wait.
+    /// The inquiry's steps are running or waiting.
     Running,
     /// Ended with a finding.
     Concluded,

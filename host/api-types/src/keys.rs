@@ -17,13 +17,13 @@ pub struct Key {
     pub role: Role,
     /// The key's tenant; null if the key is not limited to one tenant.
     pub tenant: Option<String>,
-    /// The id of the only manifest that the key may push rows to; null if the key may do everything that its
-    /// role allows.
+    /// If set, the key may only push rows to the manifest with this id. If null, the key may do everything
+    /// that its role allows.
     pub push_to: Option<String>,
     /// When it was created (RFC 3339).
     #[schema(value_type = String)]
     pub created: Rfc3339,
-    /// When it expires (RFC 3339); null: never.
+    /// When the key expires (RFC 3339); null if it never expires.
     #[schema(value_type = Option<String>)]
     pub expires: Option<Rfc3339>,
     /// When it was revoked (RFC 3339).

@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-/// A ledger entry. For another tenant's entry there is only the hash, which is enough to check the whole tree.
+/// A ledger entry. If the entry belongs to another tenant, its content is left out. Its hash is enough to
+/// verify the whole tree.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct LedgerItem {
     /// Position, from 0.
@@ -33,8 +34,8 @@ pub struct InclusionProof {
     pub entry: Option<serde_json::Value>,
     /// Audit path (RFC 6962, section 2.1.1), lowest first, lower-case hex.
     pub proof: Vec<String>,
-    /// For a `rounds-recorded` entry, the inquiry's own entries that it covers. Present only while all of
-    /// them are kept. They are the leaves of a Merkle tree whose root is in the `rounds-recorded` entry.
+    /// For a `rounds-recorded` entry, the inquiry's own entries that it covers. These are the leaves of a
+    /// Merkle tree whose root is in the `rounds-recorded` entry. Absent once any of them has been removed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>)]
     pub rounds: Vec<serde_json::Value>,

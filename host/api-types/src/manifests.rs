@@ -13,7 +13,7 @@ use crate::time::Rfc3339;
 #[serde(rename_all = "lowercase")]
 #[strum(serialize_all = "lowercase")]
 pub enum State {
-    /// Its inquiry runs.
+    /// The file's inquiry is running.
     Running,
     /// The file's inquiry has ended and will not run again.
     Ended,

@@ -1,4 +1,4 @@
-//! Lists come in pages, which a client follows by a cursor.
+//! Pagination. The API returns lists in pages, and a client uses a cursor to fetch the next page.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

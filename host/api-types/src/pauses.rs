@@ -33,11 +33,11 @@ impl From<alarm::Pause> for Pause {
 /// The pauses of an inquiry, its predecessors and its successors.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Pauses {
-    /// The 500 pauses that end last, sorted by end time.
+    /// The pauses, sorted by end time. If there are more than 500, only the 500 that end last are listed.
     pub items: Vec<Pause>,
 }
 
-/// A pause that is to be planned.
+/// A request to plan a pause.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewPause {

@@ -55,7 +55,8 @@ pub struct Plugin {
     /// The names of the policy's `signers` that have signed the plugin.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub signers: Vec<String>,
-    /// In the answer to an upload: the running inquiries that use an older version.
+    /// The running inquiries that use an older version of the plugin. Present only in the response to an
+    /// upload.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outdated: Vec<Outdated>,
 }
@@ -120,7 +121,7 @@ impl Plugin {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum UploadStatus {
-    /// The component came in and is being checked, compiled and installed.
+    /// The host has received the component, and is checking, compiling and installing it.
     Pending,
     /// It is installed.
     Done,
@@ -189,8 +190,8 @@ pub struct ListQuery {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct OneQuery {
-    /// Resolves the plugin's name as in a manifest of this tenant. Meant for keys that are not limited to one
-    /// tenant.
+    /// The tenant for which the plugin's name is resolved, in the same way as in that tenant's manifests.
+    /// Meant for keys that are not limited to one tenant.
     #[param(max_length = 63)]
     pub tenant: Option<String>,
 }

@@ -23,8 +23,8 @@ pub struct Policy {
     /// The allowed plugins, as `name`, `name@version` or `sha256:…`. Null allows every plugin that the tenant
     /// can see.
     pub plugins: Option<BTreeSet<String>>,
-    /// Public keys in PEM, by the name of their owner. If at least one key is listed, uploaded plugins must
-    /// be signed with one of the keys, and scripts are refused.
+    /// The public keys of trusted signers in PEM format, by signer name. If at least one key is listed,
+    /// uploaded plugins must be signed with one of the keys, and scripts are refused.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub signers: BTreeMap<String, String>,
     /// What manifests may grant to instruments.
@@ -87,14 +87,14 @@ pub struct Retention {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Capabilities {
-    /// Authorities `host:port` for outgoing HTTP; a host of `*` is any host, a port of `*` any port.
+    /// The allowed destinations of outgoing HTTP, as `host:port`. Use `*` for any host or any port.
     pub http: Vec<String>,
-    /// Addresses `host:port` for outgoing TCP; a host of `*` is any host, a port of `*` any port.
+    /// The allowed destinations of outgoing TCP, as `host:port`. Use `*` for any host or any port.
     pub tcp: Vec<String>,
-    /// Names of serial ports, as the operator gave them.
+    /// The allowed serial ports, by the names that the host's operator gave them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub serial: Vec<String>,
-    /// Folders of the host, each with everything in it.
+    /// The allowed folders on the host. A grant covers everything in the folder.
     pub files: Vec<FileGrant>,
 }
 

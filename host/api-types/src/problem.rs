@@ -54,15 +54,16 @@ pub enum ProblemKind {
     BadRequest,
     /// 401: the key is missing or invalid.
     Unauthorized,
-    /// 403: the key, the tenant's policy or the host's configuration does not allow it; `errors` says which.
+    /// 403: the key, the tenant's policy or the host's configuration does not allow the request. `errors`
+    /// says which of them refused.
     Forbidden,
     /// 404: the resource does not exist, or belongs to another tenant.
     NotFound,
-    /// 405: the path does not have this method.
+    /// 405: the path does not support this HTTP method.
     MethodNotAllowed,
     /// 408: the request did not come in time.
     Timeout,
-    /// 409: conflicts with something that exists.
+    /// 409: the request conflicts with an existing resource.
     Conflict,
     /// 409: the request needs a data format, and not every member of the cluster is known to support that
     /// format.

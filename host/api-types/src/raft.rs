@@ -21,7 +21,7 @@ pub struct Raft {
     pub name: String,
     /// Id in the cluster, 16 hexadecimal digits.
     pub node_id: String,
-    /// The cluster's id; empty before there is one.
+    /// The cluster's id; empty until the cluster has been formed.
     pub cluster: String,
     /// The member's role: `leader`, `follower`, `candidate`, `learner`, `shutdown`, or `joining` until it has
     /// found the other members. A leader that has lost contact with the majority is reported as a
@@ -52,7 +52,7 @@ pub struct Raft {
     /// A hash of all writes to the state up to `applied_index`. If two members have the same index but
     /// different hashes, their states have diverged.
     pub state_hash: String,
-    /// The cluster's data format. A member can be rolled back to any release that reads it.
+    /// The cluster's data format. A member can be rolled back to any release that can read this format.
     #[serde(default = "unannounced_format")]
     pub data_format: u16,
     /// The newest data format that this member reads.
@@ -81,14 +81,14 @@ pub struct Member {
     /// Index of the last log entry that the member is known to hold. Only the leader knows this index for
     /// other members.
     pub matched_index: Option<u64>,
-    /// How many entries it is behind. Only the leader knows this.
+    /// Number of log entries by which the member is behind the leader. Only the leader knows this.
     pub lag: Option<u64>,
-    /// Milliseconds since this member last answered the member that serves this request; `null` if it never
-    /// answered.
+    /// Milliseconds since the member that serves this request last got an answer from this member; `null` if
+    /// it never got one.
     pub last_contact_ms: Option<u64>,
     /// Why the member has not answered since the last contact.
     pub problem: Option<String>,
     /// The newest data format that this member can read. Known only if the member that serves this request is
-    /// connected to it. The leader connects to all members.
+    /// connected to this member. The leader connects to all members.
     pub newest_format: Option<u16>,
 }

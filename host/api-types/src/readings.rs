@@ -106,7 +106,7 @@ pub struct ReadingsQuery {
     pub instrument: Option<String>,
     /// Only readings of this quantity.
     pub quantity: Option<String>,
-    /// Only readings of this time (RFC 3339) or later.
+    /// Only readings taken at or after this time (RFC 3339).
     pub since: Option<String>,
     /// Maximum number of items on the page. Does not apply to CSV, which contains all readings.
     #[param(minimum = 1, maximum = 500, default = 50)]

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use crate::time::Rfc3339;
 
-/// A receiver that a tenant keeps.
+/// A receiver that is stored for a tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ReceiverSummary {
     /// The name by which manifests refer to it.
@@ -19,7 +19,7 @@ pub struct ReceiverSummary {
     pub summary: String,
 }
 
-/// A receiver whose latest attempt has failed. The host keeps trying.
+/// A receiver to which the latest delivery attempt failed. The host keeps retrying.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FailingReceiver {
     /// A readable description of the receiver.
@@ -52,6 +52,6 @@ pub struct TestResults {
 pub struct TestResult {
     /// A readable description of the receiver.
     pub receiver: String,
-    /// Why it did not accept the test; `null` if it did.
+    /// Why the receiver did not accept the test notice; `null` if it accepted the notice.
     pub error: Option<String>,
 }

@@ -23,7 +23,7 @@ pub struct Roles {
     pub items: Vec<RoleActions>,
 }
 
-/// What this host knows of the key that a request came with.
+/// The role, tenant and permissions of the key that sent the request.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Me {
     /// Id of the key: `bootstrap` for the host's `API_KEY`, `local` if the host asks for no key.
@@ -34,6 +34,6 @@ pub struct Me {
     pub tenant: Option<String>,
     /// The policy of the key's tenant; null if the key is not limited to one tenant.
     pub policy: Option<Policy>,
-    /// The actions that it may do.
+    /// The actions that the key may perform.
     pub actions: Vec<String>,
 }

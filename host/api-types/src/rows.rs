@@ -8,8 +8,8 @@ use utoipa::ToSchema;
 pub struct Pushed {
     /// Number of rows that were accepted.
     pub rows: usize,
-    /// Number of rows that were dropped because they have none of the manifest's declared columns, apart from
-    /// a time.
+    /// Number of rows that were dropped because they have no column that the manifest declares, other than a
+    /// time column.
     pub ignored: usize,
     /// Number of rows that could not be read, in whole or in part. Each such row counts as lost data. Absent
     /// if there are none.

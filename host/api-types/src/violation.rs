@@ -1,5 +1,5 @@
-//! Explains why a request is refused: which decision causes the refusal, and which single command changes
-//! that decision.
+//! The types that explain a refused request: the rules that it violates, and the commands that would allow
+//! it.
 
 use std::fmt;
 
@@ -55,8 +55,8 @@ pub struct Remedy {
 }
 
 impl Remedy {
-    /// Returns the phrase that introduces the command in a message. The phrase tells who must run the
-    /// command, and how.
+    /// Returns the phrase that introduces the command in a message. The phrase says who must run the command,
+    /// and how.
     pub fn by(&self) -> &'static str {
         match self.cause {
             Cause::Key => "an administrator makes a key that may, with",

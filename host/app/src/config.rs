@@ -39,7 +39,8 @@ pub struct ServerConfig {
     /// Additional host names of this host or its cluster. Instruments may not connect to the addresses of
     /// these names.
     pub own_names: Vec<String>,
-    /// Plugins that the leader installs for all tenants, unless they are already installed.
+    /// The registry references of plugins that the leader pulls and installs for all tenants, unless they are
+    /// already installed.
     pub pulled_plugins: Vec<inquisitor_registry::Reference>,
     /// The address at which people reach this host or its cluster. Notices of alarms link to it.
     pub external_url: Option<url::Url>,

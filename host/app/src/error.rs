@@ -57,7 +57,7 @@ pub enum AppError {
     },
     /// An idempotency key was used for another submission.
     IdempotencyKeyReused(String),
-    /// A rate or a count is at its limit.
+    /// A rate limit, or a limit on the number of some resource, has been reached.
     LimitReached {
         /// A message that names the limit.
         detail: String,

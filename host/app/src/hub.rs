@@ -68,7 +68,7 @@ pub struct Live {
 /// An event that has no entry of its own in the ledger.
 #[derive(Debug, Clone)]
 pub enum LiveEvent {
-    /// A log line or progress report of an instrument, or a change of the present state.
+    /// A log line or progress report of an instrument, or a change in the present state of a requirement.
     Said(Arc<Event>),
     /// The canonical bytes of the entry for a later round of a continuous inquiry.
     Round(Bytes),
@@ -80,7 +80,7 @@ pub struct Hub {
     streams: Shares,
     /// Memory for live events that watchers have not taken yet, in KiB.
     memory: Shares,
-    /// Version of the registry of tenants, keys and plugins that was last seen.
+    /// The last seen version of the registry of tenants, keys and plugins.
     registry: watch::Sender<u64>,
     closed: CancellationToken,
 }
@@ -149,7 +149,7 @@ impl Hub {
         self.registry.subscribe()
     }
 
-    /// End all streams: the host is stopping.
+    /// Ends all streams. Called when the host stops.
     pub(crate) fn close(&self) {
         self.closed.cancel();
     }
@@ -159,7 +159,8 @@ impl Hub {
         self.closed.clone()
     }
 
-    /// Follow the ledger until the hub is closed. To be spawned once.
+    /// Follows the ledger and passes new entries to their watchers, until the hub is closed. Spawn this only
+    /// once.
     pub(crate) async fn follow(self: Arc<Self>, conductor: Arc<Conductor>) {
         let mut applied = conductor.subscribe();
         let mut rounds = conductor.gathered();

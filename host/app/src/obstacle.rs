@@ -61,8 +61,8 @@ impl Obstacles {
         Self { violations: violations.collect(), remedies: policy.into_iter().chain(host).collect() }
     }
 
-    /// Builds the refusal for a key that may not perform `action`. The remedy creates a key with `role` and
-    /// `tenant`, which may perform it.
+    /// Builds the refusal for a key that may not perform `action`. The remedy is a command that creates a new
+    /// key with `role` and `tenant`, which would be allowed to perform the action.
     pub fn of_key(action: &str, message: &str, role: &str, tenant: Option<&str>) -> Self {
         let mut command = format!("inquisitor key create {role} --role {role}");
         if let Some(tenant) = tenant {
@@ -85,8 +85,8 @@ impl Obstacles {
         Self { violations: vec![violation], remedies: Vec::new() }
     }
 
-    /// Builds the refusal for a host that requires no key, and therefore answers only requests from its own
-    /// machine.
+    /// Builds the refusal that a host without `API_KEY` sends. Such a host requires no key, and therefore
+    /// answers only requests from its own machine.
     pub(crate) fn of_open_host(message: &str) -> Self {
         let violation =
             Violation { cause: Cause::Host, rule: "API_KEY".to_owned(), message: message.to_owned() };
@@ -148,7 +148,8 @@ fn is_visible(character: char) -> bool {
     character == ' ' || character.is_ascii_graphic() || character.is_alphanumeric()
 }
 
-/// Returns the Helm chart values that correspond to the operator's options.
+/// Returns the Helm chart values that are equivalent to the `inquisitor serve` options that would remove the
+/// obstacles.
 fn in_chart(obstacles: &[Obstacle]) -> String {
     let values: BTreeSet<&str> = obstacles
         .iter()

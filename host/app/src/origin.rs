@@ -13,7 +13,7 @@ pub struct Origin(String);
 /// Why a text is not an [`Origin`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidOrigin {
-    /// Browsers write this origin differently. The field holds the form that they use.
+    /// The origin is not written in the form that browsers send. The field holds that form.
     #[error("write it as browsers do, `{0}`")]
     Spelling(String),
     /// The scheme or the host is missing.

@@ -27,8 +27,9 @@ const INQUIRIES_RULE: &str = "quota.inquiries";
 const BYTES_RULE: &str = "quota.bytes";
 
 const MIB: u64 = 1 << 20;
-/// If the disk had at least this many free bytes, its free space is not checked again for this duration. The
-/// disk cannot fill up that fast, and this avoids a check for each reading.
+/// A number of bytes and a duration. If the disk had at least this many bytes free, its free space is not
+/// checked again for this duration. The disk cannot fill up that fast, and this avoids a check for each
+/// reading.
 const PLENTY: (u64, Duration) = (1 << 30, Duration::from_millis(100));
 
 /// The storage use of each tenant: the last measurement, plus the data that this host has accepted since.
@@ -37,7 +38,7 @@ pub struct Quotas {
     data_dir: PathBuf,
     usage: RwLock<BTreeMap<String, Usage>>,
     measured: Mutex<Option<Instant>>,
-    /// When the disk was last seen to have the free space in [`PLENTY`].
+    /// When the disk was last seen to have at least as many free bytes as [`PLENTY`] specifies.
     had_plenty: RwLock<Option<Instant>>,
 }
 
@@ -121,7 +122,8 @@ impl Quotas {
     }
 }
 
-/// Admits the data that instruments produce if they fit within the tenant's quota and on the disk.
+/// Admits the data that instruments produce, as long as the tenant's quota and the disk have room for the
+/// data.
 impl Storage for Quotas {
     fn is_full(&self) -> bool {
         !self.is_on_disk(0)

@@ -74,7 +74,7 @@ impl Readiness {
         }
     }
 
-    /// Set which plugins could not be loaded.
+    /// Records which plugins could not be loaded.
     pub(crate) fn lacks(&self, plugins: Vec<String>) {
         *self.lacks.lock() = plugins;
     }

@@ -25,8 +25,8 @@ pub struct Invitation {
 pub struct SensorDraft {
     /// The id and the name of the watch's manifest.
     pub watch: (String, String),
-    /// The sensor's entry for the manifest's `instruments` list. It does not yet have a name, or the value
-    /// that the user will choose.
+    /// The sensor's entry for the manifest's `instruments` list. The entry still lacks the sensor's name, and
+    /// the user's choice of which value to read.
     pub instrument: serde_json::Value,
     /// The sensor that this one replaces.
     pub replaces: Option<String>,

@@ -78,8 +78,8 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
     let incoming = data_dir.join(INCOMING);
     let uploads =
         Uploads::new(incoming.clone()).map_err(|error| StartError::Folder { path: incoming, error })?;
-    // Always set a root folder for reports. Otherwise manifests could write to any path that this process can
-    // write to.
+    // Always set a root folder for reports. Otherwise a manifest could write its reports to any path that is
+    // writable for this process.
     let artifacts = config.artifact_dir.clone().unwrap_or_else(|| data_dir.join("artifacts"));
     std::fs::create_dir_all(&artifacts)
         .map_err(|error| StartError::Folder { path: artifacts.clone(), error })?;

@@ -22,7 +22,7 @@ use crate::ready::{Checked, Readiness};
 /// Every worker polls this member's status at least once within this time.
 const ALL_ASK_WITHIN: Duration = STATUS_EVERY.saturating_mul(2);
 
-/// The workers of a member. The value is `None` if the member accepts no workers.
+/// The service that accepts a member's workers. The inner value is `None` if the member accepts no workers.
 pub struct Workers(Option<(Arc<WorkerService>, Arc<MemberParts>)>);
 
 /// The parts of a member that workers use.

@@ -28,7 +28,7 @@ pub(crate) struct Asked<'o> {
     pub(crate) allowances: Vec<Allowance>,
     /// The name of the option that selects this quantity's columns, and that option's values.
     pub(crate) columns: (&'static str, &'o [String]),
-    /// Whether this is the humidity, checked in addition to a main quantity.
+    /// Whether these are the limits of the humidity, which is checked in addition to a main quantity.
     pub(crate) is_beside: bool,
     pub(crate) audience: Audience,
 }
@@ -121,7 +121,8 @@ impl<'o> Asked<'o> {
         }
         let is_humidity = options.unit.as_ref().is_some_and(|unit| unit.is_humidity);
         let mut quantity = if is_humidity { Some(HUMIDITY) } else { unit.and_then(quantity_of) };
-        // When humidity limits are given too, the main limits are nearly always temperature limits.
+        // If the options also give humidity limits or a limit on the mean kinetic temperature, the main
+        // limits are nearly always temperature limits.
         if unit.is_none() && max_mkt.or(options.humidity_min).or(options.humidity_max).is_some() {
             quantity = Some("temperature");
         }

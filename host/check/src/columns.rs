@@ -1,5 +1,5 @@
-//! Chooses the columns of an export that hold the readings, by their roles. Asks the user about any doubtful
-//! column that could change the verdict.
+//! Chooses the columns of a logger export that hold the readings, based on the role that was detected for
+//! each column. Asks the user about any doubtful column that could change the verdict.
 
 use std::collections::BTreeSet;
 
@@ -16,8 +16,9 @@ use crate::options::{Options, selects};
 use crate::question::{Choice, Question};
 use crate::survey::Survey;
 
-/// A column whose quantity is unknown is taken to hold another quantity if all its values are far from the
-/// limit. Far means that the distance exceeds both this constant and the limit's absolute value.
+/// The distance from a limit beyond which values count as far away. If a column's quantity is unknown and all
+/// its values are far from the limit, the column is assumed to hold a different quantity. The distance must
+/// exceed both this constant and the limit's absolute value.
 const FAR: f64 = 100.0;
 
 /// The columns of one logger export, except the columns that the user ignores.
@@ -59,7 +60,7 @@ impl<'e> Columns<'e> {
         self.used.iter().copied().filter(is_its).collect()
     }
 
-    /// The columns that an option names.
+    /// Returns the columns that the user selected with this quantity's column option.
     fn named_by(&self, asked: &Asked<'_>) -> Vec<&'e ColumnInfo> {
         let named: Vec<&ColumnInfo> =
             asked.columns.1.iter().flat_map(|name| called(self.all, name)).collect();
@@ -119,8 +120,8 @@ impl<'e> Columns<'e> {
         }
     }
 
-    /// Returns the columns that an option names in this file. If the option names none, returns the one
-    /// column that fits best. The result is empty if no column fits.
+    /// Returns the columns of this file that the user selected by option. If the user selected none, returns
+    /// the one column that fits best. The result is empty if no column fits.
     pub(crate) fn choose(&self, asked: &Asked<'_>) -> Result<Vec<&'e ColumnInfo>, Question> {
         let named = self.named_by(asked);
         if !named.is_empty() {
@@ -217,8 +218,8 @@ impl<'e> Columns<'e> {
         columns.iter().flat_map(|column| [vec![*column], self.extremes(column)].concat()).collect()
     }
 
-    /// Asks the user if a column holds an error code for a missing probe and there is no lower limit. Such a
-    /// code would otherwise pass any upper limit.
+    /// Returns a question for the user if there is no lower limit and a column holds a value that loggers
+    /// write for a missing probe. Such an error code would otherwise pass any upper limit.
     pub(crate) fn check_codes(&self, chosen: &[&'e ColumnInfo], asked: &Asked<'_>) -> Result<(), Question> {
         if asked.min.is_some() || asked.max.or(asked.max_mkt).is_none() {
             return Ok(());
@@ -228,8 +229,8 @@ impl<'e> Columns<'e> {
             let Some((code, _)) = survey.range.filter(|(least, _)| ERROR_CODES.contains(least)) else {
                 continue;
             };
-            // Offer a lower limit for the answer that the code is a true reading. The code is negative, so
-            // twice the code lies far enough below it for any guard band.
+            // If the user answers that the code is a true reading, the check needs a lower limit, so suggest
+            // one. The code is negative, so twice its value lies far enough below it for any guard band.
             let min = converted(2.0 * code, column.unit.as_deref(), asked.unit).floor();
             let answers = vec![
                 Choice::new("null-value", [&code.to_string()]),

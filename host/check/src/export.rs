@@ -96,8 +96,8 @@ impl Export {
         })
     }
 
-    /// Finds the file's records for each quantity in `all`. It is enough if the file has records for one of
-    /// the quantities. `is_alone` is true if there is no other export.
+    /// Finds the file's records for each quantity in `all`. The file needs to have records for only one of
+    /// the quantities. `is_alone` is true if this is the only export in the check.
     pub(crate) fn find_records(
         &mut self,
         all: &[Asked<'_>],
@@ -229,7 +229,8 @@ impl Export {
                 let text = "has only values between 0 and 1. Does 0.71 mean 71 % (the unit 1), or 0.71 %?";
                 (text.to_owned(), vec!["1", "%"])
             }
-            // Ask only if the limits have a unit. Limits without one use the file's unit, whatever that is.
+            // Ask only if the limits have a unit. Limits without a unit are taken to be in the file's unit,
+            // whatever that is.
             Some((_, unit)) if let Some(code) = asked.unit => {
                 let choices = if units::is_comparable(code, "K") {
                     vec!["°C", "°F", "K"]

@@ -14,7 +14,7 @@ use crate::export::{Export, Record};
 use crate::loggers::Logger;
 use crate::options::{Each, Options, selects};
 
-/// The most characters in an id that is built from the names of a file, a column and a sensor.
+/// The maximum number of characters in an id that is built from the names of a file, a column and a sensor.
 const MAX_ID: usize = 120;
 /// The longest column name that is used in an id. A longer name would be truncated in the output, so the id
 /// uses the column's number instead.

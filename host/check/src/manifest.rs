@@ -19,7 +19,8 @@ use crate::options::Options;
 use crate::period::moment;
 use crate::{Files, loggers};
 
-/// The most files and sensors that the report lists by name as not read. Any further ones are only counted.
+/// The maximum number of unread files and sensors that the report lists by name. Any further ones are only
+/// counted.
 const MAX_NOT_READ: usize = 20;
 
 #[derive(Serialize)]
@@ -83,7 +84,7 @@ pub struct Written {
     pub text: String,
     /// The assumptions that were made when interpreting the options.
     pub assumptions: Vec<String>,
-    /// Notes that the report shows beside the finding: the standard that named limits come from, and the
+    /// Notes that the report shows beside the finding. They cite the standard behind `--limits`, and list the
     /// inputs that were not read.
     pub notes: Vec<String>,
 }

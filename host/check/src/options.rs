@@ -8,7 +8,8 @@ use wildmatch::WildMatch;
 
 use crate::named::NamedLimits;
 
-// The comments of the fields are the help of `inquisitor check`. A comment on the type would replace that of the command.
+// The doc comments of the fields are the help text of `inquisitor check`. The type has no doc comment,
+// because clap would show it instead of the command's description.
 #[allow(missing_docs)]
 #[derive(Debug, Args)]
 pub struct Options {
@@ -20,20 +21,22 @@ pub struct Options {
     #[arg(long, allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER")]
     pub max: Option<f64>,
 
-    /// The usual limits of a storage condition, after USP <659>. The output prints their numbers.
+    /// Use the standard limits of a storage condition from USP <659>. The output shows their values.
     #[arg(long, value_name = "NAME", conflicts_with_all = ["min", "max"])]
     pub limits: Option<NamedLimits>,
 
-    /// The highest mean kinetic temperature of the whole period that conforms.
+    /// The highest mean kinetic temperature that conforms, computed over the whole period.
     #[arg(long, allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER")]
     pub max_mkt: Option<f64>,
 
-    /// The unit of the limits and the accuracy: °C, C, °F, %RH or a UCUM code. Values are converted from the unit that their
-    /// file states. A file that states none is taken to be in this unit. [default: the unit that the files state]
+    /// The unit of the limits and the accuracy: °C, C, °F, %RH or a UCUM code. Readings are converted from
+    /// the unit that their file states. A file that states no unit is assumed to use this one. [default: the
+    /// unit that the files state]
     #[arg(long, value_parser = unit)]
     pub unit: Option<Unit>,
 
-    /// The ± of the logger's data sheet. Without it, readings are judged as shown (simple acceptance).
+    /// The logger's accuracy, which is the ± value in its data sheet. Without it, readings are judged at face
+    /// value (simple acceptance).
     #[arg(long, value_parser = accuracy, value_name = "NUMBER")]
     pub accuracy: Option<f64>,
 
@@ -45,23 +48,25 @@ pub struct Options {
     #[arg(long, value_parser = finite, value_name = "NUMBER", help_heading = HUMIDITY)]
     pub humidity_max: Option<f64>,
 
-    /// The ± of the data sheet for the humidity.
+    /// The logger's accuracy for humidity, which is the ± value in its data sheet.
     #[arg(long, value_parser = accuracy, value_name = "NUMBER", help_heading = HUMIDITY)]
     pub humidity_accuracy: Option<f64>,
 
-    /// A column of humidity to read, named like --column. Repeatable.
+    /// A humidity column to read, given in the same way as --column. Repeatable.
     #[arg(long, value_name = "NAME", help_heading = HUMIDITY)]
     pub humidity_column: Vec<String>,
 
-    /// Permit excursions that each last at most this long, as `30min`: an alarm delay or a defrost.
+    /// Permit excursions that each last at most this long, such as `30min`. Use this for an alarm delay or a
+    /// defrost cycle.
     #[arg(long, value_parser = duration, value_name = "DURATION", help_heading = ALLOWANCE)]
     pub allow_per_excursion: Option<TimeSpan>,
 
-    /// Permit excursions that together last at most this long, as `2h`: a stability budget.
+    /// Permit excursions that together last at most this long, such as `2h`. Use this for a stability budget.
     #[arg(long, value_parser = duration, value_name = "DURATION", help_heading = ALLOWANCE)]
     pub allow_in_total: Option<TimeSpan>,
 
-    /// Permit excursions above --max up to this value. [default: with a duration and neither bound, any value on both sides]
+    /// Permit excursions above --max up to this value. [default: if a duration is permitted without
+    /// --allow-up-to or --allow-down-to, excursions may reach any value in either direction]
     #[arg(long, allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER", help_heading = ALLOWANCE)]
     pub allow_up_to: Option<f64>,
 
@@ -69,8 +74,8 @@ pub struct Options {
     #[arg(long, allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER", help_heading = ALLOWANCE)]
     pub allow_down_to: Option<f64>,
 
-    /// The start of the period, as `2026-03-02 08:00` in the files' zone or with an offset. A date means the start of that day.
-    /// [default: each logger's first reading]
+    /// The start of the period, such as `2026-03-02 08:00`. A time without an offset is in the files' time
+    /// zone. A date means the start of that day. [default: each logger's first reading]
     #[arg(long, value_name = "TIME", help_heading = PERIOD)]
     pub from: Option<String>,
 
@@ -78,24 +83,28 @@ pub struct Options {
     #[arg(long, value_name = "TIME", help_heading = PERIOD)]
     pub until: Option<String>,
 
-    /// The longest time between two readings that counts as seen, as `30min`. [default: three times the logger's interval]
+    /// The longest time between two readings that does not count as a gap, such as `30min`. [default: three
+    /// times the logger's interval]
     #[arg(long, value_parser = duration, value_name = "DURATION", help_heading = PERIOD)]
     pub max_gap: Option<TimeSpan>,
 
-    /// Accept rows that cannot be read, if each stands for at most this long, as `20min`. A row with a readable time stands for
-    /// no length. [default: an unreadable row prevents VERIFIED]
+    /// Accept each unreadable row whose neighbours are at most this far apart, such as `20min`, or whose own
+    /// time is readable. [default: an unreadable row prevents VERIFIED]
     #[arg(long, value_parser = duration, value_name = "DURATION", help_heading = PERIOD)]
     pub max_loss: Option<TimeSpan>,
 
-    /// Whether the files are exports of one logger, or of separate ones. [default: files with the same serial number are of one]
+    /// Whether the files come from one logger or from separate loggers. [default: files with the same serial
+    /// number come from one logger]
     #[arg(long, value_name = "WHICH", help_heading = LOGGERS)]
     pub loggers: Option<Loggers>,
 
-    /// Judge only this logger or sensor: its name in the output, its label or its serial number. Patterns work. Repeatable.
+    /// Judge only this logger or sensor. Give its name in the output, its label, its serial number or a
+    /// pattern. Repeatable.
     #[arg(long, value_name = "NAME", help_heading = LOGGERS)]
     pub sensor: Vec<String>,
 
-    /// A correction that is added to each reading, in the unit of the limits. With NAME=, only for that file or sensor. Repeatable.
+    /// A correction that is added to each reading, in the unit of the limits. With NAME=, it applies only to
+    /// that file or sensor. Repeatable.
     #[arg(long, value_parser = |text: &str| Each::parse(text, finite), allow_hyphen_values = true, value_name = "[NAME=]NUMBER", help_heading = LOGGERS)]
     pub offset: Vec<Each<f64>>,
 
@@ -103,7 +112,7 @@ pub struct Options {
     #[arg(long, value_parser = |text: &str| Each::parse(text, date), value_name = "[NAME=]DATE", help_heading = LOGGERS)]
     pub calibrated: Vec<Each<jiff::civil::Date>>,
 
-    /// Treat a value that does not change for this long as missing, as `2h`.
+    /// Treat a value as missing if it does not change for this long, such as `2h`.
     #[arg(long, value_parser = duration, value_name = "DURATION", conflicts_with = "on_change", help_heading = LOGGERS)]
     pub stuck: Option<TimeSpan>,
 
@@ -115,7 +124,7 @@ pub struct Options {
     #[arg(long, help_heading = LOGGERS)]
     pub consensus: bool,
 
-    /// How many loggers of a consensus may be wrong or silent. [default: 0]
+    /// With --consensus, how many loggers may be wrong or silent. [default: 0]
     #[arg(long, requires = "consensus", value_name = "COUNT", help_heading = LOGGERS)]
     pub max_faulty: Option<u32>,
 
@@ -123,11 +132,13 @@ pub struct Options {
     #[arg(long, value_name = "NAME", help_heading = READING)]
     pub column: Vec<String>,
 
-    /// A column that holds neither readings nor the times of the rows, named like --column. Repeatable.
+    /// A column to ignore because it holds neither readings nor the rows' times, given in the same way as
+    /// --column. Repeatable.
     #[arg(long, value_name = "NAME", help_heading = READING)]
     pub ignore_column: Vec<String>,
 
-    /// The unit of the readings in files that state none. With NAME=, the unit of that file, whatever it states. Repeatable.
+    /// The unit of the readings in files that state no unit. With NAME=, it applies to that file and
+    /// overrides the file's own unit. Repeatable.
     #[arg(long, value_parser = |text: &str| Each::parse(text, unit), value_name = "[NAME=]UNIT", help_heading = READING)]
     pub file_unit: Vec<Each<Unit>>,
 
@@ -135,12 +146,13 @@ pub struct Options {
     #[arg(long, value_name = "NAME", help_heading = READING)]
     pub time_column: Option<String>,
 
-    /// How the times are written: a pattern such as '%d.%m.%Y %H:%M', or what numbers count, such as `minutes`.
+    /// How the times are written: a pattern such as '%d.%m.%Y %H:%M', or the unit of numeric times, such as
+    /// `minutes`.
     #[arg(long, value_name = "FORMAT", help_heading = READING)]
     pub time_format: Option<String>,
 
-    /// The zone of the loggers' clocks, as `Europe/Berlin` or `+02:00`. [default: the zone that the file states, or else the
-    /// times are taken as written]
+    /// The time zone of the loggers' clocks, such as `Europe/Berlin` or `+02:00`. [default: the zone that the
+    /// file states, or else the times are taken as written]
     #[arg(long, value_name = "ZONE", allow_hyphen_values = true, help_heading = READING)]
     pub time_zone: Option<String>,
 
@@ -148,7 +160,8 @@ pub struct Options {
     #[arg(long, value_name = "ORDER", value_parser = ["dmy", "mdy", "ymd"], help_heading = READING)]
     pub date_order: Option<String>,
 
-    /// A text or number that stands for a missing reading, such as ERR or -127. It becomes `null_values`. Repeatable.
+    /// A text or number that marks a missing reading, such as ERR or -127. It sets `null_values` in the
+    /// manifest. Repeatable.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true, help_heading = READING)]
     pub null_value: Vec<String>,
 
@@ -156,11 +169,11 @@ pub struct Options {
     #[arg(long, value_name = "NAME", help_heading = READING)]
     pub sheet: Vec<String>,
 
-    /// A file to leave out, by its name or a pattern. The report names it as not read. Repeatable.
+    /// A file to leave out, by its name or a pattern. The report lists the file as not read. Repeatable.
     #[arg(long, value_name = "NAME", help_heading = READING)]
     pub skip: Vec<String>,
 
-    /// Any other parameter of a file source, as `decimal=comma` or `skip_rows=3`. Repeatable.
+    /// Any other parameter of a file source, such as `decimal=comma` or `skip_rows=3`. Repeatable.
     #[arg(long, value_parser = parameter, value_name = "NAME=VALUE", help_heading = READING)]
     pub read: Vec<(String, Value)>,
 
@@ -180,7 +193,7 @@ pub struct Options {
     #[arg(long, value_parser = line::<120>, value_name = "TEXT", help_heading = REPORT)]
     pub product: Option<String>,
 
-    /// A note for the first page.
+    /// A note for the first page of the report.
     #[arg(long, value_parser = line::<1000>, value_name = "TEXT", help_heading = REPORT)]
     pub note: Option<String>,
 
@@ -190,12 +203,13 @@ pub struct Options {
 }
 
 impl Options {
-    /// An option as the user knows it: `--min`, or the label of its field. `option` has no dashes.
+    /// Returns the name by which the user knows an option: a flag such as `--min`, or the label of a form
+    /// field. Pass `option` without the leading dashes.
     pub(crate) fn name(&self, option: &str) -> String {
         self.audience.option(option)
     }
 
-    /// Whether the options ask anything of the readings.
+    /// Returns whether the options set any limit.
     pub fn has_limits(&self) -> bool {
         self.has_main_limits() || self.humidity_min.or(self.humidity_max).is_some()
     }
@@ -205,16 +219,17 @@ impl Options {
     }
 }
 
-/// Whether several files are of one logger.
+/// Whether several files come from one logger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Loggers {
-    /// The files are one record: gaps between them count, and an allowance holds for the whole.
+    /// The files form one record. Gaps between them count, and permitted excursions apply to the whole
+    /// record.
     One,
     /// Each file is judged by itself.
     Separate,
 }
 
-/// A value for all loggers, or for those that a name or a pattern selects.
+/// An option's value, which applies either to all loggers or to the loggers that a name or a pattern selects.
 #[derive(Debug, Clone)]
 pub struct Each<T> {
     pub(crate) name: Option<String>,
@@ -228,14 +243,15 @@ impl<T> Each<T> {
         Ok(Self { name, value: value(text)? })
     }
 
-    /// The entry for a logger with these names. One that names the logger comes before one for all.
+    /// Returns the entry that applies to a logger with these names. An entry that names the logger takes
+    /// precedence over an entry for all loggers.
     pub(crate) fn find<'e>(all: &'e [Self], names: &[&str]) -> Option<&'e Self> {
         let named = all.iter().rfind(|one| one.name.as_deref().is_some_and(|name| selects(name, names)));
         named.or_else(|| all.iter().rfind(|one| one.name.is_none()))
     }
 }
 
-/// Whether a name or a pattern from an option means something with one of these names.
+/// Returns whether `wanted`, a name or a pattern from an option, matches any of `names`.
 pub(crate) fn selects(wanted: &str, names: &[&str]) -> bool {
     let pattern = WildMatch::new_case_insensitive(wanted.trim());
     names.iter().any(|name| pattern.matches(name))
@@ -253,7 +269,8 @@ const READING: &str = "Where a file does not settle it";
 pub struct Unit {
     /// Its UCUM code.
     pub(crate) code: String,
-    /// Whether it was written as a relative humidity. UCUM has only `%` for that.
+    /// Whether the user wrote the unit as a relative humidity, such as `%RH`. The code cannot show this,
+    /// because UCUM has only `%`.
     pub(crate) is_humidity: bool,
 }
 
@@ -277,7 +294,7 @@ fn date(text: &str) -> Result<jiff::civil::Date, String> {
     text.trim().parse().map_err(|_| "write the date as 2026-03-02".to_owned())
 }
 
-/// A value is written as in a manifest.
+/// Parses `NAME=VALUE`. The value is parsed as YAML, as it would be in a manifest.
 fn parameter(text: &str) -> Result<(String, Value), String> {
     let (name, value) = text.split_once('=').ok_or("write a name and a value, as decimal=comma")?;
     let parsed = serde_saphyr::from_str(value).ok().filter(|parsed: &Value| !parsed.is_null());
@@ -294,7 +311,7 @@ fn accuracy(text: &str) -> Result<f64, String> {
     if accuracy < 0.0 { Err("write the ± without its sign, as 0.5".to_owned()) } else { Ok(accuracy) }
 }
 
-/// A length of time.
+/// Parses a duration, such as `30min`.
 fn duration(text: &str) -> Result<TimeSpan, String> {
     inquisitor_manifest::duration(text).ok_or_else(|| {
         format!("`{text}` is no length of time; write it with a unit, as `30min` or `1h30min`")

@@ -78,8 +78,8 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
     Ok(Opened { source: source?, given, is_workbook: format == Some(Format::Workbook), note })
 }
 
-/// Opens the file with each of `columns` declared as type `kind`. Names that the file lacks are skipped,
-/// because they may be meant for other files.
+/// Opens the file with each of `columns` declared as type `kind`. Columns that this file lacks are skipped,
+/// because the user may have meant them for other files.
 async fn with_types(
     input: &Input,
     given: &mut Parameters,

@@ -39,9 +39,11 @@ struct Row {
     labels: Vec<String>,
 }
 
-/// Returns the sensors in the column of readings `value`, each with its unit. Sensors that measure a quantity
-/// other than `asked` are left out. `is_chosen` is false if the column was chosen for another quantity. In
-/// that case, a sensor is included only if its label or unit identifies the quantity `asked`.
+/// Returns the sensors whose readings are in the column `value`, each with its unit. Sensors that measure a
+/// quantity other than `asked` are left out.
+///
+/// `is_chosen` is false if the column was chosen for another quantity. In that case, a sensor is included
+/// only if its label or unit identifies the quantity `asked`.
 pub(crate) fn of(
     source: &dyn Source,
     columns: &[ColumnInfo],

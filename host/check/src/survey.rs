@@ -60,7 +60,8 @@ impl Survey {
         (self.range, self.last) = (Some((least, greatest)), value);
     }
 
-    /// Returns whether the values are monotonic, as times are, and would show a gap if they were times.
+    /// Returns whether the column could be a clock with a gap: its values only rise or only fall, and their
+    /// longest step is much longer than most steps.
     pub(crate) fn is_clock_with_gap(&self) -> bool {
         let shorter =
             self.steps.iter().filter(|step| INTERVALS_SEEN as f64 * **step < self.longest_step).count();

@@ -105,7 +105,8 @@ pub(crate) async fn load(catalogue: &Catalogue, runtime: &Runtime, wanted: impl 
     }
 }
 
-/// Waits for work that may have to compile these plugins, and prints a note if it takes long.
+/// Waits for `work`, which may have to compile `plugins`. If the wait is long, prints a note that names the
+/// plugins.
 pub(crate) async fn compiling<T>(plugins: &str, work: impl Future<Output = T>) -> T {
     noting_if_slow(
         &format!("note: compiling {plugins}; this happens once, and a large plugin takes a minute"),
@@ -143,11 +144,11 @@ pub(crate) fn plugin_files(sources: &PluginSources, settings: &Settings) -> Plug
     PluginFiles { expected_folder, files: sources.plugin.clone(), built_in, folders }
 }
 
-/// Resolves the serial ports that a plan grants. For each port name, an option takes precedence over the
-/// manifest, and the manifest over the configuration file.
+/// Finds the device for each serial port that a plan grants. A command-line option takes precedence over the
+/// manifest, and the manifest takes precedence over the configuration file.
 ///
 /// # Errors
-/// If a name has no device, or is ambiguous.
+/// If a port name has no device, or is ambiguous.
 pub(crate) fn serial_ports(
     plan: &Plan,
     options: &[SerialPort],

@@ -57,7 +57,7 @@ fn read(reader: impl Read) -> anyhow::Result<String> {
     }
 }
 
-/// Parameters given as JSON, or as `@FILE` for a file with JSON.
+/// Parses parameters that are given as JSON, or as `@FILE` for a file with JSON.
 ///
 /// # Errors
 /// If the file cannot be read, or the text is not a JSON object.

@@ -28,8 +28,8 @@ use std::process::ExitCode;
 
 use crate::args::{Cli, Command};
 
-/// A host allocates and frees many small objects on several threads. For that workload, mimalloc is faster
-/// than the system allocator and wastes less memory.
+/// The global allocator. A host allocates and frees many small objects on several threads. For that workload,
+/// mimalloc is faster than the system allocator and wastes less memory.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

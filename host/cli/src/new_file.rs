@@ -27,7 +27,7 @@ impl NewFile {
         if !folder.is_dir() {
             bail!("{}: there is no folder {}", cannot(path), folder.display());
         }
-        // The umask applies, as for any other new file.
+        // Ask for mode 0o666, so that the umask decides the permissions, as for any other new file.
         let draft = tempfile::Builder::new().permissions(Permissions::from_mode(0o666)).tempfile_in(folder);
         // Keep only the error's kind, because its message would name the temporary file.
         let draft =

@@ -157,7 +157,8 @@ pub(crate) fn error_document(output: Output, error: &anyhow::Error, problem: Opt
 /// output must be a single document.
 static PRINTED: AtomicBool = AtomicBool::new(false);
 
-/// Records that the caller is writing to standard output directly.
+/// Records that the caller is writing to standard output directly, so that no error document is printed
+/// afterwards.
 pub(crate) fn begun() {
     PRINTED.store(true, Ordering::Relaxed);
 }

@@ -15,7 +15,7 @@ use inquisitor_values::InquiryId;
 
 use crate::print;
 
-/// Progress of an inquiry that is worth showing, whether it runs in this process or on a host.
+/// A progress event to show to the user. The inquiry may run in this process or on a host.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Progress {
     /// The inquiry starts or resumes. `steps` is the total number of steps, and `recorded` is the number that
@@ -112,8 +112,8 @@ fn of_engine(event: Event) -> Option<Progress> {
     })
 }
 
-/// The progress that each step reported last, rounded down to tenths, and its message. This avoids a log line
-/// for every percent.
+/// The last progress of each step, rounded down to tenths, and the step's last message. A line is printed
+/// only when one of them changes, which avoids a line for every percent.
 #[derive(Default)]
 struct Tenths(Mutex<HashMap<String, (f64, String)>>);
 

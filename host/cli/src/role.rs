@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What a host is in its cluster.
+/// The role of a host in its cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum HostRole {

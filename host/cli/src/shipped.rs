@@ -16,7 +16,8 @@ macro_rules! built_in {
     };
 }
 
-/// The plugins written in Rust, with their aliases. `cargo xtask plugins` builds the components.
+/// The embedded plugins, which are written in Rust, with their aliases. `cargo xtask plugins` builds the
+/// components.
 pub(crate) static BUILT_IN: &[BuiltIn] = built_in![
     "echo" ["basic_probe", "basic-probe"],
     "humidity-sensor" ["humidity"],

@@ -12,7 +12,8 @@ const BINARY: u8 = u8::MAX;
 const MAX_PLACES: u8 = 9;
 
 /// Returns the fewest decimal places that represent all numbers exactly, and the numbers as integers in units
-/// of the last place.
+/// of the last place. For example, 1.5 and 2.25 become 150 and 225 with two places. Returns `None` if
+/// [`MAX_PLACES`] places are not enough.
 pub(crate) fn decimals(numbers: &[f64]) -> Option<(u8, Vec<i64>)> {
     let mut integers = Vec::with_capacity(numbers.len());
     let places = (0..=MAX_PLACES).find(|places| {

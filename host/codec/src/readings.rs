@@ -20,8 +20,8 @@ use inquisitor_values::{DataFormat, MAX_BLOB_BYTES, Timestamp};
 
 use crate::packed;
 
-/// The maximum size of readings that are stored in the log entry itself, in bytes of JSON. Larger sets go to
-/// a blob.
+/// The maximum size of readings that are stored in the Raft log entry itself, in bytes of JSON. Larger sets
+/// are stored in a blob.
 pub const MAX_INLINE_READINGS_BYTES: usize = 16 << 10;
 
 /// The maximum number of readings that are stored as JSON. Releases that cannot read the column encoding
@@ -43,11 +43,12 @@ pub enum Encoding {
 }
 
 impl Encoding {
-    /// Chooses the encoding for this many readings in a cluster with the data format `format`. The cluster's
-    /// format is never upgraded for speed alone, because an upgrade rules out a rollback.
+    /// Chooses the encoding for this many readings in a cluster with the data format `format`. A faster
+    /// encoding is used only if that format already supports it, because upgrading the format would rule out
+    /// a rollback.
     pub fn of(readings: usize, format: DataFormat) -> Self {
         match format {
-            // A smaller number of readings may fit inline in the record, which stores them as JSON.
+            // Keep a small number of readings as JSON, because they may fit inline in the record.
             _ if format >= DataFormat::V9 && readings > MAX_INLINE_READINGS_BYTES / 16 => Self::Packed,
             _ if format >= DataFormat::V3 && readings > MAX_INLINE_READINGS_BYTES => Self::Columns,
             _ if readings > MAX_JSON_READINGS => Self::Columns,

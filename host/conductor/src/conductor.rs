@@ -66,8 +66,9 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a sweep of unused blobs waits for this member to apply its log.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The size above which a value is encoded on a blocking thread: the number of steps for a plan, or the
-/// number of moments for a finding. Encoding a value of this size takes about a millisecond.
+/// The size above which a plan or a finding is encoded on a blocking thread. A plan's size is its number of
+/// steps, and a finding's size is its number of moments. Encoding a value of this size takes about a
+/// millisecond.
 const LARGE: usize = 250;
 
 /// A member of the cluster. It also implements the journal for the engine that runs in the same process.
@@ -223,8 +224,8 @@ impl Conductor {
                 ));
             }
             let logged = running.metrics().last_log_index;
-            // Wait for the entries logged so far, because a busy member always has some that are not applied
-            // yet. If the wait times out, the sweep refuses to run.
+            // Wait only for the entries that were logged before this call, because a busy member always has
+            // newer ones that are not applied yet. If the wait times out, the sweep refuses to run.
             let mut applied = self.node.published.applied.subscribe();
             let _ = timeout(APPLY_TIMEOUT, applied.wait_for(|applied| *applied >= logged).map(drop)).await;
             let blobs = self.node.blobs.clone();
@@ -278,9 +279,9 @@ impl Conductor {
         })
     }
 
-    /// Waits until this member stops working by itself, and returns the reason: a file could not be written
-    /// or is damaged, or the member must rejoin the cluster. The member does nothing after that. Reopening
-    /// the conductor lets the member continue, provided that its disk is usable.
+    /// Waits until this member fails, and returns the reason: a file could not be written or is damaged, or
+    /// the member must rejoin the cluster. The member does nothing after that. Reopening the conductor lets
+    /// the member continue, provided that its disk is usable.
     pub fn failed(&self) -> BoxFuture<'_, String> {
         Box::pin(async move {
             tokio::select! {
@@ -448,8 +449,8 @@ impl AttemptStore for Conductor {
     }
 
     async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
-        // Catch up first. The lease determines which rows are read, and this member may not have applied it
-        // yet.
+        // Catch up with the leader first. The step's lease determines which pushed rows are read, and this
+        // member may not have applied that lease yet.
         if !self.is_alone() {
             self.linearize().await?;
         }

@@ -1,6 +1,6 @@
-//! The basis of a continuous inquiry's finding: the inputs that it was computed from, apart from the
-//! readings. The basis is stored with the finding, so that the finding can be recomputed. An inquiry that
-//! runs once needs no basis, because its records are its only input.
+//! The basis of a continuous inquiry's finding, which consists of the inputs that the finding was computed
+//! from, apart from the readings. The basis is stored with the finding, so that the finding can be
+//! recomputed. An inquiry that runs once needs no basis, because its records are its only input.
 
 use std::collections::BTreeSet;
 
@@ -42,14 +42,14 @@ pub struct PeriodBasis {
     /// The earlier periods that supplied readings from just before this period's start, newest first.
     pub earlier: Vec<EarlierPeriod>,
     pub(crate) unread: Summary,
-    /// The host's remarks about the bounds of the period.
+    /// The host's remarks about the period's boundaries, as sentences.
     pub(crate) remarks: Vec<String>,
     /// The structured form of `remarks`. Empty in a basis that an earlier release wrote.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Vec::is_empty")]
     pub(crate) remarks_details: Vec<Remark>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) pauses: Vec<Pause>,
-    /// The edits within the period, oldest first.
+    /// The edits of the manifest within the period, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub edits: Vec<Edit>,
 }

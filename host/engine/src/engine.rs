@@ -127,8 +127,9 @@ impl Engine {
         Box::pin(asked::range(&self.driver.concluder, revisions, range, purpose))
     }
 
-    /// Computes a current finding for a running continuous inquiry whose stored finding dates from `stored`.
-    /// Returns `None` if the stored finding is recent enough. Any member can do this, and nothing is stored.
+    /// Computes an up-to-date finding for a running continuous inquiry. `stored` is the time of the inquiry's
+    /// stored finding. Returns `None` if that finding is recent enough. Any member can do this, and nothing
+    /// is stored.
     ///
     /// # Errors
     /// If the journal cannot be read.

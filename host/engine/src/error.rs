@@ -38,7 +38,7 @@ pub enum EngineError {
     /// A component that the inquiry's plan uses cannot be stored.
     #[error("{message}")]
     Component {
-        /// Names the component's file and the reason.
+        /// A message that names the component's file and says why it cannot be stored.
         message: String,
     },
     /// The reports could not be written to a destination that the manifest names. The finding remains valid,

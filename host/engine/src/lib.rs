@@ -1,9 +1,10 @@
 //! The engine schedules inquiries. It leases their steps, retries them, records their results, and computes
 //! the findings.
 //!
-//! The engine stores nothing itself and knows no consensus. Everything that must survive a crash goes through the
-//! [`Journal`](inquisitor_journal::Journal). The process may be killed at any moment, and [`Engine::drive`] then continues after the last
-//! record. Running an attempt is the job of [`inquisitor_executor`].
+//! The engine stores nothing itself and knows nothing about consensus. Everything that must survive a crash
+//! goes through the [`Journal`](inquisitor_journal::Journal). The process may be killed at any moment, and
+//! [`Engine::drive`] then continues after the last record. Running an attempt is the job of
+//! [`inquisitor_executor`].
 //!
 //! Each module uses only those below it:
 //!

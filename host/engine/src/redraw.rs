@@ -46,7 +46,7 @@ pub enum RedrawError {
         /// The round, from 0.
         round: u32,
     },
-    /// The basis of the finding omits readings that the finding must include.
+    /// The finding's basis (the stored list of its inputs) omits readings that the finding must include.
     #[error("the finding leaves out the readings of round {round} of the step `{step}`")]
     LeftOut {
         /// Name of the step.

@@ -46,7 +46,7 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// Creates a submission from this host's command line.
+    /// Creates a submission for an inquiry that was started from this host's command line.
     pub fn local(plan: Plan, manifest: String, base_dir: Option<PathBuf>) -> Self {
         Self {
             plan,
@@ -78,7 +78,7 @@ pub(crate) struct Intake {
     catalogue: Arc<Catalogue>,
     /// The components that the journal is known to have.
     stored: RecentDigests<Digest>,
-    /// Locked while a component is put into the journal.
+    /// A lock that is held while a component is stored in the journal.
     keeping: tokio::sync::Mutex<()>,
 }
 

@@ -29,7 +29,8 @@ pub struct Attempt<'a> {
     pub observer: Arc<dyn Observer>,
 }
 
-/// Why an attempt has no record. A failure of the instrument is not an error here, because it is recorded.
+/// The reason why an attempt produced no record. A failure of the instrument is not such a reason, because it
+/// is written to the record.
 #[derive(Debug, thiserror::Error)]
 pub enum AttemptError {
     /// A blob could not be read or stored.

@@ -58,7 +58,7 @@ pub(crate) struct Breakers {
     states: Mutex<HashMap<PluginUse, State>>,
 }
 
-/// When this many breakers are tracked, the entries of those that are not open are dropped.
+/// The number of tracked breakers at which the map is pruned. Pruning drops every breaker that is not open.
 const MAX_REMEMBERED: usize = 4096;
 
 #[derive(Debug, Clone, Copy)]
@@ -102,8 +102,9 @@ impl Breakers {
         }
     }
 
-    /// Records how a call ended. `own` holds the limits that the manifest itself set, and hitting those is
-    /// not counted against the plugin. If this call opened the breaker, returns how long it stays open.
+    /// Records how a call ended. `own` holds the limits that the manifest itself set. Hitting one of those
+    /// limits is not counted against the plugin. If this call opened the breaker, returns how long the
+    /// breaker stays open.
     pub(crate) fn record(
         &self,
         of: &PluginUse,
@@ -160,7 +161,7 @@ impl Breakers {
     }
 }
 
-/// Returns the message that explains why an instrument is not called for the duration `wait`.
+/// Returns the message which tells the user that the instrument's breaker is open for another `wait`.
 pub(crate) fn open_message(instrument: &PlannedInstrument, wait: Duration) -> String {
     let PlannedInstrument { plugin, version, .. } = instrument;
     let seconds = wait.as_secs() + 1;

@@ -23,7 +23,8 @@ pub struct ExecutorConfig {
     pub limits: Limits,
     /// The maximum number of concurrent calls, across all inquiries.
     pub max_calls: usize,
-    /// If false, this host runs only the attempts that no other host can run.
+    /// Whether this host accepts ordinary steps. If false, it runs only the attempts that no other host can
+    /// run.
     pub takes_steps: bool,
     /// When the circuit breaker of a plugin opens.
     pub breaker: BreakerPolicy,
@@ -32,8 +33,8 @@ pub struct ExecutorConfig {
     /// The folder for the files of inquiries that were submitted with an API key. `None` means the folder
     /// that was recorded with the inquiry.
     pub substrate_root: Option<PathBuf>,
-    /// The only folders that may be granted to instruments, including everything inside them. This does not
-    /// limit inquiries from the local command line.
+    /// The folders that may be granted to instruments, each with everything inside it. Other folders can be
+    /// granted only by inquiries from the local command line.
     pub grantable_folders: Vec<FileGrant>,
     /// The networks that this executor is allowed to reach.
     pub networks: Arc<Networks>,
@@ -41,7 +42,8 @@ pub struct ExecutorConfig {
     pub serial_ports: Ports,
     /// Propagates trace context between hosts.
     pub traces: Arc<dyn Propagation>,
-    /// The folder of the [`CrashGuard`](crate::CrashGuard). `None` if nothing restarts this host after a crash.
+    /// The folder in which the [`CrashGuard`](crate::CrashGuard) marks running work. `None` if nothing
+    /// restarts this host after a crash.
     pub running_dir: Option<PathBuf>,
     /// Decides whether there is room to store results. `None` means no limit.
     pub storage: Option<Arc<dyn Storage>>,

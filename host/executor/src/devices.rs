@@ -1,9 +1,10 @@
 //! Schedules access to devices that serve one client at a time: serial ports, and addresses that a manifest
 //! marks as exclusive.
 //!
-//! A call queues three times for each device: among the calls of its inquiry, among the inquiries of its tenant, and among the tenants.
-//! Each queue is first come, first served, so an inquiry with a thousand steps delays another by one call. All calls take their devices
-//! in ascending order, so they cannot deadlock.
+//! A call queues three times for each device: among the calls of its inquiry, among the inquiries of its
+//! tenant, and among the tenants. Each queue is first come, first served, so an inquiry with a thousand steps
+//! delays another inquiry by only one call. All calls take their devices in ascending order, so they cannot
+//! deadlock.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
@@ -52,7 +53,8 @@ impl fmt::Display for Device {
     }
 }
 
-/// The devices that an instrument may reach. The value is true if the device is exclusive.
+/// The devices that an instrument may reach, each mapped to whether the instrument needs exclusive access to
+/// it.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Devices(BTreeMap<Device, bool>);
 
@@ -68,7 +70,7 @@ impl Devices {
         self.0.is_empty()
     }
 
-    /// Returns whether both sets contain a device that at least one of them marks as exclusive.
+    /// Returns whether the two sets share a device that at least one of them marks as exclusive.
     pub(crate) fn conflict_with(&self, others: &Self) -> bool {
         self.0.iter().any(|(device, mine)| others.0.get(device).is_some_and(|theirs| *mine || *theirs))
     }

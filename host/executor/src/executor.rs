@@ -40,14 +40,14 @@ use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
 use crate::sandbox::{Running, Sandbox};
 
-/// The memory for instruments, divided by this number, gives the budget for data that continuous inquiries
-/// keep between rounds. Buffered broker messages get a second budget of the same size. Both budgets are in
-/// addition to the memory for instruments, because they may stay in use for months and would otherwise make
-/// instruments wait.
+/// Sets the memory budget for data that continuous inquiries keep between rounds: the budget is the memory
+/// for instruments divided by this number. Buffered broker messages get a second budget of the same size.
+/// Both budgets are in addition to the memory for instruments, because they may stay in use for months and
+/// would otherwise make instruments wait.
 const RETAINED_DIVISOR: usize = 8;
 
-/// The number of concurrent calls that each tenant is guaranteed, because other tenants may hold all slots
-/// for minutes.
+/// The number of concurrent calls that each tenant may always make. This guarantee is needed because other
+/// tenants may hold all slots for minutes.
 const MIN_CALLS: usize = 1;
 
 /// Runs attempts in this process.
@@ -290,8 +290,8 @@ impl LocalExecutor {
             let (id, parameters) = match &attempt.step.action {
                 Action::SelfTest { instrument } => (instrument, None),
                 Action::Observe { instrument, parameters, .. } => (instrument, Some(parameters)),
-                // These steps only mark in the ledger that their phase was reached. The finding is computed
-                // after the last step.
+                // These steps call no instrument. Their records only note in the ledger that their phase was
+                // reached. The finding is computed after the last step.
                 Action::Analyze | Action::Report | Action::Close => {
                     return Ok(StepRecord::without_call(
                         StepResult::Inline(Observation::default()),
@@ -352,7 +352,7 @@ impl LocalExecutor {
         let secrets =
             || self.requests.secrets.redactor(&self.host().egress.resolver(&inquiry.bounds), inquiry);
 
-        // Fetch before taking a slot, because a server may be slow.
+        // Fetch the data before taking a call slot, so that a slow server does not keep a slot occupied.
         let mut opening = None;
         if let Some(source) = inquiry.plan.source_of(instrument) {
             let wanted = if call.parameters.is_some() { Wanted::Rows(attempt.round) } else { Wanted::Access };

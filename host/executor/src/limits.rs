@@ -47,7 +47,8 @@ pub(crate) fn timed_out(timeout: Duration) -> Failure {
     Failure::WallLimit { limit_ms: u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX) }
 }
 
-/// The longest that a call may take, even if the manifest asks for more. Some devices measure for minutes.
+/// The upper bound on the time limit of a call, even if the manifest asks for more. It is this long because
+/// some devices measure for minutes.
 pub(crate) const LONGEST_CALL: Duration = Duration::from_secs(600);
 
 /// Returns the host's limits, lowered to the limits of the tenant and the manifest. Only the time limit may

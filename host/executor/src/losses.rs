@@ -33,7 +33,7 @@ fn reported(reading: &Reading) -> Option<Loss> {
 }
 
 /// Shortens the cause of each loss, and limits the number of entries for lost rows. The losses need these
-/// bounds because they may come from a server or a guest.
+/// bounds because they may come from a server or a plugin.
 pub(crate) fn bounded(losses: Vec<Loss>) -> Vec<Loss> {
     let mut bounded = Vec::new();
     for mut loss in losses {

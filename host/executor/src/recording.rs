@@ -21,11 +21,11 @@ use crate::request::Prepared;
 /// 0.2 ms.
 const SMALL_TAPE: usize = 64 << 10;
 
-/// A tape of up to this size gets only minimal compression. This preserves its similarity to the tapes of
-/// other rounds, which are stored together with it.
+/// A tape of up to this size is only minimally compressed. It then stays similar to the tapes of other
+/// rounds, which are stored together with it.
 const SHORT_TAPE: usize = 1 << 10;
 
-/// The tape of a call, and how the call used its session.
+/// The tape of a call (the log of everything that the instrument read), and how the call used its session.
 pub(crate) struct Taped {
     pub(crate) tape: Tape,
     pub(crate) session: SessionUse,

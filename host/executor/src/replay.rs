@@ -103,8 +103,8 @@ impl Replay<'_> {
                 attempt: self.attempt,
                 started: self.started,
             },
-            // Allow the longest time, because this machine may be slower than the host. The other limits come
-            // from the tape.
+            // Use the highest possible time limit, because this machine may be slower than the original host.
+            // The other limits come from the tape.
             limits: Limits { wall: LONGEST_CALL, ..Limits::default() },
             grants: Grants::default(),
             tapes_rows: self.tapes_rows,

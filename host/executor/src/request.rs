@@ -1,4 +1,5 @@
-//! Builds what the sandbox needs for one call: parameters with their secrets, limits, grants and data.
+//! Builds the inputs that the sandbox needs for one call: the parameters with their secrets filled in, the
+//! limits, the grants and the data.
 
 use std::sync::Arc;
 
@@ -144,7 +145,7 @@ impl RequestBuilder {
                 substrate: data.as_ref().map(|data| data.rows.clone()),
                 state,
                 seed: Some(seed),
-                // This is only a placeholder. The call may run more than once, and each run gets its own
+                // This tape is only a placeholder. The call may run more than once, and each run gets its own
                 // tape.
                 tape: Tape::default(),
                 tapes_rows: !keeps_files,
@@ -178,7 +179,7 @@ impl RequestBuilder {
     }
 }
 
-/// Passes log lines and progress of a guest on to the observer of its inquiry.
+/// A listener that forwards a plugin's log lines and progress to the observer of its inquiry.
 struct Forward {
     observer: Arc<dyn Observer>,
     inquiry: InquiryId,

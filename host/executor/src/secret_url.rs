@@ -8,8 +8,8 @@
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Parameters;
 
-/// The start of an instrument's state, which holds a URL with a secret. `for_plugin` has the real URL, and
-/// `for_store` has the URL as written in the manifest.
+/// Two forms of the prefix of an instrument's state, where that prefix holds a URL with a secret.
+/// `for_plugin` has the real URL, and `for_store` has the URL as written in the manifest.
 pub(crate) struct SecretUrl {
     for_plugin: String,
     for_store: String,
@@ -52,7 +52,7 @@ mod tests {
 
     const SPELLED: &str = "http://tank/level?token=${TOKEN}";
     const REAL: &str = "http://tank/level?token=hunter\"22";
-    /// The state that an older build writes for [`REAL`].
+    /// The state that an older build of the `json` plugin writes for the URL [`REAL`].
     const OLD: &str = r#"{"url":"http://tank/level?token=hunter\"22","etag":"7","modified":null,"document":{"m":1.10},"seen":{}}"#;
 
     fn secret_url(plugin: &str, spelled: &str, real: &str) -> Option<SecretUrl> {

@@ -1,4 +1,5 @@
-//! A sandbox for tests. The engine's tests include this file too: each test program needs its own `compile_child`.
+//! A sandbox for tests. The engine's tests include this file too, because each test program needs its own
+//! `compile_child`.
 
 use std::path::Path;
 

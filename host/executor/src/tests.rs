@@ -1,4 +1,4 @@
-//! An attempt from end to end, with a real component and no engine or Raft.
+//! End-to-end tests of one attempt, with a real component but without an engine or Raft.
 
 use std::sync::Arc;
 

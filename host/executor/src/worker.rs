@@ -31,7 +31,7 @@ pub struct LeaseWorker {
     running: AtomicUsize,
     /// Notified when an attempt has ended.
     ended: Notify,
-    /// Cancelled to end running attempts without a record.
+    /// A token that is cancelled to abort the running attempts, which then produce no record.
     broken_off: CancellationToken,
 }
 
@@ -195,7 +195,8 @@ impl Drop for Counted<'_> {
     }
 }
 
-/// Sends the instrument's messages to the leader, and all other events to this member's observer.
+/// An observer that sends the instrument's messages to the leader, and all other events to this member's own
+/// observer.
 struct Split {
     own: Arc<dyn Observer>,
     on_message: OnMessage,

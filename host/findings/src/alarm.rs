@@ -1,7 +1,7 @@
 //! Alarms, acknowledgements and pauses. `docs/reference/alarms.md` has the rules.
 //!
-//! The conductor stores these types in postcard, so any change of their fields needs a new data format. All times are
-//! nanoseconds since the Unix epoch.
+//! The conductor stores these types in the postcard encoding, so any change of their fields needs a new data
+//! format. All times are nanoseconds since the Unix epoch.
 
 use std::collections::BTreeMap;
 
@@ -63,7 +63,7 @@ pub struct Incident {
     pub raised: Timestamp,
 }
 
-/// The latest and the peak reading of an alarm's excursion, in the unit of its incident.
+/// The latest reading and the peak reading of an alarm's excursion, in the unit given by [`Incident::unit`].
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Progress {
     /// The latest reading while the alarm was open.
@@ -73,7 +73,7 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Combines this progress with the later progress `next`.
+    /// Merges these readings with the later ones in `next`, keeping the more extreme peak for this `cause`.
     #[must_use]
     pub fn followed_by(self, next: Self, cause: AlarmCause) -> Self {
         Self {
@@ -116,7 +116,8 @@ impl Transition {
     }
 }
 
-/// A record of who performed an action (by API key), when, and why.
+/// A record of who performed an action (identified by API key), when, and why. It is not a cryptographic
+/// signature.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Signature {
     /// Id of the API key.
@@ -212,8 +213,8 @@ pub fn mark_pauses(finding: &mut Finding, pauses: &[Pause]) {
     }
 }
 
-/// The alarm status of a topic after its latest transition. Readings from before that transition cannot open
-/// or close an alarm, so evaluating them again is harmless.
+/// The alarm status of a topic after its alarm last opened or closed. Readings from before that time cannot
+/// open or close an alarm, so evaluating them again is harmless.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standing {
     /// Whether the topic has an open alarm.
@@ -222,7 +223,8 @@ pub struct Standing {
     pub at: Timestamp,
 }
 
-/// The alarm state that a finding needs to determine which alarms open and close.
+/// The current state of an inquiry's alarms and pauses. Computing a finding needs it to determine which
+/// alarms open and close.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Watch {
     /// The alarm status of each topic that has ever had an alarm.

@@ -49,8 +49,8 @@ pub(crate) fn redated(
 }
 
 /// Changes timestamps later than `ended` to the round's arrival time. The changed readings keep their order,
-/// one nanosecond apart. If the source returns its old rows in every round (`is_read_again`), only the last
-/// row is changed, because only that row has just arrived.
+/// one nanosecond apart. If the source returns its old rows in every round (`is_read_again`), only the latest
+/// row is changed, because the other rows did not arrive in this round.
 fn redate(one: &mut Observed, ended: Timestamp, is_read_again: bool) {
     let mut ahead: Vec<Timestamp> = one.times().filter(|time| *time > ended).collect();
     ahead.sort_unstable();

@@ -4,10 +4,11 @@
 //! over the course of a quantity, which is its sequence of estimates over time. If there is no course, the
 //! model uses the quantity's single estimate.
 //!
-//! - *Transition*: depends on elapsed time, not on the number of readings. A row of the manifest gives the probability
-//!   that a state is left within `per`; the rate of leaving follows from it.
-//! - *Prior*: uniform. The stationary distribution of the transitions would let a manifest that calls excursions rare
-//!   decide before any evidence; here only evidence decides.
+//! - *Transition*: depends on elapsed time, not on the number of readings. A row of the manifest gives the
+//!   probability that a state is left within the time `per`. The model derives the rate of leaving from that
+//!   probability.
+//! - *Prior*: uniform. The stationary distribution of the transitions is not used, because a manifest that
+//!   calls excursions rare could then reach a decision without any evidence.
 //! - *Emission* of a state with a range: the probability that the true value lies in it. States without a range share
 //!   the rest equally. No emission is below [`MIN_EMISSION`]: an estimate may be wrong in ways that its uncertainty
 //!   does not cover.
@@ -34,14 +35,14 @@ use crate::finding::{BeliefFinding, Departure, InvalidBelief, Moment, Withheld};
 use crate::series::{self, MOST_SCATTER};
 use crate::units::Converter;
 
-/// Smallest probability of an observation in a state.
+/// The lower bound on the emission probability, which is the probability of an observation in a given state.
 pub const MIN_EMISSION: f64 = 1e-12;
 
-/// Smallest probability of leaving a state within `per`.
+/// The lower bound on the probability of leaving a state within the manifest's time `per`.
 pub const MIN_LEAVING: f64 = 1e-6;
 
-/// The maximum number of states in a model. The work for each new time step length grows with the cube of
-/// this number.
+/// The maximum number of states in a model. There is a limit because the cost of computing a transition
+/// matrix grows with the cube of this number.
 pub const MAX_STATES: usize = 16;
 
 /// The maximum number of departures from the asserted state that a finding lists.
@@ -51,8 +52,8 @@ pub const MAX_DEPARTURES: usize = 1000;
 /// equal parts, and only the extremes of each part are kept.
 const MAX_MOMENTS: usize = 2000;
 
-/// The number of systematic error values for which the model is run. With this many, a probability is
-/// accurate to a quarter of a percent.
+/// The number of sampled values of the systematic error. The model is run once for each. With this many
+/// samples, a probability is accurate to a quarter of a percent.
 const ERRORS: usize = 200;
 
 /// The result of the belief model.
@@ -60,8 +61,8 @@ const ERRORS: usize = 200;
 pub struct Believed {
     /// The belief as the finding shows it.
     pub finding: BeliefFinding,
-    /// The reason why no state may be decided whatever the probabilities are, or `None` if there is no such
-    /// reason.
+    /// The reason why the decision is withheld regardless of the probabilities, or `None` if it is not
+    /// withheld.
     pub withheld: Option<Withheld>,
     /// The number of departures that are not listed, because there were more than [`MAX_DEPARTURES`].
     pub unlisted_departures: usize,
@@ -307,7 +308,8 @@ pub fn within((min, max): (f64, f64), value: f64, standard_uncertainty: f64) -> 
     }
     let low = (min - value) / standard_uncertainty;
     let high = (max - value) / standard_uncertainty;
-    // Subtract within the smaller tail, where the difference loses no precision.
+    // Compute the difference from the smaller tail of the distribution, so that the subtraction loses no
+    // precision.
     let p =
         if low > 0.0 { normal::tail(low) - normal::tail(high) } else { normal::cdf(high) - normal::cdf(low) };
     p.clamp(0.0, 1.0)

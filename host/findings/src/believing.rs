@@ -36,8 +36,9 @@ pub(crate) fn believe(
     };
     let unit = &one.estimate.unit;
     let mut seen = traces(estimator.table, judged, number);
-    // In a running inquiry, the probe interval determines when a reading is due, and so the longest allowed
-    // gap. The exception is an instrument that reads recorded data with a sampling interval of their own.
+    // In a running inquiry, derive the longest allowed gap from the probe interval, which determines when a
+    // reading is due. The exception is an instrument that reads recorded data with their own sampling
+    // interval.
     for trace in seen.iter_mut().filter(|_| clock.is_some()) {
         let rank = trace.instrument as usize;
         let planned = plan.instruments.get(estimator.table.instruments[rank]);
@@ -98,8 +99,8 @@ pub(crate) fn believe(
     // the record share the same systematic error.
     finding.held_throughout = carryover.held.map_or(1.0, |(_, held)| held).min(finding.held_throughout);
     if is_asserted && believed.withheld.is_none() {
-        // Record that the state held only up to the last estimate, because readings for later times may still
-        // arrive.
+        // Record the state as having held only until the last estimate, because readings for later times may
+        // still arrive.
         let last = moments.iter().rfind(|(_, moment)| moment.is_some()).map(|(time, _)| *time);
         next.held = last.min(next.settled()).map(|until| (until, finding.held_throughout));
         next.outvoted = dissenters;
@@ -170,7 +171,8 @@ fn possibly_true(
 ) -> Option<Withheld> {
     let values = || seen.iter().flat_map(|trace| trace.points().iter().map(|point| point.value));
     let accepted = (values().fold(f64::INFINITY, f64::min), values().fold(f64::NEG_INFINITY, f64::max));
-    // Ignore a reading if other instruments were read near its time, because the belief already uses those.
+    // Ignore a reading if other instruments were read near its time, because the belief already uses their
+    // readings for that time.
     let is_alone = |row: u32| {
         let time = table.time[row as usize];
         !seen.iter().any(|trace| {
@@ -212,11 +214,12 @@ fn dissent(
     dissent::not_outvoted(dissenters, quorum.max_faulty as usize, unit)
 }
 
-/// Returns the time that the course of estimates does not cover, as two amounts: before the last known
-/// moment, and after it. The time considered runs from the first to the last reading of any instrument,
-/// including excluded readings. For a running inquiry, it runs from the inquiry's start until now. An
-/// interval whose readings were dropped from the history counts as covered only if the asserted state was
-/// decided for that interval.
+/// Returns the time that the estimates do not cover, as two amounts: the time before the last known moment,
+/// and the time after it.
+///
+/// The span considered runs from the first to the last reading of any instrument, including excluded
+/// readings. For a running inquiry, it runs from the inquiry's start until now. An interval whose readings
+/// were dropped from the history counts as covered only if the asserted state was decided for that interval.
 fn unassessed(
     table: &Table<'_>,
     moments: &[(Timestamp, Option<Moment>)],
@@ -231,8 +234,8 @@ fn unassessed(
     };
     let ended = clock.map(|clock| clock.now);
     let last = seen.iter().map(|trace| trace.span.1).chain(ended).max().unwrap_or(first);
-    // The kept readings must reach back into the time that is already decided. Otherwise some readings were
-    // forgotten while they were still undecided.
+    // Find where the kept readings overlap the time that is already decided. If they do not overlap, some
+    // readings may have been dropped from the history while they were still undecided.
     let held_until = carryover.held.map(|(until, _)| until);
     let overlap = moments.iter().rposition(|(time, moment)| moment.is_some() && Some(*time) <= held_until);
     let (first, moments) = overlap.map_or((first, moments), |at| (moments[at].0, &moments[at..]));

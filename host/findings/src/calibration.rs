@@ -21,8 +21,8 @@ use crate::finding::{BudgetLine, BudgetSource, NotApplied, OverdueCalibration, S
 use crate::table::Table;
 use crate::units::{Converter, UnitError};
 
-/// A certificate gives no correction beyond its points. There, the correction is assumed to change by at most
-/// this fraction of the distance from the nearest point.
+/// The assumed bound on how much the correction changes outside the range of a certificate's points, as a
+/// fraction of the distance from the nearest point.
 const CHANGE: f64 = 0.1;
 
 /// A Julian year in nanoseconds: the UCUM unit `a`.
@@ -40,7 +40,8 @@ pub(crate) struct Calibrations<'p> {
 #[derive(Debug)]
 struct Prepared<'p> {
     calibration: &'p Calibration,
-    /// The converters from the quantity's unit to the calibration's unit (`there`), and the reverse (`back`).
+    /// The converter from the quantity's unit to the calibration's unit. The next field, `back`, is its
+    /// reverse.
     there: Converter,
     back: Converter,
     reference: Option<u32>,
@@ -60,7 +61,8 @@ pub(crate) struct Corrected {
 impl<'p> Calibrations<'p> {
     pub(crate) fn new(plan: &'p Plan, table: &Table<'_>, units: &[Option<&str>]) -> Self {
         let mut all = Self::default();
-        // A certificate without a unit is in the unit of its instrument's readings.
+        // Find the unit in which each instrument reports each quantity. A certificate that names no unit is
+        // taken to be in that unit.
         let mut shown: BTreeMap<(u32, u32), &str> = BTreeMap::new();
         if plan.instruments.values().any(|planned| !planned.calibrations.is_empty()) {
             for row in table.firsts() {
@@ -289,7 +291,7 @@ fn known(stated: f64) -> f64 {
     if stated.is_nan() { 0.0 } else { stated }
 }
 
-/// Calibrations that were overdue when the instrument last gave a reading.
+/// Returns the calibrations that were already overdue at the time of their instrument's last reading.
 pub(crate) fn overdue(plan: &Plan, table: &Table<'_>) -> Vec<OverdueCalibration> {
     let mut overdue = Vec::new();
     for (id, latest) in table.instruments.iter().zip(table.latest()) {

@@ -12,8 +12,8 @@ const MAX_LISTED: usize = 10;
 /// The maximum number of distinct values that are counted separately. The limit keeps a stream of identifiers
 /// from filling the memory.
 const MAX_DISTINCT: usize = 10_000;
-/// The maximum number of characters shown of a text. A byte string shows a quarter as many bytes. Values that
-/// look the same after truncation are counted as one value.
+/// The maximum number of characters that are shown of a text value. For a byte string, the limit is a quarter
+/// of this number, in bytes. Values that look the same after truncation are counted as one value.
 const MAX_SHOWN: usize = 100;
 /// The name under which values beyond [`MAX_DISTINCT`] are counted.
 const OTHER: &str = "(other values)";

@@ -1,4 +1,5 @@
-//! A list of numbers that allocates memory only where its cells differ from each other and from the input.
+//! A list of numbers that saves memory by borrowing cells from its input, and by storing a run of equal cells
+//! only once.
 //!
 //! Most properties of a reading are the same for its whole series, and its time and value are already stored
 //! in the observation. A column therefore consists of blocks of equal length. A block borrows its cells where
@@ -59,8 +60,8 @@ impl<'a, T: Cell> Column<'a, T> {
         (at < self.len).then(|| &self[at])
     }
 
-    /// Returns the cell at a position, which must exist. Unlike indexing, this cannot panic, so the compiler
-    /// can remove a lookup whose result is unused.
+    /// Returns the cell at a position, which must exist. Unlike indexing, this cannot panic, which lets the
+    /// compiler remove a lookup whose result is unused.
     #[inline(always)]
     pub(crate) fn cell(&self, at: usize) -> T {
         self.blocks
@@ -87,8 +88,8 @@ impl<'a, T: Cell> Column<'a, T> {
         Column { blocks: blocks.collect(), len: cells.len() }
     }
 
-    /// Returns the value of all cells if every block stores only that one value. `None` does not prove that
-    /// the cells differ.
+    /// Returns the common value of all cells, if every block stores only that one value. This is a quick
+    /// check: it may return `None` even though all cells are equal.
     pub(crate) fn constant(&self) -> Option<T> {
         let first = self.blocks.first()?[0];
         self.blocks.iter().all(|block| matches!(**block, [only] if only.is(first))).then_some(first)

@@ -166,8 +166,8 @@ fn running(
 /// A stop flag that is never set, for callers that never cancel the computation of a finding.
 static NEVER: AtomicBool = AtomicBool::new(false);
 
-/// Computes a finding and the next carryover. If `answered` is given, the finding uses it as the results of
-/// the requirements.
+/// Computes a finding and the next carryover. If `answered` is given, it holds the already computed results
+/// of the requirements, and the finding uses those.
 fn draw(
     plan: &Plan,
     observed: &[Observed],
@@ -307,7 +307,7 @@ fn whole(
     (Draft(finding), next)
 }
 
-/// With at least this many readings, a second thread saves more time than it costs.
+/// The number of readings from which a second thread saves more time than it costs.
 const MANY_READINGS: usize = 500_000;
 
 /// Runs two computations. They run on two threads if `in_parallel` is set and a thread can be started.
@@ -349,9 +349,9 @@ fn verdict(finding: &Finding, is_determined: bool, belief_is_refused: bool) -> V
 /// together.
 const MAX_MOMENTS: usize = 10 * MAX_COURSE;
 
-/// Returns the name, the unit and a typical value of each quantity that was ever measured. Formulas need the
-/// value only to distinguish temperatures from temperature differences. So a quantity without a current
-/// reading gets an arbitrary value.
+/// Returns the name, the unit and a typical value of each quantity that was ever measured. A quantity without
+/// a current reading gets an arbitrary value. That is good enough, because formulas need the value only to
+/// distinguish temperatures from temperature differences.
 fn typical_values<'a>(
     table: &Table<'a>,
     units: &[Option<&'a str>],
@@ -366,8 +366,8 @@ fn typical_values<'a>(
     measured.chain(carryover.units().map(|(name, unit)| (name, unit, 1.0))).collect()
 }
 
-/// Estimates all quantities. `required` selects the [`Meaning`] of the estimate for each quantity that a
-/// requirement refers to.
+/// Estimates all quantities. The estimate of a quantity that a requirement refers to gets the [`Meaning`]
+/// that is passed as `required`.
 fn estimate_all(
     plan: &Plan,
     estimator: &Estimator<'_, '_>,

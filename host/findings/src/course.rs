@@ -79,7 +79,7 @@ impl<'t> Course<'t> {
         (0..self.len()).map(|i| (self.times[i + self.skipped[i]], self.value[i]))
     }
 
-    /// See [`thin`].
+    /// Returns at most `most` moments of this course, selected in the same way as by [`thin`].
     pub(crate) fn thin(&self, most: usize) -> Vec<Moment> {
         extremes(self.len(), |i| self.value[i], most).into_iter().map(|i| self.moment(i)).collect()
     }

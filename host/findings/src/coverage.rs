@@ -12,8 +12,8 @@ use crate::distributions::{normal, student};
 /// Level of confidence of every expanded uncertainty.
 pub const LEVEL: f64 = 0.95;
 
-/// At or above this many degrees of freedom, the quantiles of Student's t match those of the normal
-/// distribution to six digits.
+/// The number of degrees of freedom from which the normal distribution is used in place of Student's t. From
+/// this number on, their quantiles match to six digits.
 const NORMAL_FROM: f64 = 1e7;
 
 /// Coverage factors for 0 to 128 degrees of freedom. They are cached, because the estimates of a time series
@@ -33,7 +33,7 @@ pub fn factor(degrees_of_freedom: f64) -> f64 {
     quantile(1.0 - (1.0 - LEVEL) / 2.0, degrees_of_freedom)
 }
 
-/// The value that Student's t stays below with this probability.
+/// Returns the quantile of Student's t: the value that t stays below with the given probability.
 pub fn quantile(probability: f64, degrees_of_freedom: f64) -> f64 {
     // With invalid or almost no degrees of freedom, nothing is known, so the quantile is infinite. The
     // quantiles for probabilities 0 and 1 are infinite too.
@@ -81,7 +81,8 @@ impl Uncertainty {
         Self { standard, degrees_of_freedom: f64::INFINITY }
     }
 
-    /// The combination of independent components, √Σuᵢ², with ν = u⁴ / Σ(uᵢ⁴/νᵢ).
+    /// Combines independent components. The standard uncertainty is u = √Σuᵢ², and the degrees of freedom are
+    /// ν = u⁴ / Σ(uᵢ⁴/νᵢ).
     pub fn combined(components: impl IntoIterator<Item = Self>) -> Self {
         let components: Vec<Self> =
             components.into_iter().filter(|component| component.standard > 0.0).collect();

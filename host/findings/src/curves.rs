@@ -4,7 +4,7 @@
 //! This module exists because `ucum-units` converts these units with the platform's C library, whose results
 //! differ between machines in the last digits.
 
-/// How a value on a scale relates to a multiple of the scale's reference.
+/// The function that maps a multiple of a nonlinear unit's reference value to a value in that unit.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Curve {
     /// The base-10 logarithm, multiplied by the given factor.
@@ -90,8 +90,8 @@ pub(crate) fn is_curved(analysis: &ucum::Analysis) -> bool {
     analysis.is_special && analysis.offset == 0.0
 }
 
-/// Returns the curve and the prefix factor of a unit code. A curved unit converts only if it is not combined
-/// with other units, so its code is a single symbol, possibly in parentheses or with an annotation.
+/// Returns the curve and the prefix factor of a nonlinear unit's code. Such a unit converts only if it is not
+/// combined with other units, so its code is a single symbol, possibly in parentheses or with an annotation.
 fn curve_of(code: &str) -> Option<(Curve, f64)> {
     let symbol = code.split('{').next()?.trim_start_matches('(').trim_end_matches(')');
     let symbol = symbol.trim_end_matches('1').trim_end_matches(['0', '+']);

@@ -11,21 +11,23 @@
 
 use crate::arithmetic;
 
-/// With fewer readings than this, no step is detected at all.
+/// The minimum number of readings for detecting any display step.
 const MIN_READINGS: usize = 5;
 /// The minimum number of readings for detecting a step that is not round.
 const MIN_LONG: usize = 20;
 /// The minimum number of distinct values for detecting a step that is not round.
 const MIN_VALUES: usize = 4;
-/// For detecting a step that is not round, each value must occur at least this often on average.
+/// For detecting a step that is not round, the minimum number of times that each distinct value must occur on
+/// average.
 const COMES_AGAIN: usize = 4;
-/// At most one in this many readings may be a stray value that lies between two display steps.
+/// Limits the stray values that are ignored because they lie between two display steps: at most one stray for
+/// this many readings.
 const READINGS_PER_STRAY: usize = 100;
-/// The leading digits of display steps below 1 that count as round. They are the decimal steps, and the
-/// halved steps that digital sensors use.
+/// The leading digits that make a display step below 1 count as round. They are those of the decimal steps,
+/// and of the repeatedly halved steps that digital sensors use.
 const ROUND: [f64; 6] = [1.25, 2.0, 2.5, 5.0, 6.25, 10.0];
-/// At least one value must be this many steps from zero. This rules out a switch, which has only the values 0
-/// and 1.
+/// At least one value must be this many display steps away from zero. This keeps a switch, which has only the
+/// values 0 and 1, from being taken for a display with a step of 1.
 const MIN_MULTIPLE: f64 = 1.5;
 
 /// Returns the step of the display that produced these readings, which are in time order. Returns zero if no
@@ -71,8 +73,8 @@ fn step_of(values: &[f64], readings: &[f64]) -> f64 {
     if u8::from(is_slow) + u8::from(is_long) + u8::from(looks_shown) >= 2 { step } else { 0.0 }
 }
 
-/// Returns whether `step` is typical for a display. For steps of one or more, only powers of ten count,
-/// because values that are 2 or 5 apart are usually two states.
+/// Returns whether `step` is a typical step of a display. If the step is 1 or more, it must be a power of
+/// ten, because values that are 2 or 5 apart usually stand for two different states.
 fn is_round(step: f64) -> bool {
     let first_digits = step / crate::arithmetic::power_of_ten((libm::log10(step) + 1e-6).floor());
     let is = |round: f64| (first_digits / round - 1.0).abs() < 1e-3;

@@ -63,8 +63,9 @@ pub(crate) fn find(
         for spell in points.chunk_by(|a, b| a.0 + 1 == b.0) {
             let ends = spell.first().zip(spell.last()).map(|(first, last)| (first.1.time, last.1.time));
             let (from, until) = ends.unwrap_or_default();
-            // An instrument that was read only before and after a spell cannot contradict it, however short
-            // the spell is.
+            // Count another instrument as a witness only if it was read during the spell, give or take
+            // `same_moment`. An instrument that was read only before and after a spell cannot contradict it,
+            // however short the spell is.
             let from = from - same_moment;
             let until = until + same_moment;
             for (_, point) in spell {

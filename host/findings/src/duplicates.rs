@@ -3,8 +3,8 @@
 //! Two instruments that read the same rows, or the same device, do not confirm each other.
 //! [`Plan::duplicates`] finds the duplicates that are evident from the manifest. This module adds duplicates
 //! that are evident only from the readings: nearly all times and values of a quantity are the same, and the
-//! values vary too much for that to be chance. Because this is an inference, it is not applied to a quantity
-//! that a requirement refers to.
+//! values vary too much for that to be chance. Duplicates found in this way are only inferred, so they are
+//! ignored for a quantity that a requirement refers to.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -18,14 +18,15 @@ use crate::reading::Observed;
 const MIN_VALUES: usize = 8;
 /// The maximum number of distinct values that are kept from each record to find its resolution.
 const MAX_VALUES: usize = 64;
-/// The number of readings of each record that are compared. They are the readings with the smallest hashes,
-/// which two copies have in common (bottom-k sketch, Cohen and Kaplan 2007).
+/// The number of readings of each record that are compared. The readings with the smallest hashes are chosen,
+/// so that two copies of a record choose the same ones (bottom-k sketch, Cohen and Kaplan 2007).
 const COMPARED: usize = 256;
 /// The smallest share of the compared readings that two copies must have in common. It is below 1 because
 /// each copy may have lost a few readings that the other has.
 const ALIKE: f64 = 0.9;
 
-/// Maps each (quantity, instrument) whose readings are left out to the instrument that is used instead.
+/// Maps each (quantity, instrument) pair whose readings are left out as duplicates to the instrument whose
+/// readings are used instead.
 pub(crate) type StandIns<'a> = BTreeMap<(&'a str, &'a str), &'a str>;
 
 /// A summary of one instrument's readings of one quantity.
@@ -43,7 +44,8 @@ struct Given {
 impl Given {
     fn add(&mut self, time: Option<Timestamp>, value: f64) {
         let value = value.to_bits();
-        // Without times, two successive values identify a reading better than one.
+        // If readings have no times, include the previous value in the hash, because two successive values
+        // identify a reading better than one.
         let before = if time.is_none() { self.last } else { None };
         let kind = u64::from(time.is_some()) + 2 * u64::from(before.is_some());
         let hash =

@@ -1,5 +1,5 @@
-//! Describes how the files of an inquiry were read, so that users can check this against their files. No
-//! finding depends on it.
+//! Describes how the files of an inquiry were read, so that users can check this against their files. The
+//! description is only informative: no finding depends on it.
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -12,8 +12,9 @@ use crate::legacy::advice::{deserialize_assumptions, serialize_assumptions};
 pub struct FileRead {
     /// Path as written in the manifest.
     pub path: String,
-    /// The SHA-256 of the file as stored, in lower-case hex. The host records it only for its own files, and
-    /// only if a one-time inquiry writes a report and the file does not change while the step reads it.
+    /// The SHA-256 of the file as stored, in lower-case hex. The host records it only if all of these hold:
+    /// the file is the host's own, the inquiry runs once and writes a report, and the file does not change
+    /// while the step reads it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sha256: Option<String>,
     /// The numeric columns that the instrument read.
@@ -36,7 +37,7 @@ pub struct FileRead {
     /// The role of each column of the file for this step, in the file's order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub roles: Vec<ColumnRole>,
-    /// The logger details that the file contains.
+    /// The details that the file gives about the logger that wrote it.
     #[serde(default, skip_serializing_if = "Logger::is_unknown")]
     pub logger: Logger,
 }
@@ -84,7 +85,7 @@ pub enum Role {
     Reading,
     /// The minimum, maximum or mean of each logging interval. The instrument also read this column.
     Extreme,
-    /// Values of the same quantity that the instrument did not read.
+    /// Values of the quantity that the instrument measures, in a column that the instrument did not read.
     NotChosen,
     /// Texts, flags and row numbers.
     Label,

@@ -23,7 +23,8 @@ pub fn with_uncertainty(value: f64, uncertainty: f64) -> (String, String) {
         return (plain(value), plain(uncertainty));
     }
     let places = places_of(uncertainty);
-    // Very large or very small figures share one exponent, so that the digits can be compared.
+    // A very large or very small value is written with the same exponent as its uncertainty, so that their
+    // digits can be compared.
     if !(-MAX_PLACES..=MAX_PLACES).contains(&places) {
         let leading = if value == 0.0 { uncertainty } else { value };
         let exponent = exponent_of(leading).max(exponent_of(uncertainty));
@@ -147,7 +148,7 @@ pub fn date(time: Timestamp) -> String {
     jiff::tz::Offset::UTC.to_datetime(time.to_jiff()).date().to_string()
 }
 
-/// A UCUM code as people write it: °C, Ω, µm.
+/// Converts a UCUM code to the symbol that people write, such as °C, Ω or µm.
 pub fn unit(code: &str) -> String {
     match code {
         "1" => String::new(),
@@ -199,13 +200,13 @@ pub fn counted_as<N: Copy + Display + PartialEq + From<u8>>(count: N, one: &str,
     format!("{count} {}", if count == N::from(1) { one } else { many })
 }
 
-/// A value with its unit as people write them; the unit `1` is left out.
+/// Appends the symbol of the UCUM unit `code` to a formatted value. The unit `1` is left out.
 pub fn with_unit(value: &str, code: &str) -> String {
     let unit = unit(code);
     if unit.is_empty() { value.to_owned() } else { format!("{value} {unit}") }
 }
 
-/// A number with this many significant digits, trailing zeros removed.
+/// Formats a number with `digits` significant digits, and without trailing zeros.
 pub fn significant(value: f64, digits: u8) -> String {
     if value == 0.0 || !value.is_finite() {
         return plain(value);

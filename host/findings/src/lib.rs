@@ -8,8 +8,8 @@
 //! manifest. So the same input gives the same finding, bit for bit, in whatever order the steps finished. It does not
 //! run instruments, and it does not write reports.
 //!
-//! The bits are also the same on every machine and in every build: functions whose rounding IEEE 754 leaves open come
-//! from `libm`, and `clippy.toml` forbids those of the standard library.
+//! The bits are also the same on every machine and in every build: math functions whose rounding IEEE 754
+//! does not specify come from `libm`, and `clippy.toml` forbids the standard library's versions.
 //!
 //! # Where to start
 //! | module | does |

@@ -1,4 +1,5 @@
-//! The numeric readings of an inquiry as its finding uses them. Charts show these, not the raw readings.
+//! The numeric readings of an inquiry, after calibration and unit conversion, as its finding uses them.
+//! Charts show these values instead of the raw readings.
 
 use std::cell::OnceCell;
 use std::sync::atomic::AtomicBool;
@@ -46,8 +47,8 @@ struct Taken<'a> {
 }
 
 impl<'a> Numbers<'a> {
-    /// Creates the numeric readings of these observations. Do not use the readings if `stop` was set before
-    /// they were evaluated.
+    /// Creates a lazy view of the numeric readings in `observed`. Setting `stop` cancels their evaluation,
+    /// and the readings must not be used if that happens before the evaluation finishes.
     pub fn new(plan: &'a Plan, observed: &'a [Observed], stop: &'a AtomicBool) -> Self {
         Self { plan, observed, stop, taken: OnceCell::new() }
     }

@@ -12,7 +12,7 @@ pub(crate) fn timed(times: &[Timestamp], values: &[f64]) -> impl Iterator<Item =
 
 /// Returns the time-weighted mean of a series: each value is weighted by the time around it. On each side of
 /// a value, that time is limited to half of `max_gap` or half an hour, whichever is longer. The half hour
-/// allows for a logger that reads less often while little happens. See [`weights_over_time`].
+/// allows for loggers that record less often while the value is steady. See [`weights_over_time`].
 pub(crate) fn mean_over_time(
     course: impl Iterator<Item = (Timestamp, f64)> + Clone,
     max_gap: TimeSpan,

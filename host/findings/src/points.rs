@@ -22,7 +22,8 @@ pub(crate) struct Point {
 pub(crate) struct PointList<'t> {
     times: &'t Column<'t, Timestamp>,
     values: &'t Column<'t, f64>,
-    /// The table row at each position. Empty if `positions` holds row numbers directly.
+    /// The table rows that `positions` indexes. If this list is empty, `positions` is itself a range of table
+    /// rows.
     rows: Vec<Row>,
     positions: Range<usize>,
     /// If set, this time is used in place of every row's own time.
@@ -49,7 +50,7 @@ impl<'t> PointList<'t> {
         list.with_rows(rows)
     }
 
-    /// Returns a list of different rows of the same table. `rows` must be sorted by time.
+    /// Returns a new list that selects `rows` from the same table. `rows` must be sorted by time.
     pub(crate) fn with_rows(&self, rows: Vec<Row>) -> Self {
         let list = Self { positions: 0..rows.len(), rows, ..*self };
         Self { is_strict: list.has_rising_times(), ..list }

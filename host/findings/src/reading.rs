@@ -8,15 +8,16 @@ use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// Whether a value is ±9.9E37, which meters send for an input beyond their range (SCPI-1999, volume 1,
-/// 7.2.1.4). The value may have been rounded to 32 bits on its way.
+/// 7.2.1.4). The comparison is approximate, because the value may have been rounded to a 32-bit float.
 pub fn is_overload(value: f64) -> bool {
     (value.abs() / 9.9e37 - 1.0).abs() < 1e-6
 }
 
-/// The bytes that one reading takes while a finding is computed, enough for any plan.
+/// The memory in bytes that one reading needs while a finding is computed. This estimate is large enough for
+/// any plan.
 const READING: usize = 256;
-/// The bytes that a row of a series takes while a finding is computed, if the plan only checks one
-/// instrument's readings against limits.
+/// The memory in bytes that one row of a series needs while a finding is computed, if the plan only checks
+/// one instrument's readings against limits.
 const PLAIN_ROW: usize = 72;
 
 /// One typed value.
@@ -61,7 +62,7 @@ pub struct Reading {
     pub uncertainty: Option<f64>,
     /// How much the instrument trusts the reading, from 0 to 1.
     pub confidence: f64,
-    /// Nanoseconds since the Unix epoch; `None` means the time of the step.
+    /// The time of the reading, in nanoseconds since the Unix epoch. `None` means the time of the step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time: Option<Timestamp>,
     /// Further values that describe the reading, by name.
@@ -82,7 +83,8 @@ pub struct Series {
     pub times: Vec<Timestamp>,
     /// Finite values.
     pub values: Vec<f64>,
-    /// Standard uncertainties: none, one for all, or one for each value.
+    /// The standard uncertainties. The list is empty, has one entry that applies to all values, or has one
+    /// entry for each value.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub uncertainties: Vec<f64>,
     /// How much the instrument trusts the readings, from 0 to 1.
@@ -174,7 +176,7 @@ impl Observed {
     }
 }
 
-/// A measuring step that ended without readings, although the finding would have used them.
+/// A measuring step that ended without the readings that the finding would have used.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepFailure {
     /// Id of the instrument in the manifest.

@@ -15,8 +15,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 /// For each requirement and instrument, the time during which the requirement applied to the instrument.
 pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
 
-/// The start of the suffix that is appended to the id of a requirement or an instrument to name its version
-/// from before an edit.
+/// The text that starts the suffix of an edited requirement's or instrument's id. The id with this suffix
+/// names the version from before the edit.
 const EARLIER: &str = " (before edit ";
 
 /// Returns the manifest id of a requirement or an instrument, without the suffix that marks a part from an
@@ -54,9 +54,9 @@ impl Edits {
 pub struct Combined {
     /// The newest plan, with the instruments and requirements of the earlier ones.
     pub plan: Plan,
-    /// Redirections for the earlier readings of edited instruments, oldest first. An entry
-    /// `(id, until, other)` means that the readings of `id` before the time `until` belong to the instrument
-    /// `other`.
+    /// The instrument ids under which earlier readings of edited instruments are judged, oldest first. An
+    /// entry `(id, until, other)` means that the readings of `id` before the time `until` belong to the
+    /// instrument `other`.
     pub renamed: Vec<(String, Timestamp, String)>,
     /// The edits between the revisions.
     pub edits: Edits,
@@ -65,8 +65,8 @@ pub struct Combined {
     pub(crate) rules: BTreeMap<String, Plan>,
 }
 
-/// Everything that the decision on a requirement depends on, except for the readings and the calibration of a
-/// single subject.
+/// The settings that the decision on a requirement depends on. They do not include the calibration of an
+/// instrument that is judged on its own.
 #[derive(PartialEq)]
 pub(crate) struct Terms<'p> {
     asked: Requirement,
@@ -134,8 +134,8 @@ impl Combined {
             return all;
         }
         all.plan.requirements.clear();
-        // Go from the newest plan to the oldest, so that the newest instrument or requirement with an id
-        // keeps that id.
+        // Go from the newest plan to the oldest, so that the newest version of an instrument or requirement
+        // keeps the id without a suffix.
         let (mut names, mut positions) = (BTreeMap::<&str, String>::new(), BTreeMap::<&str, usize>::new());
         let plan_at = |at: usize| replaced.get(at).map_or(newest, |one| &one.plan);
         for at in (0..=replaced.len()).rev() {
@@ -204,8 +204,8 @@ impl Combined {
         self.plan.requirements.len() - 1
     }
 
-    /// Extends the requirement at `position` backwards to cover `time`, the time of one revision. In that
-    /// revision it applied to the instruments in `names`.
+    /// Extends the requirement at `position` backwards to cover `time`, the range in which one revision was
+    /// in force. `names` lists the instruments that the requirement applied to in that revision.
     fn cover<'n>(
         &mut self,
         position: usize,

@@ -8,9 +8,10 @@
 //! of robust long-run variance estimation", J. Econometrics 141, 1331–1352; E. Lazarus and others 2018, "HAR inference:
 //! recommendations for practice", J. Bus. Econ. Statist. 36, 541–559). With q = n − 1 this is s² itself.
 //!
-//! q is the largest of a few candidates at which the lower frequencies have no more power than the rest. If
-//! neighbouring readings are correlated, S is at least what this correlation alone gives. With fewer than
-//! [`MIN_INDEPENDENT`] effectively independent readings, such a record is too short for a result ([`TooShort`]).
+//! The number q is the largest of a few candidates at which the lower frequencies have no more power than the
+//! rest. If neighbouring readings are correlated, S is at least the variance that this correlation alone
+//! implies. With fewer than [`MIN_INDEPENDENT`] effectively independent readings, such a record is too short
+//! for a result ([`TooShort`]).
 
 use std::f64::consts::PI;
 
@@ -18,8 +19,8 @@ use crate::arithmetic::{self, Spread, Squared, count};
 use crate::coverage::Uncertainty;
 use crate::distributions::fisher_tail;
 
-/// The largest scatter that is expected of readings of a constant value, in standard uncertainties of the
-/// instrument. If the readings vary more, the measured value itself is changing.
+/// The largest scatter that is expected when a constant value is measured, as a multiple of the instrument's
+/// standard uncertainty. If the readings vary more, the measured value itself is changing.
 pub(crate) const MOST_SCATTER: f64 = 2.0;
 
 /// The minimum number of effectively independent readings in a correlated record.
@@ -33,8 +34,9 @@ const MIN_CORRELATION: usize = 5;
 const SHORT_CORRELATION: f64 = 0.1;
 /// The candidates for q, the number of cosine transforms.
 const TRANSFORMS: [usize; 6] = [2, 4, 8, 16, 32, 64];
-/// The probability, for each comparison, of mistaking independent readings for correlated ones. Too small a
-/// value misses correlations and understates the uncertainty. Too large a value only widens the interval.
+/// The significance level of each comparison between frequencies: the probability of mistaking independent
+/// readings for correlated ones. Too small a value misses correlations and understates the uncertainty. Too
+/// large a value only widens the interval.
 const CAUTION: f64 = 0.2;
 /// The maximum number of blocks. A series with more values is first averaged in blocks, which does not change
 /// its lowest frequencies.
@@ -66,8 +68,8 @@ pub fn of_mean(values: &[f64], in_time: bool) -> Result<Option<Uncertainty>, Too
     }))
 }
 
-/// Returns the standard deviation of the errors that change from one value to the next. It is based on the
-/// median step, which a few real changes do not affect.
+/// Estimates the standard deviation of the random noise in `values`. Uses the median difference between
+/// neighbouring values, which a few real changes do not affect.
 pub fn noise(values: &[f64]) -> f64 {
     let steps: Vec<f64> = values.windows(2).map(|pair| (pair[1] - pair[0]).abs()).collect();
     arithmetic::into_median(steps).unwrap_or(0.0) * arithmetic::MAD_TO_SD / 2.0_f64.sqrt()

@@ -46,7 +46,8 @@ pub(crate) struct Table<'a> {
     /// The observations that the finding uses, in plan order. Each comes with the index of its instrument in
     /// `instruments`.
     pub(crate) sources: Vec<(&'a Observed, u32)>,
-    /// For each observation, the position within that observation at which each of its series begins.
+    /// For each observation, the position of the first row of each of its series. Positions are counted
+    /// within the observation.
     series_starts: Vec<Vec<u32>>,
     /// For each row, the index of its observation in `sources`.
     pub(crate) source: Column<'a, u32>,

@@ -1,8 +1,8 @@
-//! Traces: the readings of one instrument and quantity over time, and the gaps that must not be bridged.
+//! Traces: the readings of one instrument and quantity over time, and the gaps between them.
 //!
-//! Between two readings the course is taken as a straight line, unless they are more than `max_gap` apart. A
-//! single excluded reading is treated as a spike, and bridged. Two or more in a row are a gap. A single
-//! excluded reading is also a gap in these cases, where its cause is probably real:
+//! Two readings are bridged (joined by a straight line), unless they are more than `max_gap` apart. A single
+//! excluded reading is treated as a spike, and bridged. Two or more in a row are a gap. A single excluded
+//! reading is also a gap in these cases, where it probably shows a real event:
 //! - The previous excluded reading is within `max_gap`.
 //! - A run of excluded readings of another instrument began within `max_gap`.
 //! - The record has many single excluded readings.
@@ -34,8 +34,8 @@ pub(crate) const SAME_MOMENT: u64 = 20;
 /// If the readings of one call to an instrument span at most this time, they count as one sample when the
 /// sampling interval is determined.
 const LONGEST_SAMPLE: TimeSpan = TimeSpan::from_secs(10);
-/// Single excluded readings are normally bridged as spikes. If more than one reading in this many would be
-/// bridged, they are all treated as gaps instead.
+/// The limit on the share of spikes. Single excluded readings are normally bridged as spikes. If more than 1
+/// in `SPIKES` readings would be bridged, they are all treated as gaps instead.
 const SPIKES: usize = 100;
 /// The limit on the number of moments times the number of instruments. Above it, readings within half a
 /// sampling interval are merged into one moment, to reduce the number of moments.
@@ -47,7 +47,7 @@ pub(crate) struct Trace<'t> {
     /// The index of the instrument in the table's list of instruments.
     pub(crate) instrument: u32,
     pub(crate) list: PointList<'t>,
-    /// The rows whose gap to the previous point must not be bridged, however short the gap is.
+    /// The rows that always have a gap before them, however close the previous point is.
     cut_off: BTreeSet<Row>,
     /// Times of excluded readings, in order.
     pub(crate) lost: Vec<Timestamp>,
@@ -176,7 +176,7 @@ pub(crate) fn interval(times: impl Iterator<Item = Timestamp> + Clone) -> Option
     let gaps = times
         .filter_map(move |time| last.replace(time).map(|last: Timestamp| time.abs_diff(last)))
         .filter(|gap| *gap > TimeSpan::ZERO);
-    // In most records, more than half of the distances are equal. That distance is then the median, and can
+    // In most records, more than half of the intervals are equal. That interval is then the median, and can
     // be found without building a list.
     let first = gaps.clone().next()?;
     let (equal, all) =
@@ -294,8 +294,8 @@ impl Trace<'_> {
     }
 
     /// Extracts a number from each point with `figure`, and returns these numbers interpolated at each of
-    /// `times`, which must be in order. The result is NaN in a gap. Up to `max_gap` before the first point
-    /// and after the last one, the number of the nearest point is used.
+    /// `times`, which must be in order. The result is NaN in a gap. A time up to `max_gap` before the first
+    /// point or after the last point gets that point's number.
     pub(crate) fn at(
         &self,
         times: &Column<'_, Timestamp>,
@@ -345,7 +345,7 @@ impl Trace<'_> {
     /// Returns the standard uncertainty caused by the display's resolution, or zero if the readings show no
     /// resolution step. The rounding error may be anything up to half a step (GUM F.2.2.1).
     pub(crate) fn rounding(&self, table: &Table<'_>) -> f64 {
-        // A display rounds in its own unit, and before any correction.
+        // Use the raw values, because a display rounds in its own unit and before any correction.
         let shown: Vec<f64> = self.points().iter().map(|point| table.raw[point.row as usize]).collect();
         let by_shown = |a: &(f64, f64), b: &(f64, f64)| a.0.total_cmp(&b.0);
         let both = || shown.iter().copied().zip(self.points().iter().map(|point| point.value));
@@ -360,10 +360,10 @@ impl Trace<'_> {
         scale * step / 12.0_f64.sqrt()
     }
 
-    /// Returns the part of [`Self::rounding`] that remains in the mean of all readings. Readings that scatter
-    /// or change over several steps are rounded up as often as down. For normal scatter σ and a step d, the
-    /// mean is off by at most d/π exp(-2 π² (σ/d)²) (B. Widrow and others 1996, "Statistical theory of
-    /// quantization", IEEE Trans. Instrum. Meas. 45, 353–361).
+    /// Returns the part of [`Self::rounding`] that remains in the mean of all readings. It can be smaller,
+    /// because readings that scatter or change over several steps are rounded up as often as down. For normal
+    /// scatter σ and a step d, the mean is off by at most d/π exp(-2 π² (σ/d)²) (B. Widrow and others 1996,
+    /// "Statistical theory of quantization", IEEE Trans. Instrum. Meas. 45, 353–361).
     fn rounding_of_mean(&self, rounding: f64) -> f64 {
         if rounding == 0.0 {
             return 0.0;
@@ -377,8 +377,8 @@ impl Trace<'_> {
         values.iter_mut().for_each(|value| *value = value.clamp(low, high));
         let variance = Spread::of(&values).and_then(|spread| spread.variance()).unwrap_or(0.0);
         let step = rounding.squared() * 12.0;
-        // A value between two steps of the display alternates between them even without real scatter, so
-        // subtract that variance.
+        // If the true value lies between two steps of the display, the readings alternate between them even
+        // without real scatter. Subtract the variance that this causes.
         let scatter = (variance / step - 0.25).max(0.0);
         rounding * libm::exp(-2.0 * std::f64::consts::PI.squared() * scatter)
     }

@@ -88,8 +88,8 @@ pub fn check_unit(code: &str) -> Result<(), UnitError> {
 const SIGNS: [(&str, &str); 10] = [
     ("°C", "Cel"),
     ("\u{2103}", "Cel"),
-    // The Greek omega and the ohm sign look alike but are different characters. So are the Greek mu and the
-    // micro sign.
+    // The Greek omega and the ohm sign look alike but are different characters. The same is true of the Greek
+    // mu and the micro sign.
     ("\u{3a9}", "Ohm"),
     ("\u{2126}", "Ohm"),
     ("\u{3bc}", "u"),
@@ -139,7 +139,7 @@ pub struct Converter(Kind);
 
 #[derive(Debug, Clone, PartialEq)]
 enum Kind {
-    /// The same code: values pass unchanged, bit for bit.
+    /// Both units have the same code, so values pass unchanged, bit for bit.
     Same,
     /// `(from_factor · v + from_offset − to_offset) / to_factor`.
     Affine { from_factor: f64, from_offset: f64, to_factor: f64, to_offset: f64 },

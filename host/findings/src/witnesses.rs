@@ -7,12 +7,12 @@ use inquisitor_manifest::plan::{Action, Plan};
 use crate::table::Table;
 
 /// Returns the instruments that should measure a quantity. These are the instruments in `listed`, or if that
-/// is empty, each instrument that
+/// list is empty, each instrument that
 /// - declares the quantity,
 /// - gave a reading of it, or
 /// - may measure any quantity, and gave no reading at all.
 ///
-/// Without a list, an instrument that only diagnostic steps observe does not count.
+/// Without a list, an instrument is left out if it is used only in diagnostic steps.
 pub(crate) fn measuring<'p>(
     plan: &'p Plan,
     table: &Table<'p>,

@@ -3,13 +3,13 @@
 use std::io;
 use std::os::fd::AsFd;
 
-/// By default, the reserve of free space is the disk's size divided by this number, but at most [`MOST_KEPT`]
-/// bytes.
+/// The divisor for the default reserve, which is the space that must stay free. That reserve is the disk's
+/// size divided by this number, but at most [`MOST_KEPT`] bytes.
 const KEPT_PART: u64 = 10;
 const MOST_KEPT: u64 = 1 << 30;
 
-/// Returns whether the disk that holds `file` still has its reserve free. The reserve is `kept` bytes. By
-/// default it is a tenth of the disk, up to 1 GiB.
+/// Returns whether the disk that holds `file` has at least `kept` bytes free. If `kept` is `None`, uses the
+/// default reserve: a tenth of the disk, up to 1 GiB.
 ///
 /// # Errors
 /// Fails if the operating system does not report the free space.

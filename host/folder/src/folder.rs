@@ -61,8 +61,8 @@ impl Folder {
         Self(Arc::new(dir))
     }
 
-    /// Returns whether the folder's disk still has its reserve free. The reserve is `kept` bytes. By default
-    /// it is a tenth of the disk, up to 1 GiB. Returns true if the free space is unknown.
+    /// Returns whether the folder's disk has at least `kept` bytes free. If `kept` is `None`, uses the
+    /// default reserve: a tenth of the disk, up to 1 GiB. Returns true if the free space is unknown.
     pub fn has_room(&self, kept: Option<u64>) -> bool {
         crate::disk::has_room(&*self.0, kept).unwrap_or(true)
     }
@@ -125,7 +125,7 @@ impl Folder {
     ///
     /// # Errors
     /// Fails if the file does not exist, if the path escapes this folder, or if it is not a regular file.
-    /// Reading a pipe would block, and reading a device would never end.
+    /// Other file types are refused because reading a pipe would block, and reading a device would never end.
     pub fn file(&self, path: &Path) -> Result<File, Error> {
         let mut options = OpenOptions::new();
         options.read(true).custom_flags(nonblocking());
@@ -133,7 +133,8 @@ impl Folder {
     }
 
     /// Returns the names of all entries that are not folders. A name that is not UTF-8 is returned with
-    /// replacement characters. Opening that name fails, so the file is not silently skipped.
+    /// replacement characters. A later attempt to open that name fails, which is better than silently
+    /// skipping the file.
     ///
     /// # Errors
     /// Fails if the folder cannot be listed.

@@ -2,9 +2,10 @@
 //! folder that is held open.
 //!
 //! A path that is checked first and opened later may lead elsewhere by then, because plugins write into
-//! folders and create symbolic links there. This crate therefore checks nothing by name. The operator chooses
-//! the name of a [`Folder`]. Everything else is opened by a path relative to that folder. The operating
-//! system keeps the path beneath the folder while opening it, or `cap-std` does so where the system cannot.
+//! folders and create symbolic links there. This crate therefore never checks a path separately from opening
+//! it. The operator chooses the name of a [`Folder`]. Everything else is opened by a path relative to that
+//! folder. The operating system keeps the path beneath the folder while opening it, or `cap-std` does so
+//! where the system cannot.
 //!
 //! There are two ways to descend into a folder. [`Folder::enter`] follows no symbolic links. It is for
 //! folders that are granted by name, so that the name cannot lead to another folder. [`Folder::within`] and

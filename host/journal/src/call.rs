@@ -4,11 +4,11 @@
 use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
 
-/// The seed of a session, and the digest of its rows.
+/// The random seed of an instrument's session, and the digest of the rows that the session read.
 ///
 /// Clock readings and network responses are stored on the tape of the
-/// [`Recording`](crate::recording::Recording). Only members of older versions fill the corresponding fields
-/// here, but those members need the fields to be present in every record.
+/// [`Recording`](crate::recording::Recording). Only cluster members of older versions fill the corresponding
+/// fields here. The fields remain because those members require them in every record.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Transcript {
     /// Seed of the random generator.
@@ -19,9 +19,9 @@ pub struct Transcript {
     /// The monotonic clock values that the guest read, in the order in which it read them. They are in
     /// nanoseconds since the session was opened.
     pub monotonic_clock: Vec<u64>,
-    /// The BLAKE3 hash of all substrate batches, in the order in which the guest pulled them, in lower-case
-    /// hex. Empty if there were no batches. SHA-256 is not used because it would take a third of the time
-    /// needed to pass numbers into a component.
+    /// The BLAKE3 hash, in lower-case hex, of all batches of rows in the order in which the guest read them.
+    /// Empty if there were no batches. SHA-256 is not used because it is too slow: it would account for a
+    /// third of the time needed to pass numbers into a component.
     pub substrate_digest: String,
     /// Digests of the network responses, in order of arrival. Empty if no network access was granted.
     pub network: Vec<String>,
@@ -51,23 +51,23 @@ pub struct Usage {
 #[serde(rename_all = "lowercase")]
 #[strum(serialize_all = "lowercase")]
 pub enum LogLevel {
-    /// Every detail.
+    /// The most detailed level.
     Trace,
     /// Details for the plugin's author.
     Debug,
     /// Information for the operator about normal operation.
     Info,
-    /// Something is odd.
+    /// Something unexpected happened.
     Warn,
     /// Something failed.
     Error,
 }
 
-/// A line that a guest logged, or wrote to stdout (info) or stderr (warn).
+/// A log line from a plugin. Its stdout is logged at the level `info`, and its stderr at `warn`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[schema(as = LogItem)]
 pub struct LogLine {
-    /// `trace`, `debug`, `info`, `warn` or `error`.
+    /// The severity: `trace`, `debug`, `info`, `warn` or `error`.
     #[schema(value_type = String)]
     pub level: LogLevel,
     /// The text of the line. Control characters are escaped, and the text is truncated at 8 KiB.

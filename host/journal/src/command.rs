@@ -77,8 +77,9 @@ pub enum Command {
         /// Whether the step gets no further attempt.
         is_final: bool,
     },
-    /// Renew a step's lease for its next attempt, and store the final record of that attempt's round, in one
-    /// command. Refused unless the lease is from the current leader's term.
+    /// Renew a step's lease for its next attempt, and store the final record of that attempt's round. This
+    /// does the work of `Lease` and `Record` in one command. Refused unless the lease is from the current
+    /// leader's term.
     Round {
         /// The inquiry.
         inquiry: InquiryId,
@@ -141,8 +142,8 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
-    /// Make a change together with the access decision that allowed it. Both are committed at once. If the
-    /// change is refused, the decision is still recorded. This command cannot be nested.
+    /// Apply a command and record the access decision that allowed it, in one commit. If the command is
+    /// refused, the decision is still recorded. An `Authorized` command cannot contain another.
     Authorized {
         /// The access decision.
         access: Box<Access>,
@@ -200,7 +201,7 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
-    /// Remove a plugin; refused while an inquiry that has not ended was planned with it.
+    /// Remove a plugin. Refused while the plan of an unfinished inquiry uses it.
     RemovePlugin {
         /// The digest of the plugin.
         digest: Digest,
@@ -338,7 +339,7 @@ pub enum Applied {
     /// The idempotency key was already used for the same manifest, so nothing changed. Holds the inquiry that
     /// was created then.
     Earlier(InquiryId),
-    /// The change may not be made; nothing changed.
+    /// The command was refused, and nothing changed.
     Refused(Refusal),
 }
 
@@ -438,7 +439,7 @@ pub enum Refusal {
         /// The digest of the existing component.
         digest: Digest,
     },
-    /// An inquiry that has not ended was planned with the plugin.
+    /// The plugin is used by the plan of an inquiry that has not ended.
     #[error("the plugin is in use by inquiry {inquiry}, which has not ended")]
     PluginInUse {
         /// One of the inquiries that use the plugin.

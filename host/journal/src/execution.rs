@@ -27,13 +27,13 @@ pub struct Assignment {
     pub round: u32,
     /// The fencing token of the lease.
     pub token: Token,
-    /// How many other executors are known to have crashed on this step.
+    /// The number of other executors that are known to have crashed while running this step.
     #[serde(rename = "deaths")]
     pub crashes: u32,
     /// State that the instrument kept in an earlier step.
     pub state: Option<KeptState>,
-    /// The replaced inquiry whose open session the attempt may continue. This field is sent after the encoded
-    /// assignment, where older members ignore it.
+    /// The inquiry that this inquiry replaced, if the attempt may continue that inquiry's open session. Serde
+    /// skips this field. It is sent separately after the encoded assignment, where older members ignore it.
     #[serde(skip)]
     pub predecessor: Option<InquiryId>,
     /// The tracing span that the attempt belongs to, as serialized by [`Propagation`].
@@ -63,8 +63,8 @@ pub fn is_worker(executor: &str) -> bool {
     executor.starts_with(WORKER_PREFIX)
 }
 
-/// The attempt produced no record, because its executor is unreachable, has stopped, or cannot store the
-/// result. This does not indicate a fault of the instrument.
+/// The error for an attempt that produced no record, because its executor is unreachable, has stopped, or
+/// cannot store the result. This does not indicate a fault of the instrument.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 pub struct Lost {
@@ -136,8 +136,8 @@ pub enum Declined {
     Stopping,
 }
 
-/// The executors that a driver can choose from. The leader keeps this set up to date. Changing the set does
-/// not affect running attempts. The loss of a running attempt is detected through that attempt's own
+/// The executors that a driver can choose from. The leader keeps this set up to date. Removing an executor
+/// does not affect its running attempts, because each attempt detects a lost executor through its own
 /// connection.
 pub trait Executors: Send + Sync {
     /// Adds an executor with its [`Offer`] of slots. If the executor is already known, replaces its previous
@@ -185,8 +185,8 @@ pub struct Untraced;
 
 impl Propagation for Untraced {}
 
-/// A message from a running instrument, which the executor forwards to the driver. Other events stay at the
-/// executor, because calls are counted on the host that makes them.
+/// A message from a running instrument, which the executor forwards to the driver. Other events are not
+/// forwarded, because the metrics count each call on the host that makes it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum InstrumentMessage {

@@ -60,7 +60,7 @@ impl Inquiry {
     }
 }
 
-/// The summary of an inquiry that a dispatcher needs.
+/// The few facts about an inquiry that the engine's dispatcher needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outline {
     /// The tenant that it belongs to.
@@ -205,6 +205,7 @@ pub struct StepState {
     pub earlier: Vec<StepRecord>,
     /// The final record of this round, or `None` if the round has none yet.
     pub record: Option<StepRecord>,
-    /// The final records of earlier rounds, oldest first. The plan's `execution.history` limits their number.
+    /// The final records of earlier rounds, each with its round number, oldest first. The plan's
+    /// `execution.history` limits their number.
     pub history: Vec<(u32, StepRecord)>,
 }

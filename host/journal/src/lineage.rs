@@ -114,7 +114,8 @@ impl Chunk {
         }
     }
 
-    /// Whether the chunk may have an entry in the range `times`.
+    /// Whether the chunk may have an entry in the range `times`. Always true if the chunk does not record its
+    /// times.
     pub fn touches(&self, times: &Range<Timestamp>) -> bool {
         self.span().is_none_or(|(first, last)| first < times.end && times.start <= last)
     }
@@ -145,7 +146,7 @@ pub enum Chunks {
     Touching(Range<Timestamp>),
 }
 
-/// A snapshot of chunks of a lineage.
+/// A consistent snapshot of a lineage's state and of its selected chunks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredReadings {
     /// The lineage.
@@ -165,9 +166,9 @@ pub struct Period {
     pub name: String,
     /// The inquiry whose requirements were applied.
     pub inquiry: InquiryId,
-    /// Its start.
+    /// The start of the period.
     pub from: Timestamp,
-    /// Its end, exclusive.
+    /// The end of the period, exclusive.
     pub until: Timestamp,
     /// The verdict of its finding.
     pub verdict: Verdict,
@@ -175,9 +176,9 @@ pub struct Period {
     pub readings: u64,
     /// How many alarms its reports list.
     pub alarms: u64,
-    /// The size of its stored readings; `None` once retention has removed them.
+    /// The size of the period's stored readings in bytes, or `None` once retention has removed them.
     pub readings_bytes: Option<u64>,
-    /// The size of its finding and its reports.
+    /// The total size of the period's finding and reports, in bytes.
     pub report_bytes: u64,
     /// The names and digests of its reports.
     pub artifacts: Vec<(String, Digest)>,
@@ -194,7 +195,7 @@ pub struct PeriodFinding {
     pub blobs: Vec<Digest>,
 }
 
-/// All that is stored when a period closes.
+/// The data that are stored when a period closes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClosedPeriod {
     /// The period.
@@ -203,7 +204,8 @@ pub struct ClosedPeriod {
     pub finding: PeriodFinding,
     /// Its readings.
     pub readings: Chunk,
-    /// The chunks with a lower number than this are replaced by `readings` and `rest`.
+    /// The first chunk number that is kept. All chunks with a lower number are replaced by `readings` and
+    /// `rest`.
     pub chunks_until: u64,
     /// The readings in the replaced chunks that belong to later periods.
     pub rest: Chunk,
@@ -223,7 +225,7 @@ pub struct StoredAlarm {
     pub alarm: Alarm,
 }
 
-/// Records which notices of an alarm one receiver has accepted.
+/// The delivery state of one alarm's notices to one receiver.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delivery {
     /// The time at which the receiver accepted the opening notice or the latest reminder.
@@ -258,7 +260,7 @@ impl Notice {
     }
 }
 
-/// A notice that a receiver has accepted. It is kept as long as its alarm.
+/// The record that a receiver has accepted a notice. It is kept for as long as the alarm is kept.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Receipt {
     /// A description of the receiver, without secrets.
@@ -363,8 +365,8 @@ pub enum LineageChange {
         /// The receipt.
         receipt: Receipt,
     },
-    /// Like `Archive`, but also writes the ledger entry for the rounds that have none yet. That entry holds
-    /// cryptographic commitments to the readings.
+    /// Like `Archive`, but also writes a ledger entry for the rounds that no entry covers yet. The new entry
+    /// holds cryptographic commitments to the readings.
     Commit {
         /// The expected value of [`Link::batches`] before this change, as in `Archive`.
         batch: u64,

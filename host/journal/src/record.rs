@@ -36,11 +36,11 @@ pub struct StepRecord {
     /// The instrument's requests that were denied.
     pub denials: Vec<String>,
     /// A summary of the rounds that a continuous inquiry will drop from its history. The driver adds it to
-    /// some records, so that the retained records always include the latest summary.
+    /// only some records, but often enough that the history always contains the latest summary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory: Option<Box<Carryover>>,
-    /// The time at which the readings' source file was written. No reading in the file can be later. `None`
-    /// if the readings are not from a file.
+    /// The time at which the readings' source file was written. No reading in the file can have been taken
+    /// later. `None` if the readings are not from a file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data_written: Option<Timestamp>,
     /// How each source file of the readings was read. No finding depends on this field, so older members may
@@ -100,8 +100,8 @@ impl StepRecord {
     }
 }
 
-/// The state that an instrument keeps between two steps. It is serialized as a string, because earlier data
-/// formats have a digest string in this field.
+/// The state that an instrument keeps between two steps. Both variants are serialized as a string, because
+/// earlier data formats store a digest string in this field.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub enum KeptState {

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 /// The maximum total size of the host's responses to one attempt, before compression.
 pub const MAX_TAPE_BYTES: usize = 32 << 20;
-/// The maximum size of a file on the host that a recording keeps as a complete copy. For a larger file, only
-/// the rows that were read are kept, on the tape (the log of the host's responses).
+/// The maximum size of a source file on the host that a recording copies in full. For a larger file, only the
+/// rows that were read are kept. They are stored on the tape, which is the log of the host's responses.
 pub const MAX_KEPT_FILE_BYTES: usize = 128 << 20;
 /// The Zstandard level for recordings. It is the fastest level that still halves the size of tables of
 /// readings.

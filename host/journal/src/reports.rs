@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use inquisitor_values::Digest;
 
-/// The texts of small reports, by digest. They are stored with the finding, because a blob costs a file and two syncs on every
-/// member.
+/// The texts of small reports, by digest. They are stored with the finding instead of as blobs, because each
+/// blob costs a file and two disk syncs on every member.
 pub type InlineReports = BTreeMap<Digest, String>;
 
 /// The name of the artifact that lists the inputs from which a continuous finding was computed. It is stored

@@ -91,7 +91,7 @@ impl Savable for SavedSecret {
     const KIND: SavedKind = SavedKind::Secret;
 }
 
-/// A verdict that one webhook has not accepted yet.
+/// A pending notice of a verdict, which one webhook has not accepted yet.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VerdictNotice {
     /// The inquiry.

@@ -13,13 +13,13 @@ use crate::inquiry::{Inquiry, Outline};
 use crate::lineage::{Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings};
 use crate::record::StepRecord;
 
-/// Size and root of the ledger.
+/// The size and root hash of the ledger at one moment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[schema(as = LedgerCheckpoint)]
 pub struct Checkpoint {
     /// Number of entries.
     pub size: u64,
-    /// Merkle tree hash of the entries (RFC 6962), lower-case hex.
+    /// The Merkle tree hash of the entries (RFC 6962), in lower-case hex.
     pub root: String,
 }
 
@@ -50,14 +50,15 @@ pub enum JournalError {
     },
 }
 
-/// The part of the journal that an executor needs: it reads the inputs of an attempt and stores the blobs of its result. It
-/// proposes no command, so it can be implemented where there is no Raft. Only [`AttemptStore::use_format`] changes the cluster.
+/// The part of the journal that an executor needs to read the inputs of an attempt and store the blobs of its
+/// result. It has no method to propose a command, so it can be implemented on a host without Raft. Only
+/// [`AttemptStore::use_format`] changes the cluster's state.
 #[async_trait]
 pub trait AttemptStore: Send + Sync {
     /// Ensures that commands of this format can be committed from now on. A cluster with an earlier format is
     /// upgraded permanently, which rules out a rollback, so call this only when the format is needed.
-    /// [`Journal::propose`] upgrades the format automatically. This method is for callers that can fall back
-    /// to an earlier encoding.
+    /// [`Journal::propose`] upgrades the format automatically. Use this method directly only if the caller
+    /// can fall back to an earlier encoding.
     ///
     /// # Errors
     /// [`JournalError::TooEarly`] if a member is not known to read the format.
@@ -93,8 +94,10 @@ pub trait AttemptStore: Send + Sync {
 #[async_trait]
 pub trait Journal: AttemptStore {
     /// Commits a command. When this returns `Ok`, the change is durable and [`AttemptStore::inquiry`] shows
-    /// it. Submitted inquiries and pushed rows are an exception: they are durable, but only the member that
-    /// drives inquiries is guaranteed to show them immediately.
+    /// it.
+    ///
+    /// Submitted inquiries and pushed rows are an exception. They are durable too, but are guaranteed to be
+    /// visible immediately only on the member that drives inquiries.
     async fn propose(&self, command: Command) -> Result<Applied, JournalError>;
 
     /// Ids of the inquiries that have not ended, oldest first.
@@ -147,7 +150,7 @@ pub trait LineageStore: Send + Sync {
     /// Returns the current alarm state of each topic, and the pauses that end after `since`.
     async fn watch(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Watch, JournalError>;
 
-    /// The alarms and pauses that concern the time from `from` to `until`, oldest first.
+    /// Returns the alarms and pauses that overlap the time from `from` to `until`, oldest first.
     async fn log(
         &self,
         inquiry: &InquiryId,

@@ -3,8 +3,8 @@
 
 use bytes::{Buf as _, Bytes, BytesMut};
 
-/// The maximum size of a frame's body. Most frames have a few bytes. A record has up to 16 KiB of readings,
-/// plus the instrument's texts about denials and a failure.
+/// The maximum size of a frame's body. Most frames have only a few bytes. The largest is a record, which has
+/// up to 16 KiB of readings plus the messages about denied requests and a failure.
 pub(crate) const MAX_FRAME_BYTES: usize = 1 << 20;
 
 /// The size of a frame's header: one byte for the kind and four bytes for the length.
@@ -47,8 +47,8 @@ impl Frame {
     }
 }
 
-/// Reassembles frames from the pieces in which they arrive. The buffer holds less than one frame plus one
-/// piece.
+/// Reassembles frames from the network chunks in which they arrive. The buffer holds at most one incomplete
+/// frame plus one chunk.
 #[derive(Default)]
 pub(crate) struct Frames(BytesMut);
 

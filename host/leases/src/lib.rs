@@ -1,5 +1,5 @@
-//! Attempts that the leader leases to executors on other hosts. This crate depends on neither Raft nor the
-//! sandbox.
+//! Runs the attempts that the leader leases to executors on other hosts. This crate depends on neither Raft
+//! nor the sandbox.
 //!
 //! An attempt travels as a stream of frames ([`stream`]), and the lease lasts as long as that stream. If no
 //! frame arrives for [`STEP_LEASE`], the leader treats the attempt as lost. If the leader closes the stream,
@@ -28,5 +28,6 @@ pub use protocol::{ListedMember, MemberReport, STATUS_EVERY};
 pub const STEP_LEASE: Duration = Duration::from_secs(5);
 
 /// The maximum number of concurrent attempts per executor, even if the executor offers more. The attempts
-/// share one connection, and a member of an earlier release allows 256 requests on a connection.
+/// share one connection, and this number stays below the 256 concurrent requests that a member of an earlier
+/// release allows on a connection.
 pub const MAX_GIVEN: u32 = 192;

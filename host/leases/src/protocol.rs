@@ -38,9 +38,9 @@ pub(crate) const POLL_WAIT: Duration = Duration::from_secs(1);
 
 /// The largest blob that counts as small. Uploads of larger blobs are limited to `MAX_LARGE_PUTS` at a time.
 pub(crate) const SMALL_PUT_BYTES: u64 = 1 << 20;
-/// The number of large blobs that the leader reads at once, which bounds its memory. A worker also sends no
-/// more than this at once. Unread bodies would use up the connection's flow-control window and stall the
-/// bodies that are being read.
+/// The maximum number of large blob uploads that the leader reads at once, which bounds its memory. A worker
+/// obeys the same limit when it sends blobs. Otherwise its unread uploads would use up the connection's
+/// flow-control window and stall the uploads that are being read.
 pub(crate) const MAX_LARGE_PUTS: usize = 2;
 
 /// Returns the size limit for the body of a request to `path`, or `None` if the path is unknown.
@@ -63,7 +63,7 @@ pub struct MemberReport {
     pub leads_in: Option<u64>,
     /// All members of the cluster.
     pub members: Vec<ListedMember>,
-    /// The name and version of each plugin that has its own time series in the metrics.
+    /// The name and version of each plugin that is reported separately in the metrics.
     pub plugins: Vec<(String, String)>,
 }
 

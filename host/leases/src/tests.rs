@@ -72,7 +72,8 @@ impl Member for Leader {
     fn serve_tunnel(&self, _: Tunnel) {}
 }
 
-/// Answers every request of a member.
+/// A stand-in for a member's Raft port. It serves workers, and gives an empty response to every request from
+/// another member.
 struct RaftPort(Arc<WorkerService>);
 
 impl Handler for RaftPort {

@@ -98,8 +98,8 @@ where
             compared = true;
         }
         let line = line.as_ref();
-        // A line with this prefix cannot be an entry. A canonical entry begins with `body`, because its
-        // members are sorted by name.
+        // A line with this prefix cannot be an entry. A canonical entry's JSON members are sorted by name, so
+        // its first member is `body`.
         if line.starts_with(br#"{"checkpoint":"#) {
             let last: LastLine = serde_json::from_slice(line)
                 .map_err(|error| LedgerError::BadExport { problem: format!("the checkpoint: {error}") })?;

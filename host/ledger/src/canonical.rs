@@ -1,4 +1,4 @@
-//! Canonical JSON according to RFC 8785. Values that have no canonical form are refused.
+//! Encodes canonical JSON according to RFC 8785. Values that have no canonical form are refused.
 
 use inquisitor_values::Timestamp;
 use serde::Serialize;
@@ -10,9 +10,9 @@ use crate::LedgerError;
 /// as decimal strings.
 pub const MAX_SAFE_INTEGER: u64 = (1 << 53) - 1;
 
-/// The maximum size of an entry's canonical form. Entries are kept for ever and are read whole, so data
-/// belong in blobs and only their digests in the ledger. The limit also keeps a hostile export from filling
-/// the verifier's memory.
+/// The maximum size of an entry's canonical form. Entries are kept forever and are read whole, so large data
+/// should go into a blob, with only its digest in the ledger. The limit also keeps a hostile export from
+/// filling the verifier's memory.
 pub const MAX_ENTRY_BYTES: usize = 64 << 10;
 
 /// Returns the canonical bytes of a value: RFC 8785, in UTF-8.
@@ -27,9 +27,9 @@ pub fn canonical_bytes<T: Serialize>(value: &T) -> Result<Vec<u8>, LedgerError> 
     encode(&value)
 }
 
-/// Encodes a value whose parts have been checked and whose fields are sorted by name. serde_json writes
-/// strings and integers as the RFC requires, and sorts maps by name. Its output would differ only for
-/// fractions and non-ASCII names.
+/// Encodes a value that has already been checked and whose fields are sorted by name. Plain serde_json is
+/// enough for this: it writes strings and integers as the RFC requires, and sorts maps by name. It differs
+/// from the RFC only for fractions and non-ASCII names, which the check refuses.
 pub(crate) fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, LedgerError> {
     let bytes =
         serde_json::to_vec(value).map_err(|error| not_canonical(&mut Vec::new(), error.to_string()))?;

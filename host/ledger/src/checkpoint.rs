@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Hash, LedgerError, empty_root};
 
-/// First line of the text form.
+/// The first line of a checkpoint's text form.
 const HEADER: &str = "inquisitor ledger 1";
 
 /// The size and root hash of a ledger. Anyone who saved a checkpoint can later verify that the entries it

@@ -62,8 +62,8 @@ impl Frontier {
         let mut hash = leaf;
         let mut index = self.size;
         let mut completed = vec![Node { level: 0, index, hash }];
-        // Each trailing 1 bit of the old size is a complete subtree of the same height as the subtree that
-        // the new leaf has just completed. The two are joined.
+        // Each trailing 1 bit of the old size stands for a complete subtree. That subtree has the same height
+        // as the subtree that the new leaf has just completed, so the two are joined.
         let joins = self.size.trailing_ones();
         for level in 1..=joins {
             let Some(left) = self.peaks.pop() else { break };

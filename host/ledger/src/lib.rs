@@ -13,10 +13,10 @@
 //! - JCS numbers are IEEE 754 doubles. An integer beyond ±(2^53 − 1) would be rounded by a verifier that
 //!   parses numbers as doubles, such as JavaScript, so such integers are refused: write them as decimal
 //!   strings. Times are nanosecond-exact and go in as RFC 3339 strings ([`rfc3339`]).
-//! - Leaf hash `SHA-256(0x00 ‖ bytes)`, node hash `SHA-256(0x01 ‖ left ‖ right)`, empty tree `SHA-256("")`. The prefixes
-//!   keep a leaf from passing as a node.
-//! - A [`Checkpoint`] is the pair of size and root. It is all that a third party must note down to check the ledger
-//!   later. A [`SignedCheckpoint`] also says who vouches for it, in the formats of C2SP.
+//! - Leaf hash `SHA-256(0x00 ‖ bytes)`, node hash `SHA-256(0x01 ‖ left ‖ right)`, empty tree `SHA-256("")`.
+//!   The prefixes prevent a leaf from being mistaken for an inner node.
+//! - A [`Checkpoint`] is the pair of size and root. It is all that a third party must note down to check the
+//!   ledger later. A [`SignedCheckpoint`] adds signatures, in the C2SP formats.
 //!
 //! Start reading at [`Frontier`], then [`inclusion_proof`] and [`verify_inclusion`], then [`Auditor`].
 

@@ -33,7 +33,8 @@ pub enum ProofError<E> {
     Store(#[source] E),
 }
 
-/// A range of leaves whose start is a multiple of the size of its largest complete subtree.
+/// A range of leaves that forms one node of the tree. Its start is a multiple of the size of its largest
+/// complete subtree.
 #[derive(Clone, Copy)]
 struct Span {
     start: u64,
@@ -124,8 +125,8 @@ pub fn consistency_proof<N: NodeReader>(
     }
     let mut path = Vec::new();
     let mut span = Span { start: 0, len: to };
-    // Descend to the span at which the old tree ends. If that span does not start at zero, the verifier does
-    // not know the span's hash, so the proof must include it.
+    // Descend to the subtree whose last leaf is the old tree's last leaf. If that subtree does not start at
+    // leaf zero, the verifier does not know its hash, so the proof must include it.
     while span.start + span.len != from {
         let (left, right) = span.split();
         if from <= right.start {

@@ -71,7 +71,7 @@ impl FromStr for SignedCheckpoint {
 /// verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TlogProof {
-    /// Unauthenticated extra data. A host puts the entry here.
+    /// Extra data that the signature does not cover. A host puts the bytes of the entry here.
     pub extra: Option<Vec<u8>>,
     /// The position of the entry.
     pub index: u64,

@@ -99,8 +99,8 @@ fn same_root(expected: Hash, found: Hash) -> Result<(), LedgerError> {
     if expected == found { Ok(()) } else { Err(LedgerError::ProofMismatch { expected, found }) }
 }
 
-/// Returns the number of hashes in a leaf's audit path. There is one for each level until the path meets the
-/// tree's right edge, and then one for each subtree to the left of that edge.
+/// Returns the number of hashes in a leaf's audit path. The path has one hash for each level until it meets
+/// the tree's right edge. Above that, it has one hash for each subtree to the left of the edge.
 fn inclusion_length(index: u64, size: u64) -> usize {
     let inner = u64::BITS - (index ^ (size - 1)).leading_zeros();
     // A shift by 64 would overflow. No bits remain in that case, so the count is 0.

@@ -18,7 +18,7 @@ pub(crate) struct Field {
 pub(crate) enum Role {
     /// The field is written as one named field.
     Named(Box<NamedField>),
-    /// The fields of the object `written` appear directly in the enclosing object.
+    /// The fields of the type `written` appear directly in the enclosing object.
     Flattened { written: Box<Type>, is_option: bool },
     /// The field is written as any number of fields whose names the manifest's author chooses. Their values
     /// have this type.
@@ -163,8 +163,8 @@ impl Field {
         }
     }
 
-    /// Generates an expression that reads the field's value from the object `at`. The generated code may
-    /// return `None` from its enclosing function.
+    /// Generates an expression that reads the field's value from the object `at`. If the object is unreadable
+    /// without this field, the generated code uses `?` to return `None` from its enclosing function.
     pub(crate) fn read(&self) -> TokenStream {
         match &self.role {
             Role::Named(named) => {
@@ -200,7 +200,8 @@ impl NamedField {
     }
 }
 
-/// The expression in `default = …`, or the default of the type for a bare `default`.
+/// Parses the value of a setting such as `default = …`. If the setting has no `=`, returns the expression
+/// `Default::default()`.
 fn value_or_default(setting: &ParseNestedMeta<'_>) -> Result<Expr> {
     if setting.input.peek(Token![=]) {
         setting.value()?.parse()

@@ -10,8 +10,9 @@ mod syntax;
 use proc_macro2::TokenStream;
 use syn::{Data, DeriveInput, Error, Result, parse_macro_input};
 
-/// Generates the shape that the checker and the JSON Schema use, the code that reads a value, and a constant for each
-/// field, such as `Requirement::MAX_GAP`, with which other code finds the field in the text.
+/// Generates three things for a type: the shape that the checker and the JSON Schema use, the code that reads
+/// a value, and a constant for each field. Other code uses such a constant, for example
+/// `Requirement::MAX_GAP`, to find the field in the manifest's text.
 ///
 /// The first paragraph of a doc comment describes an object or a field to the author of a manifest.
 ///
@@ -24,8 +25,9 @@ use syn::{Data, DeriveInput, Error, Result, parse_macro_input};
 /// | `name = "test"` | Its name in the JSON Schema. The default is the struct's name in kebab case. |
 /// | `one_of(min, max)` | At least one of these fields must be given. |
 ///
-/// A field is optional if it is an `Option` or has a `default`. Otherwise it is required, and an object that lacks it is
-/// left out of the partial manifest. A field may have `#[field(…)]`:
+/// A field is optional if it is an `Option` or has a `default`. Otherwise it is required, and an object that
+/// lacks it is left out of the partial manifest (the part of an invalid manifest that could be read). A field
+/// may have `#[field(…)]`:
 ///
 /// | setting | meaning |
 /// |---|---|
@@ -43,15 +45,16 @@ use syn::{Data, DeriveInput, Error, Result, parse_macro_input};
 ///
 /// An enum has one of three attributes. In each, `what` names the enum in messages.
 ///
-/// - `#[words(what = "method")]`: each variant is a word in snake case. With `unsupported`, any other word is reported as
-///   one that this host lacks. A variant may have `#[word(name = "…")]`, or `#[word(refused)]` if no manifest may use it.
+/// - `#[words(what = "method")]`: each variant is a word in snake case. With `unsupported`, any other word is
+///   reported as a feature that this host does not support. A variant may have `#[word(name = "…")]`, or
+///   `#[word(refused)]` if no manifest may use it.
 /// - `#[tagged(what = "source type", about = "…")]`: each variant is an object, and its field `type` holds the variant's
 ///   name. `about` describes that field, whose constant is `TAG`. A variant may have `#[object(skip)]`, or
 ///   `#[object(from = Written)]` if it is written as that struct.
 /// - `#[forms(what = "an axiom", precedence(B, A))]`: each variant is an object, which is recognized by its
 ///   fields with `#[field(sign)]`. Such a field is called a sign. An object with the signs of several
-///   variants is a mistake. The partial manifest then has the first of them in `precedence`, or the last one
-///   listed if no sign can be read.
+///   variants is a mistake. The partial manifest then uses whichever of these variants comes first in
+///   `precedence`, or the last variant listed if no sign can be read.
 #[proc_macro_derive(Declared, attributes(object, field, words, word, tagged, forms))]
 pub fn derive_declared(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     let input = parse_macro_input!(input as DeriveInput);

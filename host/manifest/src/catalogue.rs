@@ -63,10 +63,11 @@ pub enum WantedCapability {
 
 /// The host's interface for the compiler, which resolves plugins and checks units and expressions.
 pub trait Catalogue {
-    /// The plugin that a manifest refers to. [`resolve_among`] picks it from a list of installed plugins.
+    /// Returns the plugin that a manifest refers to. An implementation can use [`resolve_among`] to pick it
+    /// from a list of installed plugins.
     ///
     /// # Errors
-    /// No plugin matches, or more than one does.
+    /// Fails if no plugin matches, or if more than one does.
     fn resolve(&self, reference: &PluginReference) -> Result<Arc<PluginInfo>, ResolveError>;
 
     /// Checks that a text is a UCUM code.
@@ -98,9 +99,9 @@ pub trait Catalogue {
         Ok(Vec::new())
     }
 
-    /// Returns the problems in parameters that do not go to a plugin: those of the substrate, tests, charts
-    /// and reports. Pointers are relative to the owner's object, such as `/parameters/samples`. The default
-    /// finds no problems.
+    /// Returns the problems in the parameters of data sources, tests, charts and reports. No plugin's schema
+    /// covers these parameters. Each problem's JSON Pointer is relative to the object that owns the
+    /// parameters, such as `/parameters/samples`. The default implementation finds no problems.
     fn check_parameters(&self, _manifest: &Manifest) -> Vec<(ParameterOwner, ParameterProblem)> {
         Vec::new()
     }
@@ -246,7 +247,7 @@ impl ResolveError {
         installed: impl IntoIterator<Item = &'a PluginInfo>,
         others: impl IntoIterator<Item = &'a str>,
     ) -> Self {
-        /// The maximum number of suggestions. A reader cannot compare more at a glance.
+        /// The maximum number of suggestions, kept small so that a reader can compare them at a glance.
         const MOST: usize = 5;
         let of_installed = installed
             .into_iter()

@@ -428,7 +428,7 @@ impl Checker<'_> {
         match (matching.next(), matching.next()) {
             (Some((form, _)), None) => self.object(at, path, &form.object),
             (None, _) => {
-                // No field identifies the form. Most likely the identifying field is misspelt.
+                // No field tells which variant the object is. Most likely the identifying field is misspelt.
                 let names: Vec<&str> = forms
                     .forms
                     .iter()

@@ -27,7 +27,7 @@ pub(crate) fn fill(manifest: &mut Manifest, body: At<'_>, resource_name: Option<
 }
 
 /// Fills in the default phases of a Kubernetes resource that has no protocol. A resource gets more default
-/// phases than a manifest in the other layouts.
+/// phases than a plain manifest does.
 pub(crate) fn fill_resource_protocol(manifest: &mut Manifest, body: At<'_>) {
     if body.get(Manifest::PROTOCOL).is_some() {
         return;

@@ -15,7 +15,7 @@ pub const MAX_DIAGNOSTICS: usize = 1000;
 /// The maximum length of a message or a help text, in characters. Text quoted from the manifest could
 /// otherwise be as long as the manifest.
 const MAX_TEXT: usize = 2000;
-/// Only this many diagnostics get a suggestion for a misspelt name.
+/// The number of diagnostics after which no more suggestions for misspelt names are computed.
 const HELPED: usize = 100;
 
 /// Whether a diagnostic stops a run.
@@ -74,7 +74,7 @@ codes! {
     InvalidKey = "invalid-key", Error;
     /// The manifest uses the YAML merge key `<<`, which is not supported.
     MergeKey = "merge-key", Error;
-    /// A YAML tag that the manifest format does not support.
+    /// The manifest uses a YAML tag that the format does not support.
     UnsupportedTag = "unsupported-tag", Error;
     /// A field that the format does not have.
     UnknownField = "unknown-field", Error;
@@ -106,7 +106,7 @@ codes! {
     UnobservedState = "unobserved-state", Error;
     /// The arbitration method needs more instruments to tolerate `max_faulty` faulty ones.
     TooFewInstruments = "too-few-instruments", Error;
-    /// `${` without a name and a closing brace.
+    /// A secret reference starts with `${` but lacks its name or its closing brace.
     MalformedSecret = "malformed-secret", Error;
     /// A secret reference in a field where secret references are not resolved.
     MisplacedSecret = "misplaced-secret", Warning;
@@ -172,7 +172,7 @@ impl fmt::Display for Code {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = ManifestDiagnostic)]
 pub struct Diagnostic {
-    /// `error`, which stops a run, or `warning`.
+    /// The severity: `error` prevents the manifest from running, and `warning` does not.
     #[schema(value_type = String)]
     pub severity: Severity,
     /// A stable code for the kind of mistake.
@@ -181,9 +181,9 @@ pub struct Diagnostic {
     /// The name of the file, as the caller gave it. It is `manifest` if the text was received over the
     /// network.
     pub file: String,
-    /// Line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// Column in characters, from 1.
+    /// The column in characters, starting at 1.
     pub column: usize,
     /// The byte range of the text that is wrong.
     pub span: Span,
@@ -206,9 +206,9 @@ pub struct Diagnostic {
 pub struct Related {
     /// A description of the text at this location.
     pub message: String,
-    /// Line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// Column in characters, from 1.
+    /// The column in characters, starting at 1.
     pub column: usize,
     /// The byte range of the location in the text.
     pub span: Span,
@@ -388,8 +388,9 @@ pub(crate) fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a s
 
 /// Returns the candidates that the author may have meant by `word`, the most similar first.
 pub(crate) fn similar<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
-    /// The longest word that is compared. Names are short, so a longer word is not a misspelt name. The cost
-    /// of the edit distance is the product of the two lengths.
+    /// The maximum length of a word that is compared. Names are short, so a longer word is not a misspelt
+    /// name. The limit also bounds the time for the edit distance, which grows with the product of the two
+    /// lengths.
     const LONGEST: usize = 64;
     /// The maximum number of candidates that are compared. Longer lists come from generated manifests, which
     /// have no typos.

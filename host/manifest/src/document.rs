@@ -1,4 +1,5 @@
-//! The three layouts of a manifest file: the body alone, the body below `manifest`, or a Kubernetes resource.
+//! The three layouts of a manifest file. The manifest's fields (its body) are either at the top level, under
+//! the key `manifest`, or inside a Kubernetes resource.
 
 #![deny(dead_code, unused_variables, reason = "a field that is declared and never read would be ignored")]
 
@@ -25,13 +26,13 @@ struct WrappedManifest {
 /// An inquiry manifest as a Kubernetes resource.
 #[derive(Declared)]
 struct Resource {
-    /// Version of the resource.
+    /// The API version of the resource.
     #[field(name = "apiVersion", placeholder = ApiVersion::V1)]
     api_version: ApiVersion,
     /// Kind of the resource.
     #[field(placeholder = ResourceKind::InquiryManifest)]
     kind: ResourceKind,
-    /// Name and labels.
+    /// The resource's name and labels.
     #[field(placeholder)]
     metadata: ResourceMetadata,
     /// The manifest's body.
@@ -55,10 +56,10 @@ enum ResourceKind {
 /// Name and labels of the resource.
 #[derive(Default, Declared)]
 struct ResourceMetadata {
-    /// The manifest's id, and its name where `spec.name` gives none.
+    /// The manifest's id. It is also the manifest's name, unless `spec.name` is set.
     #[field(value = TextRule::Name.map(Some), placeholder)]
     name: Option<String>,
-    /// Labels for search.
+    /// Labels to search by.
     #[field(value = map_of(TextRule::Any, MAX_DECLARATIONS), default)]
     labels: BTreeMap<String, String>,
 }
@@ -66,11 +67,11 @@ struct ResourceMetadata {
 /// Where the manifest's body is in the document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Layout {
-    /// Below `manifest`.
+    /// The body is under the key `manifest`.
     Wrapped,
-    /// At the top.
+    /// The body is at the top level of the document.
     Bare,
-    /// Below `spec`.
+    /// The body is under the key `spec` of a Kubernetes resource.
     Kubernetes,
 }
 
@@ -158,7 +159,7 @@ impl Layout {
 /// Whether a manifest is written as a plain manifest or as a Kubernetes resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Spelling {
-    /// Below `manifest:`, or with the body's fields at the top.
+    /// A plain manifest, whose fields are under `manifest:` or at the top level.
     Wrapped,
     /// As a resource with `apiVersion`, `kind`, `metadata` and `spec`.
     Kubernetes,

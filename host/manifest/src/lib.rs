@@ -1,14 +1,15 @@
-//! The inquiry manifest: from YAML text to a checked value, and from there to a plan.
+//! Parses an inquiry manifest from YAML, checks it, and compiles it to a plan.
 //!
 //! This crate is pure: it uses no files, no clock and no network. It knows plugins only through a
-//! [`Catalogue`], asks the catalogue to judge units and expressions, and runs nothing.
+//! [`Catalogue`], asks the catalogue to check units and expressions, and runs nothing.
 //!
 //! Where to start reading: [`parse`] below, which runs the stages in order. `yaml` builds the document tree,
 //! whose types are in `tree`. The types of [`spec`] declare each field of the manifest once, with the traits
-//! of `declare`, which gives their `shape`. `check` judges the tree by that shape, `document` reads it into
-//! those types, and `rules` checks everything that a shape cannot express. [`compile`] resolves instruments
-//! and orders steps. [`schema`] writes the shape as JSON Schema. Every mistake is a [`Diagnostic`] with its
-//! location. Every stage continues after a mistake, so that an author sees all mistakes at once.
+//! of `declare`. These declarations yield a `shape`, which describes the valid documents. `check` validates
+//! the tree against that shape, `document` reads the tree into those types, and `rules` checks everything
+//! that a shape cannot express. [`compile`] resolves instruments and orders steps. [`schema`] writes the
+//! shape as JSON Schema. Every mistake is a [`Diagnostic`] with its location. Every stage continues after a
+//! mistake, so that an author sees all mistakes at once.
 
 mod catalogue;
 mod changes;

@@ -11,9 +11,10 @@ use serde_json::Value;
 
 use crate::schema_guard::{Guarded, guard};
 
-/// The maximum total number of values in the schemas whose validators are cached. A referenced value counts
-/// once for each reference. A plugin's schemas have a few hundred values. Beyond the limit, validators are
-/// rebuilt for each manifest, so that many large uploads use no additional memory.
+/// The size limit of the validator cache, as the total number of JSON values in the cached schemas. A value
+/// that `$ref` points to counts once for each reference. A typical plugin's schemas have a few hundred
+/// values. Once the cache is full, further validators are rebuilt for each manifest, so that uploading many
+/// large plugins cannot use up memory.
 const MAX_KEPT: usize = 200_000;
 
 /// The current total number of values in the schemas whose validators are cached.

@@ -19,8 +19,8 @@ use crate::{pattern, secret, yaml};
 #[derive(Debug, Clone)]
 pub struct Parsed {
     /// The parsed manifest, or `None` if the text has no structure at all. If there are errors, the manifest
-    /// is partial: wrong values have their default or are missing. [`Parsed::valid`] returns it only if there
-    /// are no errors.
+    /// is partial: each invalid value is replaced by its default or left out. [`Parsed::valid`] returns the
+    /// manifest only if there are no errors.
     pub manifest: Option<Manifest>,
     /// The errors and warnings, in the order of the text.
     pub diagnostics: Diagnostics,
@@ -122,8 +122,8 @@ impl Parsed {
     /// Finds the files that the manifest's patterns match. Unless this method is called, no pattern matches
     /// any file.
     ///
-    /// `list` returns the names of the files in a folder. It receives the folder as written in the manifest,
-    /// which is either empty or ends with a slash.
+    /// The callback `list` returns the names of the files in a folder. It receives the folder's path as
+    /// written in the manifest. That path is either empty or ends with a slash.
     #[must_use]
     pub fn with_files(mut self, mut list: impl FnMut(&str) -> Vec<String>) -> Self {
         let mut folders: BTreeMap<String, Vec<String>> = BTreeMap::new();

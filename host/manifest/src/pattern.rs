@@ -54,8 +54,9 @@ pub fn id_of(path: &str) -> Option<String> {
 /// returns it.
 pub fn unique(name: &str, taken: &mut BTreeSet<String>) -> String {
     let mut id = name.to_owned();
-    // For a list with more than `MAX_INSTRUMENTS` instruments, start at a high suffix, because trying every
-    // suffix from 1 would take quadratic time. Such a list is rejected anyway.
+    // If more than `MAX_INSTRUMENTS` names are taken, start at a high suffix, because trying every suffix
+    // from 1 would take quadratic time. Such a manifest is rejected anyway, so the exact suffix does not
+    // matter.
     let mut count = if taken.len() > MAX_INSTRUMENTS { taken.len() } else { 1 };
     while !taken.insert(id.clone()) {
         count += 1;

@@ -71,8 +71,10 @@ pub struct Plan {
 }
 
 /// Estimates the bytes of memory that a plan, or a part of one, takes when it is decoded from this JSON.
-/// Small JSON objects cost the most, because each decoded map reserves room for eleven entries. Cluster
-/// members store the result, so changing this function changes their data format.
+/// Small JSON objects are the most expensive for their size, because each decoded map reserves room for
+/// eleven entries.
+///
+/// Cluster members store the result, so changing this function changes their data format.
 pub fn memory_of(json: &[u8]) -> usize {
     let of_pair = |pair: &[u8]| match pair {
         [b'{', b'"'] => 640,
@@ -187,7 +189,8 @@ impl Plan {
             || self.sources().any(Substrate::is_of_instrument)
     }
 
-    /// Returns the calendar that divides the record into periods, or `None` if the plan has no periods.
+    /// Returns the calendar that divides a continuous inquiry's time into periods, or `None` if the plan has
+    /// no periods.
     pub fn calendar(&self) -> Option<&Calendar> {
         self.monitoring.as_ref()?.calendar.as_ref()
     }
@@ -209,8 +212,8 @@ impl Plan {
         self.instruments.values().filter_map(|planned| planned.probe_interval).max().unwrap_or(TimeSpan::ZERO)
     }
 
-    /// Returns the settling time. This long after a reading was taken, the reading has arrived and no axiom
-    /// can exclude it any more.
+    /// Returns the settling time. Once this much time has passed since a reading was taken, the reading has
+    /// arrived and no axiom can exclude it any more.
     pub fn settling(&self) -> TimeSpan {
         let frozen = self.falsification.axioms.iter().filter_map(|axiom| match axiom {
             Axiom::Frozen { longest, .. } => Some(*longest),
@@ -257,9 +260,10 @@ impl Plan {
     }
 
     /// Finds instruments that read the same rows of the data source, or the same device, as another
-    /// instrument. Maps the id of each duplicate to the id of the first such instrument. Duplicates have the
-    /// same plugin, parameters and steps, apart from parameters about accuracy. Reading the same data twice
-    /// is no independent confirmation.
+    /// instrument. Such a duplicate does not count as an independent confirmation. Duplicates have the same
+    /// plugin, parameters and steps, apart from parameters about accuracy.
+    ///
+    /// The result maps the id of each duplicate to the id of the first instrument that reads the same data.
     pub fn duplicates(&self) -> BTreeMap<&str, &str> {
         let mut observed: BTreeMap<&str, Vec<_>> = BTreeMap::new();
         for step in &self.steps {
@@ -327,7 +331,7 @@ pub struct PlannedInstrument {
     pub source: Option<Substrate>,
     /// Parameters of the session. May hold secret references, never secrets.
     pub parameters: Parameters,
-    /// The line of the manifest in which the instrument's script begins, if it has one.
+    /// The line of the manifest on which the instrument's script begins, if the instrument has a script.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub script_line: Option<usize>,
     /// The interval at which a continuous inquiry observes the instrument.

@@ -152,7 +152,7 @@ impl Writer {
 fn vocabulary(words: &Words) -> Value {
     match words.others {
         Others::Warned => {
-            // The vocabulary is open: any name is accepted, and the known ones are offered as examples.
+            // This field accepts any name, so list the known names only as examples.
             json!({ "type": "string", "minLength": 1, "maxLength": MAX_NAME, "examples": words.known })
         }
         Others::Refused | Others::Unsupported => json!({ "enum": words.known }),

@@ -22,8 +22,8 @@ const MAX_SCHEMA_NODES: usize = 20_000;
 /// The maximum number of `unevaluatedProperties` and `unevaluatedItems` keywords in a schema. Each may
 /// evaluate its neighbouring keywords once more, so each level of nesting doubles the cost.
 const MAX_UNEVALUATED: usize = 8;
-/// The maximum number of regular expressions in a schema, and the maximum size of one before and after it is
-/// compiled. Compiling is the expensive part.
+/// The limits on regular expressions: their number in a schema, and the size of each one before and after it
+/// is compiled. Compiling is the expensive part.
 const MAX_PATTERNS: usize = 256;
 const MAX_PATTERN_BYTES: usize = 1024;
 const MAX_COMPILED_PATTERN_BYTES: usize = 256 << 10;
@@ -96,7 +96,7 @@ struct Walk<'a> {
     unevaluated: usize,
     patterns: usize,
     pattern_states: usize,
-    /// References that are being followed.
+    /// The stack of references that the walk is currently following.
     following: Vec<&'a str>,
 }
 

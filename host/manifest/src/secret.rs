@@ -14,7 +14,7 @@ pub enum SecretError {
     /// `${` without a closing brace.
     #[error("holds `${{` without a closing brace")]
     Unclosed,
-    /// The text between the braces is not a name.
+    /// The text between the braces is not a valid secret name.
     #[error("holds a secret reference whose name is not letters, digits and underscores: `{0}`")]
     Name(String),
     /// The name is not known, or not allowed.
@@ -86,7 +86,8 @@ pub(crate) fn names(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Whether a string consists of exactly one secret reference. The type of such a value is unknown.
+/// Whether a string consists of exactly one secret reference. The type of such a value is unknown until the
+/// secret is resolved.
 pub(crate) fn is_whole(text: &str) -> bool {
     text.starts_with("${") && matches!(parse(text).as_deref(), Ok([Piece::Secret(_)]))
 }

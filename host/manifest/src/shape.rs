@@ -36,7 +36,8 @@ pub(crate) enum Shape {
     OneOrMany { item: Box<Shape>, max: usize },
     /// An object whose field names are chosen by the author.
     Map { value: Box<Shape>, max: usize },
-    /// A string or an object. The last field describes the two alternatives, for error messages.
+    /// A string that satisfies the rule, or an object. The `&str` describes both alternatives for error
+    /// messages.
     TextOr(TextRule, Object, &'static str),
     /// An object of the shape `long`. Any value that is not an object is checked as the shorthand `short`.
     Shorthand { short: Box<Shape>, long: Box<Shape> },
@@ -99,7 +100,7 @@ pub(crate) const MAX_NAME: usize = 256;
 
 #[derive(Clone, Copy)]
 pub(crate) struct Words {
-    /// A singular noun for these words, used in messages.
+    /// A singular noun that says what these words are, such as "step type". It is used in messages.
     pub(crate) what: &'static str,
     /// Words that this host supports.
     pub(crate) known: &'static [&'static str],

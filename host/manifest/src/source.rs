@@ -27,8 +27,8 @@ pub struct Position {
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
-/// For a text that is not plain ASCII, the byte offset of one character in this many is stored. Converting a
-/// character index to a byte offset then scans at most this many characters, so reading a file with one long
+/// The distance, in characters, between the stored byte offsets of a text that is not plain ASCII. Converting
+/// a character index to a byte offset scans at most this many characters, so reading a file with one long
 /// line takes linear time.
 const CHECKPOINT: usize = 64;
 

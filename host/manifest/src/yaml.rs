@@ -26,8 +26,8 @@ pub const MAX_NODES: usize = 500_000;
 /// than other nodes, because its JSON map reserves room for ten members from the start.
 const OBJECT: usize = 8;
 
-/// Every this many bytes of a string count as one extra node towards [`MAX_NODES`], because each alias copies
-/// the string.
+/// The number of bytes of a string that count as one extra node towards [`MAX_NODES`]. Strings count by their
+/// length because each alias copies the string.
 const BYTES_OF_NODE: usize = 8;
 
 /// A list or object whose end has not been parsed yet.
@@ -76,8 +76,8 @@ pub(crate) fn read(source: &Source, diagnostics: &mut Diagnostics) -> Option<Tre
         );
         return None;
     }
-    // Limit the number of separators first, because the scanner buffers a whole list until it knows that the
-    // list is not the key of a map.
+    // Limit the number of commas and colons before parsing. The YAML scanner buffers a whole list until it
+    // knows that the list is not the key of a map.
     let separators = source.text().bytes().filter(|byte| matches!(byte, b',' | b':')).count();
     if separators > MAX_NODES {
         let message = format!("the manifest has {separators} commas and colons, and may have {MAX_NODES}");
@@ -362,8 +362,8 @@ impl Builder<'_> {
     /// Returns the alternating keys and values of a map. Entries with an unusable key are reported and left
     /// out.
     fn checked_entries(&mut self, children: &[NodeId]) -> Vec<NodeId> {
-        /// Objects with up to this many keys are checked for duplicates by linear search, which is faster
-        /// than hashing for so few keys.
+        /// The largest number of keys for which an object is checked for duplicates by linear search. For so
+        /// few keys, a linear search is faster than hashing.
         const FEW: usize = 16;
         let mut kept: Vec<NodeId> = Vec::with_capacity(children.len());
         let mut seen: HashMap<&str, NodeId> = HashMap::new();

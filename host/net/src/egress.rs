@@ -69,7 +69,7 @@ impl Egress {
         Ok(Grants { trust: trust.collect::<Result<_, _>>()?, ..self.grants_within(bounds, authority) })
     }
 
-    /// Returns grants for one address (`host:port`), for a request that does not belong to an inquiry.
+    /// Returns grants for one address (`host:port`). Use it for a request that does not belong to an inquiry.
     pub fn grants_within(&self, bounds: &Bounds, authority: String) -> Grants {
         Grants {
             named: bounds.addresses.clone().unwrap_or_else(|| named([&authority])),
@@ -149,7 +149,7 @@ impl StreamedResponse {
     /// If the rest cannot be read.
     pub async fn next(&mut self) -> Result<Option<Bytes>, HttpError> {
         while let Some(frame) = self.body.frame().await {
-            // Trailers are not used.
+            // Skip HTTP trailers, which the host does not use.
             if let Ok(data) = frame?.into_data() {
                 return Ok(Some(data));
             }

@@ -15,12 +15,13 @@ use crate::trust::{Trust, TrustError};
 
 /// The maximum number of distinct denials that one session remembers.
 const MAX_DENIALS: usize = 64;
-/// The maximum number of bytes kept of one denial. The limit is needed because the text comes from the guest.
+/// The maximum length of one stored denial, in bytes. The limit is needed because the text comes from the
+/// guest.
 const MAX_DENIAL_BYTES: usize = 300;
 /// The maximum number of resolved addresses in one session.
 const MAX_RESOLVED: usize = 256;
-/// The placeholder address of a session's first serial port. Further ports get the following addresses.
-/// 240.0.0.0/4 is reserved (RFC 1112).
+/// The placeholder IP address that a guest connects to in order to use the session's first serial port.
+/// Further ports get the following addresses. 240.0.0.0/4 is reserved (RFC 1112).
 const FIRST_SERIAL: u32 = Ipv4Addr::new(240, 0, 0, 1).to_bits();
 
 /// Decides which connections a session may open, and remembers the denials. It is shared with tasks that run
@@ -202,7 +203,8 @@ impl Gate {
         }
     }
 
-    /// Whether HTTP to this host is granted. `default` is the port of the scheme.
+    /// Whether HTTP to this host and port is granted. `default` is the default port of the URL's scheme, and
+    /// applies to grants that name no port.
     pub(crate) fn allows_http(&self, host: &str, port: u16, default: u16) -> bool {
         let host = normal(host);
         let host = bare(&host);
@@ -253,7 +255,7 @@ impl Gate {
         self.state().denials.clone()
     }
 
-    /// Clears the denials, for the next round of the session.
+    /// Clears the denials before the session's next round.
     pub fn forget_denials(&self) {
         let mut state = self.state();
         state.denials.clear();

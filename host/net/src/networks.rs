@@ -11,8 +11,8 @@ use parking_lot::RwLock;
 
 pub use ipnet::IpNet;
 
-/// The addresses at which Alibaba Cloud, and AWS over IPv6, hand out credentials. They are outside the
-/// link-local range.
+/// The addresses at which Alibaba Cloud, and AWS over IPv6, hand out credentials. They are listed separately
+/// because they are outside the link-local range.
 const CREDENTIALS: [IpAddr; 2] = [
     IpAddr::V4(Ipv4Addr::new(100, 100, 100, 200)),
     IpAddr::V6(Ipv6Addr::new(0xfd00, 0x0ec2, 0, 0, 0, 0, 0, 0x0254)),
@@ -67,8 +67,8 @@ impl Networks {
     }
 }
 
-/// Returns the authorities whose host is an IP address or `localhost`. Such a grant identifies the machine
-/// exactly.
+/// Returns the `host:port` entries whose host is an IP address or `localhost`. Unlike a DNS name, such an
+/// entry identifies one machine exactly.
 pub fn named<'a>(authorities: impl IntoIterator<Item = &'a String>) -> Vec<String> {
     let says = |authority: &&String| {
         authority.rsplit_once(':').is_some_and(|(host, _)| literal(host).is_some() || is_localhost(host))
@@ -127,8 +127,9 @@ fn reserved(ip: IpAddr) -> Option<&'static str> {
     }
 }
 
-/// Returns whether an address belongs to this machine. If it does, the system picks it as the source address
-/// for a connection to it. Connecting a UDP socket sends nothing.
+/// Returns whether an address belongs to this machine. To find out, it connects a UDP socket to the address,
+/// which sends nothing. If the address belongs to this machine, the system picks it as the socket's source
+/// address.
 fn is_own(ip: IpAddr) -> bool {
     let any = match ip {
         IpAddr::V4(_) => IpAddr::V4(Ipv4Addr::UNSPECIFIED),

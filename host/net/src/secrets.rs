@@ -56,7 +56,7 @@ pub enum ResolveError {
     /// The secret's file cannot be read.
     #[error("the secret file `{0}` cannot be read: {1}")]
     Unreadable(String, String),
-    /// There are too many references.
+    /// One call or request has more than `MAX_REFERENCES` secret references.
     #[error("one step may refer to secrets {MAX_REFERENCES} times, and this one does so more often")]
     TooMany,
     /// A reference is not written correctly.

@@ -203,7 +203,7 @@ impl Line {
         Ok(if is_sent { CHUNK } else { 0 })
     }
 
-    /// Sends bytes. The caller must not give more than [`Line::room`].
+    /// Sends bytes. The caller must not pass more bytes than [`Line::room`] returned.
     ///
     /// # Errors
     /// If the line has failed.

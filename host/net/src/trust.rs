@@ -112,8 +112,8 @@ fn read(pem: &str) -> Result<Vec<CertificateDer<'static>>, String> {
 }
 
 /// A verifier that accepts a server certificate which the manifest names, regardless of the certificate's
-/// content. Devices often sign their own certificate, mark it as a CA certificate and give it a wrong name.
-/// The handshake still proves that the device has the private key.
+/// content. It is needed because devices often sign their own certificate, mark it as a CA certificate and
+/// give it a wrong name. The handshake still proves that the device has the private key.
 #[derive(Debug)]
 struct Verifier {
     certificates: Vec<CertificateDer<'static>>,

@@ -21,7 +21,8 @@ pub(super) struct Batch {
 
 pub(super) enum Content {
     Alarms(Vec<Item>),
-    /// A verdict for a webhook. `name` is its name in the queue, and `id` is the id of the request.
+    /// A verdict notice for a webhook. `name` identifies the notice in the queue, and `id` is the id of the
+    /// request.
     Verdict {
         name: String,
         id: String,
@@ -125,8 +126,9 @@ impl Batch {
             let alarm = item.alarm();
             let notices = only.map_or_else(|| item.notices.clone(), |only| vec![only]);
             let was_closed = item.one.deliveries.get(&self.to.key).is_some_and(|before| before.is_closed);
-            // For PagerDuty, `last` is the time of the acknowledgement once PagerDuty has been notified of
-            // it, and the epoch otherwise.
+            // For PagerDuty, `last` is not the time of delivery. It is the time of the alarm's
+            // acknowledgement if PagerDuty has just been notified of that acknowledgement, and the epoch
+            // otherwise.
             let last = match (self.to.receiver.kind, &alarm.acknowledgement) {
                 (ReceiverKind::Pagerduty, Some(signed)) if notices == [Notice::Acknowledged] => signed.at,
                 (ReceiverKind::Pagerduty, _) => Timestamp::EPOCH,

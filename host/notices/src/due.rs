@@ -8,7 +8,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::recipient::Recipient;
 
-/// How long after an alarm has closed the host stops trying to deliver its notices.
+/// How long the host keeps trying to deliver an alarm's notices after the alarm has closed.
 const GIVE_UP: TimeSpan = TimeSpan::from_days(7);
 
 /// The state that determines which notices are due. It is shared by all alarms of one lineage, which is the
@@ -67,8 +67,8 @@ impl Situation<'_> {
     }
 
     /// Returns whether this receiver gets reminders of the alarm. People are reminded only of open alarms.
-    /// Alertmanager and PagerDuty send their own reminders. If a sensor flaps, only its latest alarm causes
-    /// reminders.
+    /// Alertmanager and PagerDuty get no reminders, because they send their own. If a sensor flaps, only its
+    /// latest alarm causes reminders.
     fn reminds(&self, one: &Unsettled, Recipient { receiver, .. }: &Recipient) -> bool {
         let alarm = &one.stored.alarm;
         let is_wanted = if receiver.is_person() {

@@ -27,7 +27,8 @@ pub(super) struct Item {
     /// The newest inquiry in the alarm's lineage.
     pub(super) inquiry: Arc<Inquiry>,
     pub(super) notices: Vec<Notice>,
-    /// Whether this item is only sent along with other items, and never alone.
+    /// Whether this item can wait. If so, it is sent only along with another item that is due, and never
+    /// alone.
     pub(super) can_wait: bool,
     pub(super) is_escalated: bool,
     pub(super) outage: Option<Outage>,
@@ -63,8 +64,8 @@ impl Message {
         }
     }
 
-    /// Builds one message about one or more alarms. Bad news comes first: open alarms, and among them the new
-    /// ones.
+    /// Builds one message about one or more alarms. Alarms that report a problem come first, starting with
+    /// those that are open and new.
     pub(super) fn of(items: &[Item], pages: &str, now: Timestamp) -> Self {
         let mut items = Vec::from_iter(items);
         items.sort_by_key(|item| {

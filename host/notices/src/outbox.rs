@@ -26,10 +26,11 @@ pub(super) type Batches = BTreeMap<String, Batch>;
 
 pub(super) struct Outbox {
     pub(super) sender: Arc<Sender>,
-    /// The interval before this member became the leader, represented as an outage.
+    /// The time before this member became the leader. It is treated as an `Outage`, in which no host was
+    /// monitoring.
     before_start: Outage,
-    /// A cache of inquiries: those that the current pass over the outbox has used, and those of the previous
-    /// pass.
+    /// A cache of inquiries in two generations: the inquiries that the current pass over the outbox has used,
+    /// and those that the previous pass used.
     inquiries: [HashMap<InquiryId, Arc<Inquiry>>; 2],
 }
 

@@ -53,7 +53,7 @@ pub struct Recipient {
     pub(super) tenant: String,
     /// A description for people. It contains no secrets.
     pub(crate) label: String,
-    /// The name under which the state records this recipient's deliveries.
+    /// The key under which the replicated state records the deliveries to this recipient.
     pub(super) key: String,
     pub(super) receiver: Receiver,
     /// How long an alarm must remain unacknowledged before it escalates to this recipient. See
@@ -99,8 +99,8 @@ impl Recipient {
     fn each(tenant: &str, name: Option<&str>, receiver: &Receiver, source: &Source) -> Vec<Self> {
         let one = |at: usize| {
             let receiver = Receiver { to: Vec::from_iter(receiver.to.get(at).cloned()), ..receiver.clone() };
-            // The URL alone does not identify a recipient: it may be listed with both an old and a new key,
-            // or with one template for each phone number.
+            // The URL alone does not identify a recipient. The same URL may be listed twice, with an old and
+            // a new signing key, or with a different body template for each phone number.
             let [secret, body] =
                 [&receiver.secret, &receiver.body].map(|text| text.as_deref().unwrap_or_default());
             let identity = name.map_or_else(|| format!("{} {secret}{body}", receiver.url), str::to_owned)

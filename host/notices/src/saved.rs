@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 pub struct NamedReceiver {
     /// The receiver's settings.
     pub receiver: Receiver,
-    /// The host's address in the browser that saved this receiver. Links use this address if the host has no
-    /// external URL.
+    /// The URL under which the user's browser reached this host when it saved the receiver. Links use this
+    /// URL if the host has no external URL.
     pub origin: Option<String>,
 }
 

@@ -28,8 +28,8 @@ const TICK: Duration = Duration::from_secs(1);
 const LONGEST_WAIT: Duration = Duration::from_secs(60);
 /// The maximum delay that a `Retry-After` header can request. Longer delays are capped.
 const LONGEST_RETRY_AFTER: Duration = Duration::from_secs(3600);
-/// How long a message to a person waits for further alarms to group with. The wait doubles with each recent
-/// message after the first.
+/// How long a message to a person waits, so that further alarms can be included in it. The wait doubles with
+/// each recent message after the first.
 const GATHER: Duration = Duration::from_secs(5);
 const RECENT: Duration = Duration::from_secs(600);
 /// How long a message waits for further alarms after an outage. The watches report their gaps one after

@@ -18,8 +18,8 @@ use crate::badge::Badge;
 use crate::form::Form;
 use crate::frame::{Frame, render};
 
-/// The maximum number of open or unacknowledged alarms in the list. `LATEST` is the number of most recent
-/// alarms that are always listed.
+/// The list shows at most `MAX_UNSETTLED` open or unacknowledged alarms. It always includes the `LATEST` most
+/// recent alarms.
 const MAX_UNSETTLED: usize = 100;
 const LATEST: usize = 20;
 

@@ -39,8 +39,8 @@ const SECTIONS: [(&str, &str, Action); 10] = [
     ("/host", "Host", Action::HostRead),
 ];
 
-/// A request extension that indicates that this member could not reach a majority of the cluster before
-/// answering.
+/// A marker in a request's extensions. It shows that this member could not reach a majority of the cluster
+/// before answering.
 #[derive(Clone, Copy)]
 pub(super) struct CutOff;
 
@@ -154,7 +154,7 @@ impl Frame {
         self.times.at(format::whole_second(time))
     }
 
-    /// Like `at`, for a time that a query returned.
+    /// Like `at`, for the `Rfc3339` times that API queries return.
     pub(super) fn time(&self, time: &Rfc3339) -> String {
         self.at(time.0)
     }

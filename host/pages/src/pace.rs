@@ -12,8 +12,8 @@ use http::HeaderName;
 use inquisitor_app::gate::Principal;
 use parking_lot::Mutex;
 
-/// The header that a script sends when it refreshes a page. In the response, it holds the milliseconds until
-/// the next refresh.
+/// The header that the page's script sends when it refreshes the page. The response has the same header, with
+/// the number of milliseconds until the next refresh.
 static REFRESH: HeaderName = HeaderName::from_static("inquisitor-refresh");
 
 const MIN_PAUSE: Duration = Duration::from_secs(2);
@@ -41,8 +41,8 @@ impl Schedule {
         let mut all = self.0.lock();
         all.retain(|_, refreshes| refreshes.scheduled > now);
         let own = all.entry(key).or_insert(Refreshes { answered: began, scheduled: now });
-        // After a restart, all pages refresh at once and wait for each other. Count that waiting time only
-        // once.
+        // Do not count time before the previous refresh was answered. After a restart, all pages refresh at
+        // once and wait for each other, and that waiting time must count only once.
         let took = now - began.max(own.answered);
         own.answered = now;
         own.scheduled = (own.scheduled + (took + OVERHEAD) * SHARE).min(now + MAX_PAUSE);

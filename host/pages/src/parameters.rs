@@ -1,4 +1,4 @@
-//! The parameters of a plugin, from their JSON Schema.
+//! Lists the parameters of a plugin for display, based on their JSON Schema.
 
 use inquisitor_values::text::cut;
 use serde_json::{Map, Value};

@@ -22,8 +22,8 @@ use crate::name::MemberName;
 use crate::slot::Slot;
 use crate::time::after as after_now;
 
-/// The maximum number of peers whose connections are kept although nobody holds a [`Channel`] to them. When
-/// there are more, all of these connections are closed.
+/// The number of cached channels at which the cache is cleaned up. The cleanup drops every [`Channel`] that
+/// nobody else holds, which closes its connections.
 pub const MAX_UNHELD: usize = 64;
 
 /// The maximum number of connections that a request is tried on. A request is retried only if it certainly

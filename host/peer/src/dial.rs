@@ -159,11 +159,11 @@ impl Dialer {
         let unreachable =
             |error: std::io::Error| self.error(ErrorKind::Unreachable(format!("{error} ({address})")));
         let stream = self.within(end, CONNECTING, TcpStream::connect(address)).await?.map_err(unreachable)?;
-        // Ignore a failure. Without this option, the connection is only slower.
+        // Ignore a failure to set `TCP_NODELAY`. Without it, the connection still works but is slower.
         let _ = stream.set_nodelay(true);
         let connector = TlsConnector::from(Arc::clone(&keyed.0.client));
-        // This server name is neither sent nor verified. `handshake` verifies the owner of the certificate
-        // instead.
+        // The TLS connector requires a server name, but this one is neither sent nor verified. `handshake`
+        // verifies the owner of the certificate instead.
         let name = ServerName::from(address.ip());
         let connected = self.within(end, "the handshake of TLS", connector.connect(name, stream)).await?;
         let mut stream = connected.map_err(|error| self.error(tls_failure(&error)))?;
@@ -220,8 +220,8 @@ impl Dialer {
 
 fn tls_failure(error: &std::io::Error) -> ErrorKind {
     match error.get_ref().and_then(|inner| inner.downcast_ref()) {
-        // Every member accepts the ALPN protocol of members, so only a worker can get this alert. The alert
-        // means that the member accepts no workers.
+        // Only a worker can get this TLS alert, because every member accepts the ALPN protocol that members
+        // use. The alert therefore means that the member accepts no workers.
         Some(rustls::Error::AlertReceived(rustls::AlertDescription::NoApplicationProtocol)) => {
             ErrorKind::NoWorkers
         }

@@ -1,4 +1,4 @@
-//! This member's side of every connection.
+//! The local identity and credentials that this member uses in every connection.
 
 use std::sync::Arc;
 

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use crate::name::MemberName;
 use crate::protocol::Protocol;
 
-/// The stage of [`ErrorKind::ConnectTimeout`] in which the TCP connection is made.
+/// The name of the stage that makes the TCP connection, as it appears in [`ErrorKind::ConnectTimeout`].
 pub(crate) const CONNECTING: &str = "connecting";
 
 /// An error in communicating with another member.

@@ -194,8 +194,9 @@ pub(crate) async fn as_server<S: AsyncRead + AsyncWrite + Unpin, P>(
     Ok((theirs.into_identity(protocol, address), place))
 }
 
-/// Runs the checks that both sides make of each other, and returns the common protocol version. `certificate`
-/// is `None` if a secret is the proof, and `Some(None)` if a certificate was required but not presented.
+/// Runs the checks that client and server both apply to each other, and returns the common protocol version.
+/// `certificate` is `None` if peers authenticate with a secret, and `Some(None)` if a certificate was
+/// required but not presented.
 fn agree(
     ours: &Introduction,
     theirs: &Introduction,
@@ -238,8 +239,8 @@ fn first_label(host: &str) -> &str {
     host.split('.').next().unwrap_or(host)
 }
 
-/// Converts an I/O error during the handshake. It means that the peer refused the connection, either silently
-/// or with a TLS alert.
+/// Converts an I/O error during the handshake into a `PeerError`. Such an error means that the peer refused
+/// the connection, either silently or with a TLS alert.
 fn closed(error: &std::io::Error) -> PeerError {
     let tls = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
     PeerError::new(match tls {

@@ -26,8 +26,8 @@ impl FromStr for MemberName {
     }
 }
 
-/// The maximum number of members whose addresses are remembered. When there are more, all remembered
-/// addresses are cleared.
+/// The maximum number of members whose last source address is remembered. When the limit is reached, all
+/// remembered addresses are cleared.
 const MAX_CALLERS: usize = 1024;
 
 /// This member's identity, which it presents to its peers.
@@ -37,7 +37,7 @@ pub struct LocalMember {
     node_id: u64,
     incarnation: Uuid,
     protocol: Protocol,
-    /// This member only connects to peers that speak this protocol version or a newer one.
+    /// The oldest protocol version that this member accepts when it opens a connection to a peer.
     oldest_dialed: AtomicU16,
     cluster: OnceLock<Uuid>,
     /// The address from which each member connected last.

@@ -16,7 +16,7 @@ const BACKLOG: u32 = 4096;
 /// Fails if the address is in use or does not belong to this machine.
 pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    // `TcpListener::bind` sets this option too. It lets a restarted host bind the address at once.
+    // Set `SO_REUSEADDR`, as `TcpListener::bind` does, so that a restarted host can bind the address at once.
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)

@@ -187,7 +187,7 @@ impl<H: Handler> Server<H> {
     async fn prove(self: Arc<Self>, stream: TcpStream, address: SocketAddr) -> Result<Proved, PeerError> {
         let limit = self.options.handshake_timeout;
         let proof = async {
-            // Ignore a failure. Without this option, the connection is only slower.
+            // Ignore a failure to set `TCP_NODELAY`. Without it, the connection still works but is slower.
             let _ = stream.set_nodelay(true);
             let failed = |error: io::Error| PeerError::new(ErrorKind::Tls(error.to_string()));
             let begun = LazyConfigAcceptor::new(Acceptor::default(), stream).await.map_err(failed)?;

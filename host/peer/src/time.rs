@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The cap on durations, because longer ones could overflow.
+/// The longest duration that this module uses (30 years). Longer durations are capped to it, because they
+/// could overflow.
 const NEVER: Duration = Duration::from_secs(30 * 365 * 24 * 3600);
 
 /// Returns the instant `time` from now. Very long durations are capped and cannot overflow.
@@ -13,7 +14,7 @@ pub(crate) fn after(time: Duration) -> Instant {
     Instant::now() + time.min(NEVER)
 }
 
-/// A random time between half of `time` and all of it.
+/// Returns a random duration between `time / 2` and `time`.
 pub(crate) fn jittered(time: Duration) -> Duration {
     // A new `RandomState` has random keys, which is random enough for jitter.
     let random = RandomState::new().hash_one(()) >> 32;

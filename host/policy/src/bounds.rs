@@ -18,12 +18,13 @@ pub struct Bounds {
     pub tenant: String,
     /// The secrets that the manifest may refer to. `None` permits every secret that the host allows.
     pub secrets: Option<BTreeSet<String>>,
-    /// The saved secrets among `secrets`. The conductor adds them when it reads the inquiry. They are never
-    /// stored with the inquiry.
+    /// The values of those `secrets` that the tenant has saved on the host. The conductor adds them when it
+    /// reads the inquiry. They are never stored with the inquiry.
     #[serde(skip)]
     pub saved_secrets: SavedSecrets,
-    /// The `host:port` entries that the tenant's policy grants by IP address. If `None`, the entries that the
-    /// manifest names by IP address apply. Only these entries may reach the host itself or its cluster.
+    /// The `host:port` entries that the tenant's policy grants by IP address. Only these entries allow
+    /// connections to the host itself or to its cluster. If `None`, the entries that the manifest names by IP
+    /// address are used instead.
     #[serde(default)]
     pub addresses: Option<Vec<String>>,
     /// The folders and files within the substrate folder that the inquiry may read. `None` permits the whole

@@ -16,9 +16,9 @@ pub enum Role {
     /// Operates the service. May manage the inquiries of the key's tenant, the plugins of all tenants, and
     /// declared manifests. May not manage tenants or keys.
     Operator,
-    /// Submits, validates, watches and cancels inquiries of its tenant.
+    /// May submit, validate, watch and cancel the inquiries of the key's tenant.
     Submitter,
-    /// Uploads and removes plugins of its tenant, and validates manifests with them.
+    /// May upload and remove the plugins of the key's tenant, and validate manifests with them.
     Author,
     /// May read everything in the key's tenant, including keys and the policy. May not change anything.
     Auditor,

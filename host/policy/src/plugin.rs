@@ -36,8 +36,8 @@ pub struct Pulled {
     pub reference: String,
     /// The digest of the plugin's OCI manifest, in the form `sha256:…`.
     pub manifest: String,
-    /// The signatures that refer to this manifest. They are kept because the signers' keys may be added to a
-    /// policy later.
+    /// The signatures that refer to this OCI manifest. They are kept because the signers' keys may be added
+    /// to a policy later.
     pub signatures: Vec<PluginSignature>,
     /// The signers that a policy recognized when the plugin was pulled. They are written to the ledger.
     pub signers: Vec<String>,

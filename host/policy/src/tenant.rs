@@ -47,7 +47,8 @@ pub struct Policy {
     /// The folders and files that file sources may read, as paths relative to the host's substrate folder.
     /// `.` permits the whole folder.
     pub substrate_files: BTreeSet<String>,
-    /// Secrets that manifests may refer to in fields that only the host reads, as `NAME` or `NAME@host:port`. The host must allow them, too.
+    /// The secrets that manifests may refer to in fields that only the host reads. Each is written as `NAME`
+    /// or `NAME@host:port`. The host's operator must also allow the secret.
     pub secrets: BTreeSet<String>,
     /// The secrets that manifests may pass to each plugin. The map's keys name plugins, in the same syntax as
     /// `plugins`.
@@ -124,9 +125,9 @@ fn stricter<T: Ord>(one: Option<T>, other: Option<T>) -> Option<T> {
     one.into_iter().chain(other).min()
 }
 
-/// Rate limits and concurrency limits. null means that only the host's own limit applies, and 0 allows
-/// nothing. Each member of a cluster applies the limits separately, except that unfinished inquiries are
-/// counted across the cluster.
+/// Rate limits and concurrency limits. A limit of `null` means that only the host's own limit applies, and a
+/// limit of 0 allows nothing. Each member of a cluster applies the limits separately, except that unfinished
+/// inquiries are counted across the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Rates {

@@ -31,7 +31,8 @@ pub enum ArchiveError {
     /// devices.
     #[error("the member {0:?} is not a plain file with a path of at most {MAX_PATH_BYTES} bytes")]
     NotPlain(String),
-    /// A member appears twice. Programs would disagree on which of the two counts.
+    /// The archive has two members with the same path. Different tar programs would disagree on which of the
+    /// two counts.
     #[error("it has the member {0:?} twice")]
     Twice(String),
     /// The file does not start with a valid tar header.
@@ -62,11 +63,12 @@ pub(crate) struct Carrier {
 }
 
 impl Bundle {
-    /// Reads an untrusted tar file, or a PDF with one attached. The PDF and the tar file may each have
-    /// `limit` bytes. Nothing is unpacked to the disk.
+    /// Reads an untrusted tar file, or a PDF with a tar file attached. The PDF and the tar file may each have
+    /// at most `limit` bytes. Nothing is unpacked to the disk.
     ///
     /// # Errors
-    /// Fails if the input is neither, exceeds a limit, or has a kind of member that bundles never contain.
+    /// Fails if the input is neither of these, exceeds a limit, or has a kind of member that bundles never
+    /// contain.
     pub fn read(mut input: impl BufRead, limit: u64) -> Result<Self, ArchiveError> {
         if !input.fill_buf()?.starts_with(b"%PDF") {
             return Ok(Self { members: unpack(input, limit)?, carrier: None });

@@ -25,8 +25,8 @@ pub const MAX_ANSWER: usize = 64 << 10;
 const TIMEOUT: Duration = Duration::from_secs(15);
 
 const SHA_256: [u64; 9] = [2, 16, 840, 1, 101, 3, 4, 2, 1];
-/// The DER content bytes of the object identifier id-kp-timeStamping. The next two constants are those of
-/// id-messageDigest and id-ct-TSTInfo.
+/// The object identifiers id-kp-timeStamping, id-messageDigest and id-ct-TSTInfo, in this order. Each
+/// constant holds the content bytes of the DER encoding.
 const TIME_STAMPING: &[u8] = b"\x2b\x06\x01\x05\x05\x07\x03\x08";
 const MESSAGE_DIGEST: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x04";
 const TST_INFO: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x01\x04";
@@ -66,8 +66,8 @@ impl Authority<'_> {
     }
 }
 
-/// The certificates that an auditor trusts. Each is the time-stamping authority's own certificate, or one
-/// that its chain leads to.
+/// The certificates that an auditor trusts. Each is either the time-stamping authority's own certificate, or
+/// a certificate higher up in its chain.
 #[derive(Debug, Clone)]
 pub struct Certificates(Vec<CertificateDer<'static>>);
 

@@ -85,8 +85,8 @@ impl Login {
     }
 }
 
-/// Returns whether a key of Docker's configuration refers to this registry. A key may be a whole URL. Docker
-/// Hub's key has the prefix `index.`.
+/// Returns whether an entry's name in Docker's `config.json` refers to this registry. The name may be a whole
+/// URL. The name for Docker Hub has the prefix `index.`.
 fn is_of(key: &str, registry: &str) -> bool {
     let host = key.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or(key);
     host == registry || (registry == "docker.io" && host.strip_prefix("index.") == Some(registry))

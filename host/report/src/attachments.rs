@@ -20,7 +20,8 @@ use crate::text::printable;
 use crate::times::Times;
 use crate::wording::Scale;
 
-/// The maximum number of readings that are attached. A spreadsheet holds about half as many.
+/// The maximum number of readings that are attached. This is about twice the number of rows that a
+/// spreadsheet can hold.
 const MAX_READINGS: usize = 2_000_000;
 /// Above this number of readings, a lower compression level is used, which is several times faster.
 const FEW_READINGS: usize = 200_000;
@@ -127,7 +128,8 @@ fn write_readings(
     numbers: &Numbers<'_>,
     times: &Times,
 ) -> io::Result<()> {
-    // Spreadsheets can parse a time that has a space as its separator and no zone.
+    // Separate the date and the time with a space, and write no zone, so that spreadsheets can parse the
+    // time.
     const PRINTER: DateTimePrinter = DateTimePrinter::new().separator(b' ');
     let is_local = times.is_local();
     let local_time = if is_local { ",local_time" } else { "" };

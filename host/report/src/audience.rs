@@ -101,8 +101,9 @@ impl Audience {
         Some(each.join(" "))
     }
 
-    /// Tells a user of `check` or of a form how to apply `setting`, which would make the requirement `asked`
-    /// decidable. Returns `None` if the reader should be shown the manifest line instead.
+    /// Returns advice for a user of `check` or of a form on how to apply `setting`. The setting would make
+    /// the requirement `asked` decidable. Returns `None` if the reader should be shown the manifest line
+    /// instead.
     pub fn remedy(
         self,
         setting: &Setting,
@@ -119,7 +120,8 @@ impl Audience {
         let is_beside = finding.requirements.len() > 1 && asked.quantity == "humidity";
         let accuracy = self.option(if is_beside { "humidity-accuracy" } else { "accuracy" });
         match setting {
-            // `check` rejects a time with a UTC offset if the files have no time zone.
+            // If the files have no time zone, remove the trailing `Z`, because `check` then rejects a time
+            // with a UTC offset.
             Setting::From { .. } | Setting::Until { .. } if times.is_as_written() => {
                 Some(format!("{} {}", self.option(setting.field()), setting.value().trim_end_matches('Z')))
             }

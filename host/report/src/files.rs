@@ -25,7 +25,8 @@ pub(crate) struct Account<'a> {
     /// Notes that need the reader's attention: assumptions, missing readings, and rows that no instrument
     /// selected.
     pub(crate) notes: Vec<Explanation>,
-    /// Changes to the data: rows that no instrument selected, and units that were overridden.
+    /// Descriptions of how the data that were used differ from the file: rows that no instrument selected,
+    /// and units that were overridden.
     pub(crate) changes: Vec<String>,
 }
 

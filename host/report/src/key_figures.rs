@@ -12,7 +12,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use crate::times::Times;
 use crate::wording::Scale;
 
-/// Whether the readings have times. If not, there are no dates and no durations to show.
+/// Returns whether the requirement's readings have timestamps. If not, there are no dates and no durations to
+/// show.
 pub(crate) fn has_times(asked: &RequirementFinding) -> bool {
     asked.records.is_empty() || asked.records.iter().any(|record| record.max_gap.is_some())
 }

@@ -234,7 +234,7 @@ pub fn chart_file_name(kind: ChartKind) -> String {
     format!("{name}.svg")
 }
 
-/// The media type of a report or a chart, by the name of its file.
+/// Returns the media type of a report or a chart, based on the extension of its file name.
 pub fn media_type(name: &str) -> &'static str {
     match name.rsplit_once('.').map(|(_, ending)| ending) {
         Some("md") => "text/markdown; charset=utf-8",

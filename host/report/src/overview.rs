@@ -18,7 +18,7 @@ const TEXT_WIDTH: usize = 110;
 /// reports.
 #[derive(Debug, Clone)]
 pub struct Overview {
-    /// The answer to each question in a few words, the worst first. There is at least one.
+    /// A short answer to each question, with the worst answer first. There is at least one.
     pub headlines: Vec<String>,
     /// Further answers and remarks.
     pub remarks: Vec<String>,

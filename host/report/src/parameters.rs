@@ -9,7 +9,7 @@ use crate::Audience;
 
 #[derive(Debug, Default)]
 pub(crate) struct ArtifactOptions {
-    /// Title in place of the manifest's name.
+    /// The report's title, which replaces the manifest's name.
     pub(crate) title: Option<String>,
     /// The time zone in which to show times. It overrides the time zone of the input files.
     pub(crate) time_zone: Option<TimeZone>,

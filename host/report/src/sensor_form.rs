@@ -12,7 +12,8 @@ pub const SILENCE: &str = "Alarm after a silence of";
 fn label(parameter: Parameter) -> Option<&'static str> {
     match parameter {
         Parameter::Accuracy => Some(ACCURACY),
-        // Lost data are no worse than a silence of the same length, so one form field sets both limits.
+        // One form field sets both limits, because losing data for some time is no worse than a silence of
+        // the same length.
         Parameter::MaxGap | Parameter::MaxLoss => Some(SILENCE),
         _ => None,
     }
@@ -74,8 +75,8 @@ mod tests {
         serde_json::from_value(all[name].take()).unwrap()
     }
 
-    /// Returns the wording for `audience` of every kind of remark and of advice, and of the losses whose
-    /// advice names a parameter.
+    /// Returns the text that `audience` sees for every kind of remark, every kind of advice, and each loss
+    /// whose advice names a parameter.
     fn all_advice(audience: Audience) -> String {
         let mut finding: Finding = cases("Finding");
         finding.remarks_details = cases("Remark");

@@ -26,7 +26,7 @@ fn is_unprintable(c: char) -> bool {
     c.is_control() || is_invisible
 }
 
-/// Escapes a text so that HTML shows it unchanged, also in an attribute.
+/// Escapes a text so that HTML shows it literally, in element content or in an attribute value.
 pub(crate) fn escape_html(text: &str) -> String {
     let text = printable(text);
     let mut escaped = String::with_capacity(text.len() + 8);
@@ -43,8 +43,8 @@ pub(crate) fn escape_html(text: &str) -> String {
     escaped
 }
 
-/// Capitalizes the first letter of a text, unless the first word is a name such as `pH` and not a plain
-/// lower-case word.
+/// Capitalizes the first letter of a text if its first word consists only of lower-case letters. A name such
+/// as `pH` is left unchanged.
 pub(crate) fn capitalized(text: &str) -> String {
     let first = text.split(' ').next().unwrap_or_default();
     let is_word = first.chars().all(|c| c.is_ascii_lowercase());
@@ -85,7 +85,7 @@ pub(crate) fn estimated(estimate: &Estimate) -> String {
     }
 }
 
-/// Formats a value with enough digits to tell the readings of an estimate apart.
+/// Formats `value` with enough digits to distinguish the lowest and the highest reading behind `estimate`.
 pub(crate) fn reading_of(estimate: &Estimate, value: f64) -> String {
     format::between(value, estimate.least.value, estimate.greatest.value)
 }

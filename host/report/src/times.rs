@@ -11,7 +11,7 @@ use jiff::tz::TimeZone;
 use crate::ReportInput;
 use crate::step_outcome::StepOutcome;
 
-/// Writes times in one zone.
+/// Formats times in one time zone.
 #[derive(Debug, Clone)]
 pub struct Times {
     zone: TimeZone,

@@ -30,8 +30,8 @@ pub(crate) fn prefix(finding: &Finding, asked: &RequirementFinding) -> String {
     if finding.requirements.len() > 1 { format!("{}: ", asked.id) } else { String::new() }
 }
 
-/// Returns the leading reasons of the finding: silent instruments, then the answers to the manifest's
-/// questions. The remaining reasons give the evidence for these answers.
+/// Returns the reasons at the start of the finding's list: first those about silent instruments, then the
+/// answers to the manifest's questions. The rest of the list gives the evidence for these answers.
 pub(crate) fn answers(finding: &Finding, reader: Reader<'_>) -> Vec<String> {
     let mut reasons = wording::reasons(finding, reader);
     reasons.truncate(count_answers(finding));
@@ -78,7 +78,7 @@ fn count_answers(finding: &Finding) -> usize {
     before_the_questions + finding.requirements.len() + usize::from(finding.belief.is_some())
 }
 
-/// The kind of each reason.
+/// Returns the kind of each of the finding's reasons, in order.
 fn kinds(finding: &Finding) -> impl Iterator<Item = ReasonKind> {
     let has_requirement = |estimate: usize| {
         finding.estimates.get(estimate).is_some_and(|estimate| is_required(finding, &estimate.quantity))

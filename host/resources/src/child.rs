@@ -17,13 +17,15 @@ pub const CHILD_ALLOCATOR: (&str, &str) = ("MIMALLOC_ARENA_RESERVE", "32768");
 /// # Errors
 /// When the operating system rejects a limit.
 pub fn limit_child(cpu_seconds: u64, memory_bytes: u64, open_files: u64) -> rustix::io::Result<()> {
-    // If the machine still runs out of memory, the kernel kills this process before the host. Only Linux has this file.
+    // Make the kernel's out-of-memory killer choose this process before the host. The error is ignored
+    // because only Linux has this file.
     let _ = fs::write("/proc/self/oom_score_adj", "1000");
     let both = |value: u64| Rlimit { current: Some(value), maximum: Some(value) };
     setrlimit(Resource::Core, both(0))?;
     setrlimit(Resource::Nofile, both(open_files))?;
     setrlimit(Resource::As, both(memory_bytes))?;
-    // The soft limit sends SIGXCPU, which tells the parent why the child ended; the hard limit kills.
+    // At the soft limit, the kernel sends SIGXCPU, which tells the parent why the child ended. At the hard
+    // limit, one second later, the kernel kills the child.
     setrlimit(Resource::Cpu, Rlimit { current: Some(cpu_seconds), maximum: Some(cpu_seconds + 1) })?;
     // Lowering the priority is only a courtesy to other processes, so a failure does not matter.
     let _ = rustix::process::nice(NICENESS);

@@ -8,7 +8,8 @@ use crate::shares::{Share, Shares};
 
 /// Requests of up to this many MiB are small.
 pub const LITTLE: usize = 12;
-/// The maximum reserve for small requests, in MiB. It is enough for more calls than ever run at once.
+/// The maximum size of the reserve for small requests, in MiB. This is enough for more small requests than
+/// are ever active at once.
 const MOST_KEPT: usize = 1024;
 
 /// A pool of memory that tenants share. Clones refer to the same pool.

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use lru::LruCache;
 use parking_lot::Mutex;
 
-/// How long a noted digest stays valid. This is less than the age at which a journal may delete an
-/// unreferenced blob.
+/// How long a digest stays valid after it is added to the cache. This is less than the age at which a journal
+/// may delete an unreferenced blob.
 pub const COUNTS_FOR: Duration = Duration::from_secs(300);
 /// The maximum number of digests in the cache.
 const MAX_REMEMBERED: NonZeroUsize = NonZeroUsize::new(65_536).unwrap();

@@ -84,10 +84,11 @@ impl Shares {
         Self(Arc::new(Shared { whole: whole.max(1), least, state: Mutex::default() }))
     }
 
-    /// Take `amount` units without waiting.
+    /// Takes `amount` units without waiting.
     ///
     /// # Errors
-    /// If not enough is free. `what` names the units in the message, such as `requests under way`.
+    /// If too few units are free, or the tenant would exceed its own limit. `what` names the units in the
+    /// error message, such as `requests under way`.
     pub fn take(&self, tenant: Option<&str>, amount: usize, what: &'static str) -> Result<Share, Exhausted> {
         let amount = amount.clamp(1, self.0.whole);
         let mut state = self.state();
@@ -102,8 +103,9 @@ impl Shares {
     pub async fn wait(&self, tenant: Option<&str>, amount: usize) -> Share {
         let amount = amount.clamp(1, self.0.whole);
         loop {
-            // If the caller gives up, dropping `_next` serves the requests behind this one. `_next` is
-            // dropped after `given`, whose drop marks this request as abandoned.
+            // If the caller drops this future, the request must not block the requests behind it. `given` is
+            // dropped first, which marks the request as abandoned. Dropping `_next` then serves the remaining
+            // requests.
             let _next = Next(self);
             let (ready, given) = oneshot::channel();
             self.state().push(tenant, Waiting { amount, ready });
@@ -154,8 +156,8 @@ impl Shares {
 
     /// Grants the waiting requests for which enough units are free.
     fn serve(&self) {
-        // Collects the shares of requests that were just abandoned. Dropping a share takes the lock, so they
-        // are dropped last.
+        // Collects the shares that could not be delivered because their request was just abandoned. Dropping
+        // a share takes the lock, so these shares are dropped only after the lock is released.
         let mut returned = Vec::new();
         let mut state = self.state();
         while let Some((tenant, waiting)) = state.next(&self.0) {

@@ -1,6 +1,6 @@
 //! The cache of compiled code on disk. A file's name contains two digests. One covers the compiler's inputs:
 //! the component, wasmtime's version and the settings. The other is a keyed digest of the file's own bytes.
-//! Because both are in the name, a single rename completes a file.
+//! Because both digests are in the name, a single rename stores the code and its digests atomically.
 //!
 //! Compiled code is machine code, so anyone who makes the host load a forged file escapes the sandbox. A file
 //! is therefore loaded only if its keyed digest is valid under the host's secret key. This key is random and

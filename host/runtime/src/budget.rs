@@ -30,8 +30,9 @@ pub fn open_files() -> usize {
     files.and_then(|files| usize::try_from(files).ok()).unwrap_or(usize::MAX)
 }
 
-/// Returns the part of `budget` that the host reserves for itself: for consensus, its state, requests, large
-/// responses and compiled code. The host uses about 200 MiB when all attack tests run against it at once.
+/// Returns the part of the memory `budget` that the host reserves for itself: for consensus, its state,
+/// requests, large responses and compiled code. For comparison, the host uses about 200 MiB under the
+/// combined load of all attack tests.
 pub(crate) fn reserve(budget: u64) -> u64 {
     ((192 << 20) + budget / 8).min(budget / 2)
 }
@@ -52,8 +53,9 @@ fn container_limit(root: &Path, membership: &str) -> Option<u64> {
         } else {
             continue;
         };
-        // Walk up the tree, because a parent's limit also applies to its children. Inside a container, the
-        // path may be the outer machine's and not exist. The root is then the container's own group.
+        // Walk up the cgroup tree, because a parent's limit also applies to its children. Inside a container,
+        // `path` may refer to the outer machine's tree and so not exist here. The walk then reaches the root,
+        // which is the container's own cgroup.
         let mut group = base.join(path.trim_start_matches('/'));
         loop {
             if let Some(limit) = fs::read_to_string(group.join(file)).ok().and_then(|text| limit_value(&text))

@@ -92,7 +92,7 @@ impl Call {
         }
     }
 
-    /// End the call and return what it used.
+    /// Ends the call and returns the time and fuel that it used.
     pub(crate) fn end(self, store: &Store<Guest>) -> Used {
         Used {
             wall: self.started.elapsed(),
@@ -101,7 +101,8 @@ impl Call {
     }
 }
 
-/// Returns the failure of a call that did not return.
+/// Determines the failure to report for a call in which the guest did not return, for example because it
+/// trapped or ran out of time.
 pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::Infallible>) -> Failure {
     let guest = store.data_mut();
     let limits = &guest.limits;
@@ -172,7 +173,8 @@ pub(crate) fn returned(store: &mut Store<Guest>, mut failure: Failure) -> Failur
     if let Failure::Unavailable { message, .. } | Failure::Failed { message } = &mut failure
         && let Some(why) = guest.wasi.connection_failure()
     {
-        // Add the host's reason, because the guest knows only that there is no connection.
+        // Append the host's reason for the failed connection, because the guest knows only that it could not
+        // connect.
         message.push_str("; ");
         message.push_str(&why);
     }

@@ -17,9 +17,9 @@ pub struct CheckReport {
     pub imports: Vec<String>,
     /// The component's exports, in the order of their declaration.
     pub exports: Vec<String>,
-    /// Bytes of linear memory with which a session starts.
+    /// The initial linear memory of a session, in bytes.
     pub minimum_memory: u64,
-    /// Table elements with which a session starts.
+    /// The initial number of table elements of a session.
     pub minimum_table_elements: u64,
     /// The problems that the check found, with errors before warnings.
     pub findings: Vec<Finding>,

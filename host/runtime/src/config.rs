@@ -30,7 +30,7 @@ pub struct RuntimeConfig {
     /// The maximum number of plugins that stay loaded in memory. The least recently used plugin is evicted
     /// first.
     pub loaded_plugins: usize,
-    /// Bytes of linear memory that a component may take for `describe`.
+    /// The maximum linear memory of a component during its `describe` call, in bytes.
     pub describe_memory: u64,
     /// The maximum linear memory of one session in bytes, even if the session's request asks for more. Must
     /// be a multiple of 64 KiB.
@@ -40,8 +40,8 @@ pub struct RuntimeConfig {
     /// The maximum number of open sessions. Further sessions wait. `None` derives the number from the memory
     /// budget.
     pub max_sessions: Option<u32>,
-    /// Whether instances come from a pool of preallocated slots. If there is too little address space for it (`ulimit
-    /// -v`), memory is taken on demand instead.
+    /// Whether instances come from a pool of preallocated slots. If there is too little address space for the
+    /// pool (see `ulimit -v`), each instance is allocated on demand instead.
     pub pooling: bool,
 }
 
@@ -93,8 +93,8 @@ impl CompilerCommand {
 pub struct CompileLimits {
     /// Seconds of CPU time, all threads together.
     pub cpu_seconds: u64,
-    /// The limit on address space, in bytes. It is lowered to half of the memory that calls may use, but not
-    /// below 512 MiB.
+    /// The limit on address space, in bytes. The runtime caps it at half of the memory that is available for
+    /// calls into plugins, but does not lower it below 512 MiB.
     pub memory_bytes: u64,
     /// The limit on writable memory, in bytes. While a tenant's upload is compiled, this amount is charged to
     /// the tenant.

@@ -140,7 +140,7 @@ fn check_uncertainty(uncertainty: f64) -> Result<(), String> {
     }
 }
 
-/// Check the name of an attribute.
+/// Checks the name of an attribute.
 ///
 /// # Errors
 /// When the name is empty or too long.
@@ -154,10 +154,10 @@ pub(crate) fn check_attribute(name: &str) -> Result<(), String> {
     }
 }
 
-/// Parse a JSON Schema.
+/// Parses a JSON Schema.
 ///
 /// # Errors
-/// When it is too long or not a JSON object.
+/// When `text` is too long or is not a JSON object.
 pub(crate) fn schema(field: &str, text: &str) -> Result<Map<String, serde_json::Value>, String> {
     if text.len() > MAX_SCHEMA {
         return Err(format!("`{field}` has {} bytes, {MAX_SCHEMA} are allowed", text.len()));

@@ -18,19 +18,19 @@ pub struct Description {
     pub summary: String,
     /// Alternative names by which manifests can refer to the plugin.
     pub aliases: Vec<String>,
-    /// The quantities that it may measure.
+    /// The quantities that the plugin may measure.
     pub quantities: Vec<Quantity>,
     /// JSON Schema of the parameters of a session.
     pub parameters_schema: Map<String, serde_json::Value>,
     /// JSON Schema of the parameters of a step.
     pub step_parameters_schema: Map<String, serde_json::Value>,
-    /// The capabilities that it requests.
+    /// The capabilities that the plugin requests.
     pub capabilities: Vec<Capability>,
-    /// The optional lifecycle functions that it implements.
+    /// The optional lifecycle functions that the plugin implements.
     pub lifecycle: Lifecycle,
-    /// Bytes of linear memory with which a session starts, all memories together.
+    /// The initial size of all linear memories of a session, in bytes.
     pub minimum_memory: u64,
-    /// Table elements with which a session starts, all tables together.
+    /// The initial number of elements in all tables of a session.
     pub minimum_table_elements: u64,
     /// The interfaces that the component imports, sorted.
     pub imports: Vec<String>,
@@ -62,7 +62,8 @@ pub struct Quantity {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "capability", content = "target", rename_all = "kebab-case")]
 pub enum Capability {
-    /// Outgoing HTTP to an authority, or `*` if the parameters determine the authority.
+    /// Outgoing HTTP to a URL authority (host and port), or `*` if the instrument's parameters determine the
+    /// authority.
     Http(String),
     /// Outgoing TCP to an address, or `*` if the parameters determine the address.
     Tcp(String),

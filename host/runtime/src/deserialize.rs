@@ -8,7 +8,7 @@ use wasmtime::Engine;
 use wasmtime::component::Component;
 
 /// The path of a file that only this host or root can have written. Only the modules `aot` and `shipped` may
-/// create this type, after they have verified that.
+/// create this type, and only after they have verified the file's origin.
 pub(crate) struct Verified<'a>(&'a Path);
 
 impl<'a> Verified<'a> {
@@ -25,7 +25,7 @@ impl<'a> Verified<'a> {
     }
 }
 
-/// Map compiled code from a verified file.
+/// Memory-maps compiled code from a verified file.
 ///
 /// # Errors
 /// When wasmtime finds that the file was made by another version or with other settings, or cannot map it.

@@ -18,7 +18,8 @@ pub(crate) const GUEST_STACK: usize = 1 << 20;
 /// touched.
 const FIBRE_STACK: usize = 2 << 20;
 
-/// Core instances that one component may have. Python components have about a dozen, one for each shared library.
+/// The maximum number of core instances in one component. Python components have about a dozen, one for each
+/// shared library.
 pub(crate) const MAX_CORE_INSTANCES: u32 = 200;
 /// The maximum number of linear memories in one component. All known toolchains produce one or two, and
 /// adapter modules share these memories.
@@ -42,8 +43,9 @@ const FEWEST_SESSIONS: u64 = 16;
 
 /// Unused slots may together keep `1 / RESIDENT_SHARE` of the memory budget resident.
 const RESIDENT_SHARE: u64 = 16;
-/// The maximum number of bytes of a linear memory that stay resident in a free slot. 2 MiB measured better
-/// than 0 and 256 KiB, because a fresh instance finds its pages mapped and takes no page faults.
+/// The maximum number of bytes of a linear memory that stay resident in a free slot. In measurements, 2 MiB
+/// was faster than 0 or 256 KiB, because a new instance finds its pages already mapped and causes no page
+/// faults.
 const MOST_RESIDENT: u64 = 2 << 20;
 
 /// The size of the pool of instances.
@@ -92,17 +94,17 @@ pub(crate) fn code_settings() -> Config {
         config.wasm_features(feature, false);
     }
     config.wasm_component_model(true);
-    // The contract is synchronous, and wasmtime's support for concurrent tasks doubles the cost of a warm call. Async
-    // host functions work without it: they need only fibres.
+    // Disable wasmtime's support for concurrent tasks, which doubles the cost of a warm call. The plugin
+    // contract is synchronous, and async host functions need only fibres, so nothing depends on that support.
     config.concurrency_support(false);
     config.epoch_interruption(true);
-    // Fuel counting is compiled into the code, so it is always on. It has no measurable cost. A call without
-    // a fuel limit gets unlimited fuel.
+    // Fuel counting is compiled into the code, so it cannot be switched per call and is always on. It has no
+    // measurable cost. A call without a fuel limit gets unlimited fuel.
     config.consume_fuel(true);
     // Give a NaN the same bits on every machine, so that a replay produces identical results.
     config.cranelift_nan_canonicalization(true);
-    // The other register allocator compiles faster but produces slower code. Prefer fast code, because a
-    // component is compiled only once.
+    // Use the backtracking register allocator. The alternative compiles faster but produces slower code, and
+    // a component is compiled only once.
     config.cranelift_regalloc_algorithm(RegallocAlgorithm::Backtracking);
     config.max_wasm_stack(GUEST_STACK);
     config.async_stack_size(FIBRE_STACK);
@@ -150,8 +152,8 @@ fn pool(settings: &RuntimeConfig, size: PoolSize) -> PoolingAllocationConfig {
     pool.total_stacks(size.sessions);
     // Core instances reserve no memory, so allow enough of them for every session to reach its limit.
     pool.total_core_instances(size.sessions.saturating_mul(MAX_CORE_INSTANCES));
-    // Memories and tables reserve address space, so there are only two memories and eight tables for each session on
-    // average. If they run out, the call ends with a failure of the host that may be retried.
+    // Memories and tables reserve address space, so the pool has only two memories and eight tables per
+    // session on average. If the pool runs out, the call fails with a host error and may be retried.
     pool.total_memories(size.sessions.saturating_mul(2));
     pool.total_tables(size.sessions.saturating_mul(8));
     pool.max_core_instances_per_component(MAX_CORE_INSTANCES);
@@ -169,7 +171,8 @@ fn pool(settings: &RuntimeConfig, size: PoolSize) -> PoolingAllocationConfig {
     // Keep the first 64 KiB of each table resident. That is about 8,000 elements, which is more than most
     // components have.
     pool.table_keep_resident(64 << 10);
-    // Reset only the pages that a guest wrote to. One system call finds them, on Linux 6.7 and later.
+    // When a slot is reused, reset only the pages that the previous guest wrote to. On Linux 6.7 and later,
+    // one system call finds these pages.
     pool.pagemap_scan(Enabled::Auto);
     pool
 }

@@ -49,7 +49,8 @@ pub enum LoadError {
         /// A description of the defect, with its offset.
         message: String,
     },
-    /// The component imports an interface that no host of this contract provides.
+    /// The component imports an interface that is not part of the plugin contract, so the host does not
+    /// provide it.
     #[error("the component imports what this host does not have: {}", list_unknown(.imports))]
     UnknownImport {
         /// All unknown imports, each with the most similar name that the host provides.

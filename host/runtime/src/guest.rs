@@ -57,7 +57,8 @@ pub(crate) struct Guest {
     pub(crate) stored: bool,
     /// The instrument's checkpoint, which is stored together with `state`.
     pub(crate) checkpoint: Option<Vec<u8>>,
-    /// If this is set, an observation stores the packed times and values of each series here.
+    /// If this is `Some`, the times and values of each observed series are stored here in packed form, and
+    /// the series in the observation are left empty.
     pub(crate) packed: Option<Vec<[Vec<u8>; 2]>>,
 }
 
@@ -103,7 +104,8 @@ impl Guest {
         }
     }
 
-    /// Continues the session for another step, which has its own facts, data and tape.
+    /// Prepares the open session for another step. The step's facts, data source and tape replace those of
+    /// the previous step.
     pub(crate) fn resume(&mut self, request: SessionRequest) {
         self.wasi.forget_denials();
         self.rows_tape = request.rows_tape();
@@ -140,8 +142,9 @@ pub(crate) fn store(engine: &wasmtime::Engine, guest: Guest) -> Store<Guest> {
     store.call_hook(move |mut context, hook| {
         match hook {
             CallHook::CallingHost => {
-                // Limit how much wasmtime copies out of the guest, before it copies. During a host call, the
-                // limit for arguments applies. The limit for the guest's results is restored below.
+                // Limit the number of bytes that wasmtime may copy out of the guest, so that oversized data
+                // are rejected before they are copied. During a host call, the limit for arguments applies.
+                // The limit for the guest's results is restored below.
                 context.set_hostcall_fuel(argument_bytes);
                 count_host_call(&mut context)?;
             }

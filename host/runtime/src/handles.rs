@@ -6,6 +6,6 @@ pub(crate) const MAX_RESOURCES: usize = 128;
 
 /// Sockets that a session may hold at once. Each is a file descriptor of the host.
 pub(crate) const MAX_SOCKETS: usize = 32;
-/// The socket limit for a session that may not connect anywhere. Such a session still gets sockets, so that
-/// the host can report the address to which the guest tried to connect.
+/// The socket limit for a session that is not allowed to connect to any address. Such a session can still
+/// create sockets, so that the host can report the address to which the guest tried to connect.
 pub(crate) const FEW_SOCKETS: usize = 2;

@@ -18,9 +18,9 @@ const PAGE: u64 = 65_536;
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Inspection {
-    /// Names of the component's own imports.
+    /// The names that the outermost component imports. Nested components and modules are not included.
     pub(crate) imports: Vec<String>,
-    /// Names of the component's own exports.
+    /// The names that the outermost component exports.
     pub(crate) exports: Vec<String>,
     /// The initial size of all memories, in bytes.
     pub(crate) minimum_memory: u64,
@@ -67,8 +67,8 @@ pub(crate) fn inspect(bytes: &[u8]) -> Result<Inspection, LoadError> {
                     count(&mut items)?;
                 }
             }
-            // Multiple memories are enabled only for the adapters between components, which define no memory
-            // themselves.
+            // Reject a core module that defines several memories. The engine enables multiple memories only
+            // for the adapters between components, and those adapters define no memory themselves.
             Payload::MemorySection(section) if section.count() > 1 => {
                 return Err(LoadError::CompileFailed {
                     message: "a core module defines several memories, and may have only one".to_owned(),

@@ -50,7 +50,8 @@ impl Limiter {
         self.outgrew_memory
     }
 
-    /// Takes the failure for the most recent request to grow that was denied during this call, if any.
+    /// Returns and clears the failure that describes the last memory or table growth that was denied during
+    /// this call, if any.
     pub(crate) fn take_refused(&mut self) -> Option<Failure> {
         self.refused.take()
     }

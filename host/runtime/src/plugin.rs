@@ -76,10 +76,10 @@ impl Plugin {
         })
     }
 
-    /// Runs one of many steps of the same instrument with the same parameters. `open` is the session that the
-    /// previous step left open, if any. The session is left open again if the observation succeeded and the
-    /// instrument holds connections. If the instrument supports checkpoints, one is saved with its state, and
-    /// a fresh session resumes from it.
+    /// Runs one step for an instrument that runs repeatedly with the same parameters. `open` is the session
+    /// that the previous step left open, if any. The session stays open after this step if the observation
+    /// succeeded and the instrument holds connections. If the instrument supports checkpoints, a checkpoint
+    /// is saved with its state, and a new session resumes from that checkpoint.
     pub fn run_again<'a>(
         &'a self,
         open: Option<Session>,
@@ -112,7 +112,7 @@ impl Plugin {
         step_parameters: &Parameters,
         is_again: bool,
     ) -> Result<(Result<Observation, Failure>, Session), Report> {
-        // The guest learns the step's name only in `observe`.
+        // Hide the step's name while the session opens. The guest must learn it only in `observe`.
         let step = std::mem::take(&mut request.facts.step);
         restore_state(&mut request)?;
         let mut checkpoint = None;
@@ -220,7 +220,7 @@ impl Loaded {
     }
 }
 
-/// Records the state that an earlier step saved on the tape. In a replay, reads that state from the tape
+/// Writes the state that an earlier step saved to the tape. In a replay, reads that state from the tape
 /// instead.
 #[allow(clippy::result_large_err)] // As for `open`.
 fn restore_state(request: &mut SessionRequest) -> Result<(), Report> {

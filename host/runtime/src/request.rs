@@ -21,7 +21,7 @@ use crate::tape::Tape;
 pub struct SessionRequest {
     /// The session's parameters, with secrets already resolved.
     pub parameters: Parameters,
-    /// Facts of the inquiry.
+    /// Information about the inquiry and the step that the guest can query.
     pub facts: Facts,
     /// Limits of each call.
     pub limits: Limits,
@@ -38,7 +38,7 @@ pub struct SessionRequest {
     /// Whether the rows are recorded on the tape too. If not, a replay needs the same `substrate`. A replay
     /// that has a substrate always reads from it.
     pub tapes_rows: bool,
-    /// Ends the session's calls early.
+    /// A token that cancels the session's calls.
     pub cancel: CancellationToken,
     /// Receives log lines and progress reports as the guest produces them.
     pub listener: Option<Arc<dyn Listener>>,
@@ -63,7 +63,7 @@ impl SessionRequest {
     }
 }
 
-/// Facts of the inquiry that the guest may know.
+/// Information about the inquiry and the step that the guest can query.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Facts {
     /// Identifier of the inquiry.
@@ -81,23 +81,23 @@ pub struct Facts {
 /// The result size in bytes that every guest is allowed, however little memory it has.
 const LEAST_RESULT: u64 = 1 << 20;
 
-/// The maximum number of readings in one observation, however large its data are. This many readings with
-/// their times fill the default memory.
+/// The maximum number of readings in one observation, however large the input is. This many readings with
+/// their timestamps fill the default memory limit.
 pub const MAX_READINGS: u64 = 15_000_000;
 /// The fewest bytes that a reading takes in a file: a digit and a delimiter.
 const LEAST_CELL: u64 = 2;
 /// The most bytes that a reading of a series takes, with its time, value and uncertainty.
 const MOST_READING: u64 = 24;
-/// The number of bytes of data that extends the time limit of a call by one second. Files are read about ten
-/// times faster than this rate.
+/// The time limit of a call is extended by one second for every this many bytes of input. Files are actually
+/// read about ten times faster than this.
 const BYTES_PER_SECOND: u64 = 4 << 20;
 
 /// Limits of each call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limits {
-    /// Bytes of linear memory, all memories of the component together.
+    /// The maximum total size of the component's linear memories, in bytes.
     pub memory: u64,
-    /// Elements of all tables together.
+    /// The maximum total number of elements in the component's tables.
     pub table_elements: u64,
     /// The maximum number of core WebAssembly instances.
     pub instances: u32,
@@ -107,7 +107,7 @@ pub struct Limits {
     pub fuel: Option<u64>,
     /// The maximum number of host calls during one call into the guest.
     pub host_calls: u64,
-    /// Bytes of log lines that are kept in one call; more are counted and dropped.
+    /// The maximum bytes of log lines that are kept for one call. Further lines are dropped and only counted.
     pub log_bytes: u64,
     /// The maximum number of readings in one observation.
     pub readings: u64,
@@ -143,8 +143,8 @@ impl Limits {
         self
     }
 
-    /// Records the limits that a component can observe on the tape. In a replay, replaces them with the
-    /// recorded limits. A replay keeps its own limits on time and on the log.
+    /// Writes the limits that can affect a component's behaviour to the tape. In a replay, replaces them with
+    /// the recorded limits. A replay keeps its own limits on time and on the log.
     pub(crate) fn through(&mut self, tape: &Tape) -> Result<(), Ended> {
         let sizes = (self.memory, self.table_elements, self.result_bytes, self.state_bytes);
         let counts = (self.instances, self.fuel, self.host_calls, self.readings);
@@ -189,7 +189,7 @@ pub trait Listener: Send + Sync {
     fn progress(&self, fraction: f64, message: &str);
 }
 
-/// Everything that one session gives back.
+/// The result of a session, together with its logs, resource usage and state.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Report {
     /// The observation, or why there is none.

@@ -46,7 +46,7 @@ const DESCRIBE_HOST_CALLS: u64 = 100_000;
 /// which were measured to need 360 MiB.
 const LEAST_COMPILER_MEMORY: u64 = 512 << 20;
 
-/// The sandbox. Clones share it.
+/// The sandbox that loads and runs plugins. Clones refer to the same sandbox.
 #[derive(Clone)]
 pub struct Runtime(Arc<Shared>);
 
@@ -431,8 +431,8 @@ impl Shared {
     }
 }
 
-/// Adds the guest's last log line, usually the panic message, to a trap. The log of `describe` is not shown
-/// anywhere else.
+/// If `failure` is a trap, appends the guest's last log line, which is usually the panic message. This is the
+/// only place where the log of `describe` is shown.
 fn with_last_words(failure: Failure, store: &wasmtime::Store<Guest>) -> Failure {
     match (failure, store.data().logs.take().pop()) {
         (Failure::Trap { message }, Some(line)) => {

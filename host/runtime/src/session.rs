@@ -103,8 +103,8 @@ impl Session {
         Ok(())
     }
 
-    /// Brings the instrument into a known state. Does nothing if the instrument's lifecycle does not include
-    /// calibration.
+    /// Calibrates the instrument, which brings it into a known state. Does nothing if the instrument's
+    /// lifecycle does not include calibration.
     ///
     /// # Errors
     /// Fails if the instrument fails or hits a limit.
@@ -123,10 +123,10 @@ impl Session {
         Ok(calibration)
     }
 
-    /// Take readings.
+    /// Asks the instrument for readings.
     ///
     /// # Errors
-    /// When the instrument fails, breaks the contract, or a limit is met.
+    /// When the instrument fails, violates the plugin contract, or hits a limit.
     pub async fn observe(&mut self, step: &str, parameters: &Parameters) -> Result<Observation, Failure> {
         let parameters = json(parameters)?;
         let call = self.begin()?;
@@ -202,7 +202,8 @@ impl Session {
         self.store.data().logs.line(LogLevel::Warn, message, Vec::new());
     }
 
-    /// Resumes from a checkpoint of the same version of the instrument with the same parameters.
+    /// Restores a checkpoint. It must have been taken by the same version of the instrument, with the same
+    /// parameters.
     ///
     /// # Errors
     /// Fails if the instrument cannot restore the checkpoint, or if the call hits a limit.
@@ -225,7 +226,7 @@ impl Session {
         self.store.data().tape.answer("connections", || connections).unwrap_or(0)
     }
 
-    /// The number of the attempt that used the session last.
+    /// Returns the number of the step attempt that used the session last.
     pub fn attempt(&self) -> u32 {
         self.store.data().facts.attempt
     }

@@ -40,7 +40,7 @@ impl Drop for Running {
 }
 
 impl Ticker {
-    /// Start the thread.
+    /// Starts the ticker thread.
     ///
     /// # Errors
     /// When the operating system cannot start the thread.

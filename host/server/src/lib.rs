@@ -1,4 +1,5 @@
-//! The HTTP side of a host: sockets, TLS, the API under `/v1`, and the worker that passes the API on.
+//! The HTTP side of a host: sockets, TLS, the API under `/v1`, and the worker that forwards API requests to
+//! members.
 //!
 //! It reads requests and writes responses. `inquisitor_app` decides everything in between. The web pages are
 //! in a crate that depends on this one, and their routes are passed to [`serve`].

@@ -53,7 +53,7 @@ pub struct Parts {
     /// The data directory that the conductor was opened on. Incoming uploads are written below it. So are reports that
     /// manifests write to files, unless [`ServerConfig::artifact_dir`] is set.
     pub data_dir: PathBuf,
-    /// Makes the routes of the pages for browsers.
+    /// Builds the routes of the web pages.
     pub pages: fn(&Arc<App>) -> Router<Arc<App>>,
     /// Called with the bound address once the host listens. If port 0 was requested, the address has the port
     /// that the system chose.

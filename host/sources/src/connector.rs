@@ -47,7 +47,7 @@ pub(crate) trait Connector: Send + Sync {
         Vec::new()
     }
 
-    /// Notifies the connector that the next round of each step is the last round on this host.
+    /// Notifies the connector that this host will run only one more round of each of the inquiry's steps.
     fn leave(&self, _inquiry: &InquiryId, _leaving: Leaving) {}
 
     /// Transfers a step's subscription to a step of the inquiry's successor. Each step is identified by its
@@ -63,7 +63,7 @@ pub(crate) enum Output {
     /// A temporary file that the caller parses.
     Spooled {
         file: File,
-        /// The name of the rows in messages, such as `the database's answer`.
+        /// The name by which error messages refer to these rows, such as `the database's answer`.
         name: &'static str,
         /// How to parse the file.
         parameters: Parameters,

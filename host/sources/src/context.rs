@@ -49,7 +49,7 @@ pub struct Request<'a> {
     pub source: &'a Substrate,
     /// The name of the step.
     pub step: &'a str,
-    /// Whether rows are needed.
+    /// Whether the attempt needs the rows, or only a check that the source can be read.
     pub wanted: Wanted,
     /// The time limit for a server to deliver all rows.
     pub timeout: Duration,
@@ -59,7 +59,7 @@ pub struct Request<'a> {
 
 impl Request<'_> {
     /// Returns whether the data come from a server. Such data are fetched within `timeout`, before the
-    /// attempt takes a slot for its call.
+    /// attempt takes a slot for calling its instrument.
     pub fn is_remote(&self) -> bool {
         self.source.url().is_some()
     }
@@ -100,7 +100,7 @@ pub(crate) struct Context<'a> {
     pub(crate) secrets: Resolver<'a>,
     /// The disk slot. It is held for as long as the rows are being read, because they occupy disk space.
     pub(crate) disk_slot: Option<Share>,
-    /// See [`Context::answer_begins`].
+    /// Whether the server has begun to send rows. See [`Context::answer_begins`].
     pub(crate) has_begun: AtomicBool,
 }
 
@@ -163,7 +163,7 @@ impl<'a> Context<'a> {
         inquisitor_net::connect(grants, &self.authority(), encryption, CONNECT_TIMEOUT).await
     }
 
-    /// The grants for [`Context::connect`].
+    /// Returns the network grants that [`Context::connect`] uses to reach the source's server.
     pub(crate) fn grants(
         &self,
         certificates: Option<&str>,
@@ -182,9 +182,9 @@ impl<'a> Context<'a> {
 }
 
 impl Host {
-    /// Returns the folder from which an inquiry reads its files. `base_dir` is a folder on the member that
-    /// accepted the inquiry. For an inquiry submitted with a key, this host therefore prefers its own
-    /// `substrate_root`.
+    /// Returns the folder from which an inquiry reads its files. `base_dir` is a path on the member that
+    /// accepted the inquiry, which may be another machine. For an inquiry that was submitted with a key, this
+    /// host therefore prefers its own `substrate_root`.
     pub fn base_dir<'a>(&'a self, origin: &Origin, base_dir: Option<&'a Path>) -> Option<&'a Path> {
         match origin {
             Origin::Local | Origin::Declared { .. } => base_dir,

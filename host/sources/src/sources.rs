@@ -46,7 +46,7 @@ impl Sources {
     /// Creates the sources. `message_kib` is the memory, in KiB, for buffering broker messages between two
     /// rounds.
     pub fn new(host: Host, message_kib: usize) -> Self {
-        // The temporary folder may not exist yet.
+        // The temporary folder may not exist yet, so check the free space at its nearest existing ancestor.
         let disk = tempfile::env::temp_dir().ancestors().find_map(|folder| Folder::open(folder).ok());
         let room = disk.map_or(u64::MAX, |disk| disk.room_for_large_data());
         let slots = usize::try_from(room / DISK_PER_SLOT).unwrap_or(MAX_DISK_SLOTS);
@@ -64,10 +64,10 @@ impl Sources {
         &self.host
     }
 
-    /// Begins a request. This waits for room on the disk.
+    /// Finds the connector for a request, and waits for a disk slot if the request needs one.
     ///
     /// # Errors
-    /// If this host has no connector for the source.
+    /// Fails if this host has no connector for the source.
     pub async fn begin<'a>(&'a self, request: Request<'a>) -> Result<Opening<'a>, Failure> {
         let found = self.connectors.iter().find(|(kind, _)| kind.matches(request.source));
         let (_, connector) = found.ok_or_else(|| invalid_at("url", unknown_scheme(request.source)))?;
@@ -114,8 +114,8 @@ impl Sources {
         self.connectors.iter().for_each(|(_, connector)| connector.leave(inquiry, leaving));
     }
 
-    /// Transfers a step's subscription to a step of the inquiry's successor. Each step is identified by its
-    /// inquiry and its position.
+    /// Transfers a step's subscription to a step of the inquiry that replaces the current one. `from` and
+    /// `to` are each an inquiry and the index of one of its steps.
     pub fn pass_on(&self, from: (&InquiryId, usize), to: (&InquiryId, usize)) {
         self.connectors.iter().for_each(|(_, connector)| connector.pass_on(from, to));
     }

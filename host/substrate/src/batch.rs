@@ -14,7 +14,8 @@ pub const MAX_BATCH_BYTES: usize = 8 << 20;
 
 const MALFORMED: &str = "the source is malformed: ";
 
-/// The values of one column. An absent value is stored as a dummy value.
+/// The values of one column. A row without a value holds a placeholder, and [`Column::present`] marks it as
+/// absent.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ColumnValues {
     /// The values of a number column.
@@ -75,7 +76,7 @@ pub struct Selection {
     /// texts are equal if they parse as the same number. In a file, surrounding whitespace is ignored, and
     /// case is usually ignored. See `docs/reference/files.md`.
     pub where_equal: Vec<(String, Scalar)>,
-    /// Row of the source to start at.
+    /// The index of the source's row at which reading starts.
     pub from_row: u64,
 }
 
@@ -125,7 +126,8 @@ pub trait Source: Send + Sync {
     }
 
     /// Returns a marker for each unreadable cell or row within the data that the readers have selected and
-    /// read so far. If the rows have no times, the markers get the time `written`.
+    /// read so far. If the rows have no times, the markers get the time `written`, at which the data were
+    /// written, in nanoseconds since the Unix epoch.
     fn lost(&self, _written: i64) -> Vec<Marker> {
         Vec::new()
     }

@@ -116,7 +116,8 @@ const TEXT: usize = size_of::<String>();
 pub struct Gathering {
     values: ColumnValues,
     rows: usize,
-    /// The presence bitmap. It is `None` until the first absent value is added.
+    /// A bitmap with one bit per row, which is set if the row has a value. It is `None` until the first
+    /// absent value is added.
     present: Option<Vec<u8>>,
 }
 

@@ -70,8 +70,8 @@ pub fn concatenate(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn Sour
     Ok(Arc::new(Concatenated { parts: all.into(), columns }))
 }
 
-/// Widens a column's type so that it also fits the same column of another part. An empty column is detected
-/// as text, so any other type replaces text.
+/// Widens a column's type so that it also fits the same column of another part. Any other type takes
+/// precedence over text, because an empty column is detected as text.
 fn widen(column: &mut ColumnInfo, other: &ColumnInfo) {
     use ColumnType::{Integer, Number, Text};
     match (column.kind, other.kind) {
@@ -256,7 +256,7 @@ struct Chain {
 }
 
 impl Chain {
-    /// The next batch of a part; `None` at its end.
+    /// Returns the next batch of `part`, or `None` at the end of that part.
     fn next_of(&mut self, part: &Part, max_rows: usize) -> Result<Option<Batch>, SourceError> {
         let own = |name: &str| part.column(name).map(|column| column.name.clone());
         let rows =

@@ -10,8 +10,8 @@ use crate::roles::Role;
 /// A snapshot of what is known about a source. The counts are zero until a reader has reached the end.
 #[derive(Debug, Clone, PartialEq, Default, Serialize)]
 pub struct Description {
-    /// The options that were given or detected. Used as a manifest's `parameters`, they read the file in the
-    /// same way.
+    /// The options that were given or detected. Copying them into a manifest's `parameters` makes the host
+    /// read the file in the same way.
     pub parameters: Parameters,
     /// How the time zone of the times was determined.
     pub zone: Zone,
@@ -35,10 +35,10 @@ pub struct Description {
     pub rows: u64,
     /// Lines that are not rows.
     pub skipped: Skipped,
-    /// The numeric columns that the last finished reader selected.
+    /// Statistics for each numeric column that was selected by the most recent reader to reach the end.
     pub columns_read: Vec<ColumnRead>,
-    /// The earliest and the latest time among the rows in which the last finished reader found a value, in
-    /// nanoseconds since the Unix epoch.
+    /// The earliest and the latest time of a row with a value, as seen by the most recent reader to reach the
+    /// end. Both are in nanoseconds since the Unix epoch.
     pub period: Option<(i64, i64)>,
     /// The distinct values in each column that a reader filtered on. At most [`MAX_LABELS`] values are listed
     /// for a column, in addition to the selected ones.
@@ -58,7 +58,7 @@ pub struct Logger {
     pub due: Option<String>,
 }
 
-/// The maximum number of labels that a description lists for one column.
+/// The maximum number of distinct values ([`Label`]s) that a description lists for one column.
 pub const MAX_LABELS: usize = 256;
 /// The maximum number of line numbers in [`ColumnRead::placeholder_lines`].
 pub const MAX_PLACEHOLDER_LINES: usize = 5;
@@ -112,14 +112,14 @@ pub struct Skipped {
 }
 
 impl Skipped {
-    /// All skipped lines.
+    /// Returns the total number of skipped lines.
     pub fn total(&self) -> u64 {
         self.preamble + self.units + self.blank + self.repeated_header + self.trailer
     }
 }
 
-/// Counts of the kinds of cells that a numeric column had in the selected rows. Each row adds to exactly one
-/// of the four counts.
+/// Statistics of one numeric column over the selected rows. Each row adds to exactly one of `values`,
+/// `empty`, `placeholders` and `overloads`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct ColumnRead {
     /// The column's name.

@@ -28,10 +28,10 @@ pub struct Marker {
     pub from: i64,
     /// The latest time that the rows may be from, in nanoseconds since the Unix epoch.
     pub until: i64,
-    /// Where the first row is, and why it could not be read.
+    /// The location of the first unreadable row, and the reason that it could not be read.
     #[serde(flatten, with = "legacy::losses")]
     pub cause: Cause,
-    /// The text columns whose values are known.
+    /// The known values of the lost rows' text columns, by column name.
     pub labels: BTreeMap<String, String>,
     /// Whether `labels` is known to be complete, so that the rows had no other text column.
     pub has_all_labels: bool,
@@ -89,7 +89,7 @@ impl Markers {
         }
     }
 
-    /// Moves all markers to `target`, and gives them this span of time.
+    /// Sets the time span of every marker to `from..=until`, and moves the markers to `target`.
     fn place(&mut self, (from, until): (i64, i64), target: &mut Self) {
         self.0.drain(..).for_each(|marker| target.add(Marker { from, until, ..marker }));
     }

@@ -151,7 +151,8 @@ impl<'a> Reader<'a> {
         self.object.get(name).filter(|value| !value.is_null())
     }
 
-    /// Returns whichever of a parameter's two names is given. Giving both is noted as a problem.
+    /// For a parameter with the two names `name` and `other`, returns the name that the object uses. Using
+    /// both is noted as a problem.
     pub fn alias(&mut self, name: &'static str, other: &'static str) -> &'static str {
         match (self.value(name), self.value(other)) {
             (Some(_), Some(_)) => {

@@ -35,8 +35,8 @@ pub trait Records: Send {
     fn accept(&mut self) {}
 }
 
-/// The total bytes that the columns reserve for the first batch, which grows as needed. Each later batch
-/// reserves the size of the previous one.
+/// The initial capacity of the first batch in bytes, summed over all columns. The batch grows as needed. Each
+/// later batch starts with the size of the previous batch.
 const FIRST_CAPACITY: usize = 64 << 10;
 
 /// The maximum number of records that one call may skip. The limit makes a call return soon even if few
@@ -51,7 +51,7 @@ pub struct Reader<R> {
     selected: Vec<usize>,
     filters: Vec<(usize, Wanted)>,
     from_row: u64,
-    /// Position of the record that `advance` goes to next.
+    /// The index of the record that the next call of `advance` reads.
     next_row: u64,
     /// Whether the current record was read but belongs into the next batch.
     is_held: bool,

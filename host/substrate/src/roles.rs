@@ -14,7 +14,8 @@ pub enum Role {
     Time,
     /// Values whose quantity is known from their unit or column name.
     Measurement,
-    /// The minimum, maximum or mean of each interval. The text is the name of the sensor's main column.
+    /// The minimum, maximum or mean of a sensor's values in each logging interval. The string is the name of
+    /// the column with that sensor's main readings.
     Extreme(String),
     /// Texts, flags and row numbers.
     Label,
@@ -71,7 +72,8 @@ pub(crate) struct Sampled<'a> {
     pub(crate) values: Vec<f64>,
 }
 
-/// The statistic that a column holds. The variants are in order of preference for a sensor's main column.
+/// The statistic that a column holds. If a sensor has only such columns, the earliest variant is preferred as
+/// its main column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Statistic {
     Mean,

@@ -47,7 +47,8 @@ pub struct SheetChoice {
 }
 
 impl SheetChoice {
-    /// Reads the choice from the first line of a file. Returns it with the offset of the next byte.
+    /// Reads the choice from the first line of a file. Also returns the byte offset at which the second line
+    /// begins.
     fn read(file: &File) -> Option<(Self, u64)> {
         let mut line = String::new();
         BufReader::new(file.take(file::MAX_LINE_BYTES as u64)).read_line(&mut line).ok()?;
@@ -127,8 +128,8 @@ impl Table {
     }
 }
 
-/// Opens the text that a table was converted to as a source. The source's description has the parameters of
-/// the table, not those of the text.
+/// Opens, as a source, the text that a table was converted to. The source's description shows the parameters
+/// of the original table, and not those of the converted text.
 pub(crate) fn read(
     mut opened: Opened<'_>,
     format: Format,
@@ -228,7 +229,7 @@ impl Format {
     }
 }
 
-/// The parameters for reading the rows of a query from a file.
+/// Returns the parameters for reading a query's rows after they have been written to a file as JSON lines.
 pub fn of_rows(parameters: &Parameters) -> Parameters {
     let mut parameters = parameters.clone();
     for name in ["query", "values"] {

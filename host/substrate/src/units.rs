@@ -2,7 +2,8 @@
 
 use inquisitor_units::{OVERLOAD, Place, code_of, is_temperature};
 
-/// Texts that count as a degree sign: similar characters, and what the sign turns into in a wrong encoding.
+/// Texts that count as a degree sign: similar characters, words such as `deg`, and the garbled forms that
+/// result from a wrong encoding.
 const DEGREES: &[&str] =
     &["â°", "ï¿½", "°", "º", "˚", "\u{fffd}", "¡", "ø", "*", "?", "degrees", "degree", "deg", "grad"];
 
@@ -18,7 +19,8 @@ pub fn ucum_of(text: &str) -> Option<String> {
     temperature(text).or_else(valid).or_else(|| spelled(text)).map(str::to_owned)
 }
 
-/// Returns the unit that the whole text names. The text may be in brackets.
+/// Returns the UCUM code of the unit if the whole of `text` is a known way to write that unit. The text may
+/// be in brackets.
 pub(crate) fn spelled(text: &str) -> Option<&'static str> {
     const LONGEST: usize = 24;
     let text = text.trim().trim_start_matches(['(', '[']).trim_end_matches([')', ']']).trim();

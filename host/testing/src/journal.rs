@@ -26,7 +26,7 @@ pub struct MemoryJournal {
     pub unavailable: AtomicUsize,
     /// If set, proposals that record this round are applied but never get a reply.
     pub unanswered_round: Mutex<Option<u32>>,
-    /// The name of a member that reads only format 2, if there is one.
+    /// If set, simulates an old cluster member with this name that can read only data format 2.
     pub old_member: Mutex<Option<String>>,
 }
 

@@ -16,7 +16,8 @@ impl DataFormat {
     pub const V2: Self = Self(2);
     /// Adds per-instrument sources, lists of files, and readings stored in columns.
     pub const V3: Self = Self(3);
-    /// Adds allowances per excursion and in total, requirements on derived quantities, a stated resolution, and PDF.
+    /// Adds time allowances for excursions (for each one and in total), requirements on derived quantities, a
+    /// stated resolution, and PDF.
     pub const V4: Self = Self(4);
     /// Adds `max_loss`, serial ports and exclusive devices.
     pub const V5: Self = Self(5);

@@ -82,7 +82,7 @@ impl From<Denial> for String {
 }
 
 impl From<String> for Denial {
-    /// Reads the stored form.
+    /// Parses a denial from its stored text, such as `tcp 10.0.0.5:502`.
     fn from(stored: String) -> Self {
         match stored.split_once(' ') {
             // A stored denial with text after the address describes a request that the manifest grants but

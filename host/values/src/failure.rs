@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::denial::Denial;
 use crate::time_span::TimeSpan;
 
-/// Why a call gave no result.
+/// The reason that a call to an instrument gave no result.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "outcome", rename_all = "kebab-case")]
 pub enum Failure {
@@ -65,7 +65,7 @@ pub enum Failure {
         /// Milliseconds allowed.
         limit_ms: u64,
     },
-    /// The fuel was used up.
+    /// The call used up its fuel, which is wasmtime's budget for executed instructions.
     #[error("fuel limit of {limit}")]
     FuelLimit {
         /// The units of fuel that were allowed.
@@ -90,7 +90,7 @@ pub enum Failure {
         what: String,
         /// The amount that was allowed.
         limit: u64,
-        /// The amount that the guest gave.
+        /// The amount that the guest actually returned or passed to the host.
         asked: u64,
     },
     /// The guest requested a capability that was not granted, and could not continue without it.

@@ -264,7 +264,8 @@ impl Setting {
         self.parameter().name()
     }
 
-    /// The value in YAML, such as `2h`. A word in capitals stands for a value that the user has to supply.
+    /// Returns the setting's value as YAML, such as `2h`. A word in capitals is a placeholder for a value
+    /// that the user has to supply.
     pub fn value(&self) -> String {
         match self {
             Self::Accuracy { value: Some(value) } => number(*value),

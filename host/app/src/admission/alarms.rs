@@ -16,7 +16,7 @@ use crate::state::App;
 
 /// The maximum number of characters in a reason. A reason stays in the ledger for ever.
 const MAX_REASON: usize = 1000;
-/// The most subjects that a pause lists.
+/// The maximum number of subjects in a pause.
 const MAX_SUBJECTS: usize = 100;
 /// How far a client's clock may lag behind the host's clock. A pause may start this far in the past.
 const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;

@@ -75,9 +75,10 @@ pub(super) async fn review(app: &App, tenant: &str, plan: &Plan, bytes: usize) -
     Ok(examine(app, tenant, plan, bytes).await?.1)
 }
 
-/// Returns a copy of the tenant, and every obstacle that would make the host refuse the plan. The copy's
-/// policy is extended to allow each saved secret that the plan uses, but only for the server or plugin that
-/// the secret was saved for.
+/// Returns every obstacle that would make the host refuse the plan, together with a copy of the tenant.
+///
+/// The copy's policy also allows each saved secret that the plan uses. Each such secret is allowed only for
+/// the server or plugin that it was saved for.
 async fn examine(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<(Tenant, Obstacles)> {
     let mut found = find_tenant(&app.conductor.registry(), tenant)?.clone();
     let mut saved = Vec::new();
@@ -166,8 +167,8 @@ fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[Strin
         },
         |host| engine.executor().host().egress.networks().allow(host),
     ));
-    // `Origin::Declared` makes the engine use `base_dir` unchanged. That is the right folder here, whatever
-    // the plan's real origin is.
+    // With `Origin::Declared`, the engine looks for the plan's files directly in `base_dir`. This check needs
+    // that folder, whatever the plan's real origin is.
     let origin = Origin::Declared { file: String::new() };
     let bounds = inquisitor_net::policy::bounds(&tenant.name, &tenant.policy);
     found.extend(
@@ -176,8 +177,8 @@ fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[Strin
     found
 }
 
-/// Returns whether an instrument uses a tenant's own plugin under the name or alias of a plugin that is
-/// available to all tenants.
+/// Returns whether an instrument uses a tenant's own plugin that has the same name or alias as a plugin that
+/// is available to all tenants.
 fn is_borrowed(installed: &[Installed], instrument: &PlannedInstrument) -> bool {
     let of_all = |one: &&Installed| !matches!(one.source, Source::Uploaded { tenant: Some(_), .. });
     let mut by_name = false;

@@ -1,4 +1,5 @@
-//! Creates and revokes keys, and invitations to create a key.
+//! Creates and revokes keys. Also handles invitations, which are links that create a key when they are
+//! accepted.
 
 use inquisitor_api_types::keys::{CreatedKey, NewKey};
 use inquisitor_journal::saved::{Saved, SavedKind};
@@ -113,8 +114,8 @@ pub fn invitation(app: &App, code: &str) -> Result<Saved<Invitation>> {
     keys::open_invitations(app)?.into_iter().find(|one| one.name == hash).ok_or_else(not_invited)
 }
 
-/// Creates the key of an invitation, and returns its secret. The command is refused if a key with that id
-/// already exists, or if the inviter's key was revoked.
+/// Accepts an invitation: creates its key, and returns the key's secret. Fails if a key with that id already
+/// exists, or if the inviter's key was revoked.
 pub async fn accept(app: &App, code: &str) -> Result<String> {
     let Invitation { key, access, .. } = invitation(app, code)?.value;
     let secret = draw_secret();

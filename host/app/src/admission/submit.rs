@@ -41,7 +41,7 @@ impl Submitted {
     }
 }
 
-/// Waits until a newly submitted inquiry has ended, or until the timeout `patience` has passed.
+/// Waits until a newly submitted inquiry has ended, but no longer than `patience`.
 pub async fn until_ended(app: &App, id: &InquiryId, patience: Duration) {
     let mut ledger = app.conductor.subscribe();
     let has_ended = async || matches!(app.conductor.summary(id).await, Ok(Some(one)) if one.stage != SummaryStage::Running);
@@ -100,7 +100,7 @@ pub fn submit<'a>(
     })
 }
 
-/// Check that a repeated submission has the same files as the one that created the inquiry `id`.
+/// Checks that a repeated submission has the same files as the submission that created the inquiry `id`.
 async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile]) -> Result<Submitted> {
     // This member's copy of the earlier inquiry may be out of date, so catch up with the cluster first.
     app.conductor.linearize().await?;
@@ -112,7 +112,7 @@ async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile]) -> Result<Submi
     Ok(Submitted::Earlier(id))
 }
 
-/// Ask for an inquiry to end.
+/// Requests the cancellation of an inquiry.
 pub async fn cancel(app: &App, permit: Permit, id: &InquiryId) -> Result<()> {
     app.gate.commit(permit, Command::Cancel { inquiry: id.to_owned(), at: Timestamp::now() }).await?;
     Ok(())

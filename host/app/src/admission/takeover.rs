@@ -12,9 +12,9 @@ use crate::state::App;
 
 /// Which inquiry a submission takes over from.
 pub enum Replaces {
-    /// The submission replaces no inquiry. A plan with monitoring is then refused if an inquiry with the same
-    /// manifest id is running, because the new inquiry would receive the rows that are pushed to the running
-    /// one.
+    /// The submission replaces no inquiry. If the plan has monitoring and an inquiry with the same manifest
+    /// id is running, the submission is refused. Otherwise the new inquiry would receive the rows that are
+    /// pushed to the running inquiry.
     Nothing,
     /// The running inquiry with the same manifest id.
     Running,
@@ -58,7 +58,7 @@ async fn running(app: &App, tenant: &str, plan: &Plan) -> Result<InquiryId> {
             "only a continuous inquiry can take over, and no instrument of this one has a probeInterval",
         ));
     }
-    // Another member may have accepted the predecessor a moment ago.
+    // Catch up with the cluster first, because another member may have accepted the predecessor a moment ago.
     app.conductor.linearize().await?;
     let Some(inquiry) = app.conductor.running_of(tenant, &plan.manifest_id)? else {
         return Err(AppError::conflict(format!(

@@ -50,7 +50,7 @@ impl Validation {
     }
 }
 
-/// Compile a manifest with the plugins that its tenant sees, and check its scripts.
+/// Compiles a manifest with the plugins that its tenant sees, and checks its scripts.
 ///
 /// # Errors
 /// Mistakes in the manifest are diagnostics, not errors. It is an error if the principal does not see the tenant, if
@@ -61,9 +61,9 @@ pub fn validate<'a>(
     draft: Draft,
 ) -> BoxFuture<'a, Result<Validation>> {
     Box::pin(async move {
-        // Always compile a declared file off the threads that serve requests, since no client is waiting for
-        // the result. Do not wait for a plugin to be compiled either, because that would hold up the other
-        // files of the directory.
+        // No client waits for a declared file, so always compile it outside the threads that serve requests.
+        // Do not wait for its plugins to be compiled, because that would hold up the other files of the
+        // directory.
         let (is_slow, timeout) = match draft.declared {
             Some(_) => (true, Duration::ZERO),
             None => (may_be_slow(app, principal, &draft.text), LOAD_TIMEOUT),
@@ -113,9 +113,10 @@ fn may_be_slow(app: &App, principal: &Principal, text: &[u8]) -> bool {
         || app.conductor.registry().plugins().any(|plugin| sees(plugin.tenant.as_deref()))
 }
 
-/// Returns the manifest's tenant, and the manifest compiled with the plugins that this tenant sees. A file
-/// pattern matches the files that the client sent from the pattern's folder. If it sent none, the pattern
-/// matches the files on the host that the tenant may read.
+/// Compiles the manifest with the plugins that its tenant can see. Returns the tenant's name and the result.
+///
+/// If the client sent files from the folder of a file pattern, the pattern is matched against these files.
+/// Otherwise it is matched against the files on the host that the tenant may read.
 fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(String, Validated)> {
     let parsed = parse_bytes(draft.declared.as_deref().unwrap_or(FILE), &draft.text);
     let named = parsed.manifest.as_ref().and_then(|manifest| manifest.tenant.as_deref());
@@ -132,8 +133,8 @@ fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(String, V
     Ok((name, validated))
 }
 
-/// Returns the name of a plugin that the manifest needs, and that was uploaded through another member but is
-/// not loaded on this one yet.
+/// Returns the name of a plugin that the manifest needs but that this member has not loaded yet, because the
+/// plugin was uploaded through another member.
 fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<String> {
     let lacks = [Code::PluginNotInstalled, Code::PluginVersionNotInstalled];
     if !lacks.into_iter().any(|code| validated.diagnostics.has(code)) {
@@ -150,8 +151,8 @@ fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<Stri
     lacking.next().map(|record| record.name.clone())
 }
 
-/// Returns an explanation if the manifest needs a plugin that ships with the host and that this member failed
-/// to load.
+/// If the manifest needs a shipped plugin that this member failed to load, returns a message that explains
+/// the failure.
 fn failed_to_load(app: &App, validated: &Validated) -> Option<String> {
     if !validated.diagnostics.has(Code::PluginNotInstalled) {
         return None;

@@ -1,5 +1,5 @@
-//! Periodically gives the sandbox the IP addresses of the cluster's members, so that no instrument can reach
-//! a member under another name.
+//! Periodically gives the sandbox the IP addresses of the cluster's members. The sandbox blocks these
+//! addresses, so an instrument cannot reach a member by using another host name for it.
 
 use std::collections::HashMap;
 use std::net::IpAddr;

@@ -58,15 +58,15 @@ struct Entry<'a> {
     inquiry: InquiryId,
 }
 
-/// Notifies the dispatcher of submissions and cancellations, starting at ledger entry `next`. A request
-/// handler cannot do this, because it may run on another member, and it stops early if its client
-/// disconnects.
+/// Follows the ledger from entry `next`, and notifies the dispatcher of submissions and cancellations. The
+/// request handlers cannot notify the dispatcher themselves: a handler may run on another member, and it
+/// stops early if its client disconnects.
 async fn follow_ledger(app: &App, next: &mut u64) {
     let mut sizes = app.conductor.subscribe();
     loop {
         let Ok(size) = sizes.wait_for(|size| *size > *next).await.map(|size| *size) else { return };
-        // Request no more entries than exist, because the conductor serves small reads without a blocking
-        // thread.
+        // Keep the limit as small as the number of new entries, because the conductor serves small reads
+        // without using a blocking thread.
         let limit = usize::try_from(size - *next).map_or(SLICE, |new| new.min(SLICE));
         match app.conductor.ledger_entries(*next, limit).await {
             Ok(entries) if entries.is_empty() => tokio::time::sleep(RETRY).await,

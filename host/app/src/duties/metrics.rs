@@ -27,8 +27,8 @@ pub async fn scrape(app: &App) -> Result<Bytes> {
     Ok(last.insert((began, text.into())).1.clone())
 }
 
-/// Sets the gauges. If a value cannot be read, the reason is logged and the gauge keeps its old value. The
-/// exception is the leadership gauges, which are set to zero in that case.
+/// Sets the gauges. If a value cannot be read, the reason is logged and the gauge keeps its old value. Only
+/// the leadership gauges are set to zero instead.
 async fn sample(app: &App) {
     let gauges = &app.metrics.gauges;
     match app.conductor.status().await {

@@ -16,7 +16,7 @@ const RETRY_PLUGINS: Duration = Duration::from_secs(1);
 /// The longest pause between two attempts to load a plugin.
 const MAX_PLUGIN_RETRY_PAUSE: Duration = Duration::from_secs(300);
 
-/// Load the plugins that come with the host.
+/// Loads the plugins that ship with the host.
 pub(super) async fn load_plugins(app: &App, plugins: &PluginFiles) -> Result<(), StartError> {
     let uploaded = app.conductor.registry().plugins().count();
     let told = Cell::new(Instant::now());
@@ -64,9 +64,9 @@ pub(super) async fn load_missing(app: Arc<App>, plugins: PluginFiles) {
     }
 }
 
-/// Loads the uploaded plugins that the registry lists, whichever member accepted them, and unloads removed
-/// plugins. Returns an error message for each plugin that cannot be loaded. Messages in `known` are not
-/// logged again.
+/// Loads the uploaded plugins that the registry lists, including those that were uploaded through another
+/// member, and unloads removed plugins. Returns an error message for each plugin that cannot be loaded. Each
+/// message is also logged, unless it is already in `known`.
 pub(super) async fn sync_plugins(app: &App, known: &[String]) -> Vec<String> {
     let records: Vec<PluginRecord> = app.conductor.registry().plugins().cloned().collect();
     let mut problems = Vec::new();

@@ -1,4 +1,5 @@
-//! Removes the inquiries and periods that are past the retention of the host or of their tenant. Only the leader does this, in batches.
+//! Removes the inquiries and periods that have outlived the retention set by the host or by their tenant.
+//! Only the leader does this, in batches.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -26,8 +27,8 @@ const TOGETHER: usize = 128;
 
 /// The largest jump of the system clock that is trusted.
 const SET_BY: TimeSpan = TimeSpan::MINUTE;
-/// After a larger jump of the clock, age-based removal is suspended for this long. Data that are removed
-/// because of a wrong clock cannot be restored.
+/// How long age-based removal is suspended after the clock has jumped by more than [`SET_BY`]. The clock may
+/// be wrong, and removed data cannot be restored.
 const DISTRUST: Duration = Duration::from_secs(3600);
 
 /// How long readings outside periods are kept if no policy sets a retention. The value is one year plus time
@@ -46,8 +47,8 @@ struct Clock {
 }
 
 impl ClockWatch {
-    /// Returns whether the system clock has made no large jump recently. `time` is its reading at the instant
-    /// `at`.
+    /// Returns whether the system clock has made no large jump recently. `time` is the system time, and `at`
+    /// is the monotonic clock at the same moment.
     fn is_trusted(&mut self, time: Timestamp, at: Instant) -> bool {
         let Clock { time: before, at: then, mut was_set } =
             self.0.unwrap_or(Clock { time, at, was_set: None });

@@ -58,8 +58,8 @@ impl Duties {
             }
             let broken = sync_plugins(app, &[]).await;
             self.spawn(follow_uploads(app.clone(), changes, broken));
-            // Catch up with the cluster. Until this has succeeded, the gate accepts only `API_KEY`, and none
-            // of the keys that were created through the API.
+            // Catch up with the cluster. Until this has succeeded, the gate accepts only `API_KEY`, and
+            // refuses the keys that were created through the API.
             app.gate.learn_keys().await;
             // Measure the storage before instruments produce more data, because a tenant may already be over
             // its quota.
@@ -90,8 +90,8 @@ impl Duties {
         })
     }
 
-    /// Ends all tasks. Then sends the pending notices of verdicts, unless `deadline` has passed, and writes
-    /// the pending access refusals to the ledger.
+    /// Ends all background tasks. Then sends the pending notices of verdicts, unless `deadline` has passed.
+    /// Finally writes the pending access refusals to the ledger.
     pub fn end(self, deadline: Instant) -> BoxFuture<'static, ()> {
         let Self { app, ended, tasks } = self;
         Box::pin(async move {
@@ -111,7 +111,7 @@ impl Duties {
         })
     }
 
-    /// Runs a task until [`Duties::end`].
+    /// Spawns a task that runs until it finishes or [`Duties::end`] is called.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let ended = self.ended.clone();
         self.tasks.spawn(async move {
@@ -123,7 +123,7 @@ impl Duties {
     }
 }
 
-/// Do something every `period`, the first time after one `period`.
+/// Calls `work` in an endless loop, and sleeps for `period` before each call.
 async fn every(period: Duration, app: Arc<App>, work: impl AsyncFn(&App)) {
     loop {
         tokio::time::sleep(period).await;

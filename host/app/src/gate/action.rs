@@ -90,8 +90,8 @@ impl Action {
         }
     }
 
-    /// Returns the roles that may perform this action. A key that belongs to a tenant may perform it only in
-    /// that tenant. See also [`Action::above_tenants`].
+    /// Returns the roles that may perform this action. A key that belongs to a tenant may perform the action
+    /// only in that tenant. See also [`Action::above_tenants`].
     pub fn roles(self) -> &'static [Role] {
         match self {
             PluginRead => &[Admin, Operator, Submitter, Author, Auditor],

@@ -18,7 +18,8 @@ const LOCAL: &str = "local";
 
 /// The prefix of every generated key. It lets scanners for leaked secrets recognize the key.
 const PREFIX: &str = "inq_";
-/// The number of random characters after the prefix. 62^43 is just above 2^256.
+/// The number of random characters after the prefix. 43 characters from an alphabet of 62 give just over 256
+/// random bits.
 const DRAWN: usize = 43;
 
 /// SHA-256 of a key.
@@ -39,7 +40,7 @@ impl SecretHash {
     }
 }
 
-/// Generate a key. It is shown once and never stored.
+/// Generates the secret of a new key. The secret is shown once and never stored.
 pub(crate) fn draw_secret() -> String {
     const ALPHABET: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
     let mut rng = rand::rng();
@@ -104,9 +105,9 @@ pub(super) fn authenticate(
     good_record(&secret, registry, now).map(holder).ok_or(AuthError::NoGoodKey)
 }
 
-/// Returns the session cookie for a valid key, or `None` if the key is invalid or may only push rows. The
-/// cookie for a previous `API_KEY` is signed with that previous key, so it stops working together with the
-/// key.
+/// Returns the session cookie for a valid key, or `None` if the key is invalid or may only push rows. If
+/// `key` is the previous `API_KEY`, the cookie is signed with that key, so the cookie stops working when the
+/// host stops accepting the key.
 pub(super) fn sign_in(
     key: &str,
     bootstrap: &[SecretHash],

@@ -105,8 +105,9 @@ impl Gate {
         }
     }
 
-    /// Waits until this member has applied everything that the cluster has committed so far, and notes the
-    /// time. Has no effect if there is no leader.
+    /// Waits until this member has applied everything that the cluster has committed so far. Then records the
+    /// time, so that the gate trusts its list of keys for another [`TRUSTS_KEYS_FOR`]. Has no effect if there
+    /// is no leader.
     pub(crate) async fn learn_keys(&self) {
         let asked = Instant::now();
         if self.conductor.linearize().await.is_ok() {
@@ -147,19 +148,19 @@ impl Gate {
         Ok((principal, slot))
     }
 
-    /// Returns an error if the key may only push rows to one manifest. Call this for requests that do not
-    /// push rows. `route` names the request in the ledger.
+    /// Returns an error if the key may only push rows to one manifest. Call this for every request that does
+    /// not push rows. `route` is the name under which the ledger records a refusal.
     pub async fn require_unlimited(&self, principal: &Principal, route: &str) -> Result<()> {
         let Some(own) = principal.push_to.as_deref() else { return Ok(()) };
         Err(self.refuse_limited(principal, own, ANY_REQUEST, route).await)
     }
 
-    /// Refuses a key that is limited to another manifest. [`Gate::permit`] must still check the role and the
-    /// tenant.
+    /// Returns an error if the key may only push rows to a manifest other than `manifest_id`. The caller must
+    /// still check the role and the tenant with [`Gate::permit`].
     ///
     /// If the request names the manifest, call this before looking the manifest up, so that the response does
-    /// not reveal whether it exists. If the request names an inquiry, pass the manifest id of the inquiry
-    /// that actually gets the rows, because a successor may have a different one.
+    /// not reveal whether the manifest exists. If the request names an inquiry, pass the manifest id of the
+    /// inquiry that actually gets the rows. That inquiry may be a successor with a different manifest id.
     pub async fn may_push_to(&self, principal: &Principal, manifest_id: &str) -> Result<()> {
         let Some(own) = principal.push_to.as_deref().filter(|own| *own != manifest_id) else { return Ok(()) };
         Err(self.refuse_limited(principal, own, Action::InquiryPush.name(), manifest_id).await)
@@ -273,7 +274,7 @@ impl Gate {
         Ok(Permit { access: principal.decision(action.name(), resource, tenant, None) })
     }
 
-    /// Count and record a refusal, and return its error.
+    /// Counts and records a refusal, and returns the error for the client.
     pub(crate) async fn refuse(
         &self,
         principal: &Principal,
@@ -301,7 +302,7 @@ impl Gate {
         self.permit(principal, action, "", principal.sees()).await.map(drop)
     }
 
-    /// Count a submission against the tenant's rate.
+    /// Counts a submission against the tenant's rate limit, and fails if the limit is exceeded.
     pub fn count_submission(&self, tenant: &str) -> Result<()> {
         self.within_rate(Some(tenant), RateLimits::submission)
     }

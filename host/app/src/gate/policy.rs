@@ -1,4 +1,4 @@
-//! Compares a plan with a tenant's policy, and lists all violations at once. Pure.
+//! Compares a plan with a tenant's policy, and lists all violations at once. This module does no I/O.
 
 use std::collections::BTreeSet;
 use std::path::{Component, Path};
@@ -15,8 +15,8 @@ use serde_json::Value;
 
 use crate::obstacle::Obstacle;
 
-/// Returns all violations of the policy, except those by the files of substrates and destinations. The engine
-/// checks those files, because that requires access to the file system.
+/// Returns all of the plan's violations of the policy. The files of substrates and destinations are not
+/// checked here. The engine checks them, because that requires access to the file system.
 pub(crate) fn violations(plan: &Plan, policy: &Policy) -> Vec<Obstacle> {
     let mut found = Found::default();
     kind(plan, policy, &mut found);
@@ -98,7 +98,8 @@ pub(crate) fn beyond_the_host(
     found.0
 }
 
-/// Returns the remedy that names an option of `inquisitor tenant set`.
+/// Returns the remedy for a violation that an administrator can allow by passing this option and value to
+/// `inquisitor tenant set`.
 fn by(option: &'static str, value: impl Into<String>) -> AllowedBy {
     AllowedBy::Administrator(option, value.into())
 }
@@ -184,9 +185,9 @@ fn names_of(instrument: &PlannedInstrument) -> [String; 3] {
     [plugin.clone(), format!("{plugin}@{version}"), format!("sha256:{digest}")]
 }
 
-/// Finds plugins that the tenant uploaded under the name of a plugin that all tenants share. A name in the
-/// policy refers to the shared plugin, so the tenant's own plugin must be allowed by its digest.
-/// `is_borrowed` identifies the instruments that use such a plugin.
+/// Returns obstacles for plugins that the tenant uploaded under the name of a plugin that all tenants share.
+/// A name in the policy refers to the shared plugin, so the policy must allow the tenant's own plugin by its
+/// digest. `is_borrowed` returns whether an instrument uses such a plugin.
 pub(crate) fn borrowed_names(
     plan: &Plan,
     policy: &Policy,
@@ -273,7 +274,8 @@ impl Address {
     }
 }
 
-/// Returns the plan's secrets whose names have the prefix of saved secrets.
+/// Returns the names of the saved secrets that the plan uses. They are recognized by their prefix,
+/// `SECRET_PREFIX`.
 pub(crate) fn saved_secrets_of(plan: &Plan) -> BTreeSet<String> {
     all_secrets(plan).filter(|name| name.starts_with(SECRET_PREFIX)).collect()
 }
@@ -320,7 +322,8 @@ fn secrets_of_plugins(plan: &Plan) -> Vec<(&PlannedInstrument, String)> {
     // A data source's parameters may appear in its rows, so secrets in those parameters count as given to
     // each instrument that reads the source.
     let of_source = |source: &Substrate| match source {
-        // A query, a topic or a pointer can be crafted so that its secrets appear in the rows or in an error.
+        // A submitter can craft a query, a topic or a pointer so that the secrets in it appear in the rows or
+        // in an error message.
         Substrate::Api { parameters, .. }
         | Substrate::Database { parameters, .. }
         | Substrate::Stream { parameters, .. } => {

@@ -1,4 +1,5 @@
-//! The sender of a request, with the tenants that it can see and the actions that its role allows.
+//! The sender of a request, the tenants that the sender can see, and the actions that the sender's role
+//! allows.
 
 use inquisitor_conductor::Registry;
 use inquisitor_policy::{Access, Role, Tenant};
@@ -56,8 +57,8 @@ impl Principal {
         if self.sees_tenant(name) { find_tenant(registry, name) } else { Err(no_tenant(name)) }
     }
 
-    /// Returns whether this principal may perform `action` on the resources that it sees. This records
-    /// nothing, so use it only to decide which actions to offer.
+    /// Returns whether this principal may perform `action` on the resources that it can see. A refusal is not
+    /// recorded in the ledger, so use this only to decide which actions to offer to the user.
     pub fn may(&self, action: Action) -> bool {
         self.allowed(action, self.sees()).is_ok()
     }

@@ -14,7 +14,8 @@ use parking_lot::{Mutex, MutexGuard};
 
 use crate::error::{AppError, Result};
 
-/// The limiters of the tenants that sent requests. Those of removed tenants are dropped once a minute.
+/// The limiters of the tenants that have sent requests. The limiters of removed tenants are dropped once a
+/// minute.
 #[derive(Default)]
 pub(super) struct RateLimits {
     tenants: Mutex<HashMap<String, Arc<Limiters>>>,
@@ -62,13 +63,13 @@ impl RateLimits {
         Ok(slot)
     }
 
-    /// Count a submission of the tenant.
+    /// Counts a submission against the tenant's rate limit, and fails if the limit is exceeded.
     pub(super) fn submission(&self, tenant: &Tenant) -> Result<()> {
         let limiters = self.of(tenant);
         check(limiters.submissions.as_ref(), "inquiries", "minute", limiters.rates.submissions_per_minute)
     }
 
-    /// Count an upload of the tenant.
+    /// Counts an upload against the tenant's rate limit, and fails if the limit is exceeded.
     pub(super) fn upload(&self, tenant: &Tenant) -> Result<()> {
         let limiters = self.of(tenant);
         check(limiters.uploads.as_ref(), "uploads", "hour", limiters.rates.uploads_per_hour)

@@ -1,5 +1,5 @@
-//! Records refusals in the ledger. Enough are recorded to show who attempted what, but their number is
-//! capped, so that an unauthorized client cannot inflate the ledger.
+//! Records refused requests in the ledger, to show who attempted what. The number of entries is capped, so
+//! that an unauthorized client cannot inflate the ledger.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -58,7 +58,8 @@ impl Refusals {
         None
     }
 
-    /// End the window. Returns the refusals that were only counted, with their totals.
+    /// Ends the current window. Returns the totals of the refusals that were counted but not recorded
+    /// individually.
     pub(super) fn flush(&self, at: Timestamp) -> Vec<Access> {
         let window = std::mem::take(&mut *self.lock());
         let mut counted: Vec<Access> = window.keys.into_values().filter_map(|counted| counted.rest).collect();
@@ -83,7 +84,8 @@ fn anonymous(count: u32, at: Timestamp) -> Access {
     }
 }
 
-/// Record a refusal in the ledger. If that fails, it is logged, and the request stays refused.
+/// Records a refusal in the ledger. If recording fails, the failure is logged and the request is still
+/// refused.
 pub(super) async fn record(conductor: &Conductor, access: Access) {
     let key = access.key.clone();
     let action = access.action.clone();

@@ -13,8 +13,8 @@ pub enum SentCredentials<'a> {
     NoKey {
         /// The value of the session cookie, if a signed-in browser sent one.
         session: Option<&'a str>,
-        /// Whether the client addresses the host by a loopback name, and the request does not come from a
-        /// page of another site.
+        /// Whether the request is local: the client addresses the host by a loopback name, and the request
+        /// does not come from another site's page.
         is_of_this_machine: bool,
     },
 }

@@ -20,8 +20,8 @@ fn signer_for(tenant: &Tenant, pulled: Option<&Pulled>) -> Option<String> {
     signer(&tenant.policy.signers, &pulled?.signatures)
 }
 
-/// Builds an obstacle for the rule `signers`. A change of the policy could remove the obstacle, but the host
-/// knows no signing key to suggest, so the option's value is empty.
+/// Builds an obstacle for the policy rule `signers`. Its remedy is the option `--signer` with an empty value,
+/// because the host knows no signing key to suggest.
 fn obstacle(message: String) -> Obstacle {
     Obstacle {
         rule: "signers".to_owned(),
@@ -54,8 +54,8 @@ pub(crate) fn known(registry: &Registry, tenant: Option<&str>, pulled: &Pulled) 
     ))
 }
 
-/// Checks a new plugin against the tenants that would receive it. If none of them could use the plugin,
-/// returns the first tenant and its reason.
+/// Checks a new plugin against the `signers` of the tenants that would receive it. If none of these tenants
+/// could use the plugin, returns the name of the first tenant and the obstacle in its policy.
 pub fn refusal<'r>(
     registry: &'r Registry,
     owner: Option<&str>,

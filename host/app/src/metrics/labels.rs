@@ -15,8 +15,10 @@ pub(super) const OTHER: &str = "other";
 pub(super) const COMPLETED: &str = "completed";
 
 /// The plugins that have their own time series. These are the first [`MAX_PLUGINS`] shared plugins that the
-/// host has seen since it started. Plugins that belong to a single tenant are counted as [`OTHER`], because
-/// readers of metrics need not know about them, and they must not use up the labels of shared plugins.
+/// host has seen since it started.
+///
+/// Plugins that belong to a single tenant are counted as [`OTHER`]. Readers of the metrics need not know
+/// about them, and they must not use up the labels that shared plugins need.
 #[derive(Default)]
 pub(super) struct PluginLabels(Mutex<BTreeSet<String>>);
 

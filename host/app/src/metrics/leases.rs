@@ -9,8 +9,8 @@ use prometheus::IntCounterVec;
 use super::families::Families;
 use super::labels::OTHER;
 
-/// The maximum number of members with their own series. Further members are counted together. It equals the
-/// maximum length of a member list.
+/// The maximum number of members that get their own time series, which equals the maximum length of a member
+/// list. Further members are counted together.
 const MAX_MEMBERS: usize = inquisitor_conductor::MAX_PEERS;
 
 /// The label that all workers share, because their names change with every new pod.

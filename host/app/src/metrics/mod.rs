@@ -4,9 +4,9 @@
 //! Prometheus scrapes (`duties::metrics`).
 //!
 //! Every label has few possible values: route patterns instead of paths, at most [`labels::MAX_PLUGINS`]
-//! plugins, outcomes of a fixed list. There is no tenant label: ten thousand tenants would multiply the
-//! series of every family, and readers of metrics need not know them. Usage by tenant is in the ledger and in
-//! the list of inquiries.
+//! plugins, and a fixed list of outcomes. There is no tenant label. Ten thousand tenants would multiply the
+//! series of every family, and readers of metrics need not know the tenants' names. Usage by tenant is in the
+//! ledger and in the list of inquiries.
 
 mod families;
 mod gauges;

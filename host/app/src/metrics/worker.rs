@@ -1,6 +1,8 @@
-//! The metrics of a worker. A worker omits the metrics of consensus, stores and inquiries, because Prometheus
-//! alerts use those metrics to recognize a member. Requests are counted by route on the members that answer
-//! them.
+//! The metrics of a worker.
+//!
+//! A worker omits the metrics of consensus, stores and inquiries, because Prometheus alerts treat any host
+//! that exports them as a member. A worker also does not count requests by route. The member that answers a
+//! request counts it.
 
 use std::sync::Arc;
 

@@ -54,7 +54,8 @@ pub struct Uploads {
 }
 
 impl Uploads {
-    /// Create an empty folder `incoming`. Files that a killed host left there are deleted.
+    /// Creates the tracker of uploads, and the empty folder `incoming`. Any files that a killed host left in
+    /// that folder are deleted.
     pub(crate) fn new(incoming: PathBuf) -> io::Result<Self> {
         match std::fs::remove_dir_all(&incoming) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -93,7 +94,7 @@ impl Uploads {
         lock.lock_owned().await
     }
 
-    /// Remember an upload that has arrived. Returns its id.
+    /// Records an upload whose component has arrived, and returns the upload's id.
     pub fn begin(&self, tenant: Option<String>, digest: String, size: u64) -> String {
         let id = uuid::Uuid::now_v7().to_string();
         let upload = UploadRecord { id: id.clone(), tenant, digest, size, result: None };
@@ -107,7 +108,7 @@ impl Uploads {
         id
     }
 
-    /// Remember the result of an upload.
+    /// Records the result of an upload.
     pub fn finish(&self, id: &str, result: Result<Plugin>) {
         let mut kept = self.kept();
         // Search from the end, because the newest uploads are there.

@@ -12,7 +12,7 @@ use crate::error::{AppError, Result, shortened};
 use crate::gate::{Action, Permit, Principal};
 use crate::state::App;
 
-/// The most pages that [`unsettled`] reads.
+/// The maximum number of pages that [`unsettled`] reads.
 const UNSETTLED_PAGES: usize = 20;
 
 /// Converts stored alarms to the form that clients see, and adds the delivery status of their notices.
@@ -63,8 +63,8 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
 }
 
 /// Returns the open or unacknowledged alarms of one inquiry, or of all inquiries. Open alarms come first, and
-/// among them the unacknowledged ones. This reads many pages, so that an old open alarm is not hidden behind
-/// newer closed ones.
+/// within that group the unacknowledged alarms come first. The function reads many pages, so that an old open
+/// alarm is not hidden behind newer closed alarms.
 pub async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) -> Result<Vec<Alarm>> {
     let mut all = Vec::new();
     let mut cursor = None;

@@ -46,8 +46,8 @@ pub async fn export(
         id,
         period: period.as_ref(),
         as_pdf,
-        // Include the host's files only for a key that may submit. Such a key could read those files in full
-        // through its own inquiry anyway.
+        // Include data files from the host only if the key may submit inquiries. Such a key could read those
+        // files in full anyway, by submitting its own inquiry.
         with_host_files: principal.may(Action::InquirySubmit),
         authority: authority.as_ref(),
     };

@@ -46,8 +46,8 @@ pub struct Body {
     /// Whether the step gets no further attempt.
     #[serde(rename = "final")]
     pub is_final: Option<bool>,
-    /// A number whose meaning depends on the entry's kind: it counts readings, summarized entries of rounds,
-    /// or decisions.
+    /// A count whose meaning depends on the entry's kind: the number of readings, of summarized round
+    /// entries, or of access decisions.
     pub count: Option<u64>,
     /// The host that holds the lease.
     pub executor: Option<String>,

@@ -1,4 +1,4 @@
-//! Splits lists into pages, which a client follows by a cursor.
+//! Splits lists into pages. A client uses a cursor to fetch the next page.
 
 use inquisitor_api_types::page::{MAX_LIMIT, Page};
 

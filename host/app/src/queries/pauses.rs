@@ -8,7 +8,7 @@ use crate::error::Result;
 use crate::gate::Principal;
 use crate::state::App;
 
-/// The most pauses that are listed.
+/// The maximum number of pauses that are listed.
 const MAX_LISTED: usize = 500;
 
 /// The pauses of an inquiry, its predecessors and its successors.

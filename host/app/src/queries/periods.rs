@@ -64,8 +64,8 @@ pub(super) fn not_closed(id: &str, name: &str) -> AppError {
     ))
 }
 
-/// Finds a closed period by its name. For the name `current` or the name of a range, computes the running
-/// period or that range instead.
+/// Finds a closed period by its name. If the name is `current`, computes the running period instead. If the
+/// name is that of a range, computes the range.
 async fn find(
     app: &App,
     principal: &Principal,

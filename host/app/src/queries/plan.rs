@@ -9,7 +9,7 @@ use crate::error::Result;
 use crate::state::App;
 
 /// Reserves the memory that is needed to read an inquiry's plan, plus `more` MiB, and waits if necessary.
-/// Returns `None` if the total is less than one MiB.
+/// Reserves nothing and returns `None` if the total is less than one MiB, or if the inquiry does not exist.
 pub(super) async fn room_for_plan(app: &App, id: &InquiryId, more: usize) -> Result<Option<Share>> {
     let Some(outline) = app.conductor.outline(id).await? else { return Ok(None) };
     // Reserve twice the plan's size, because serde first reads a tagged enum into a buffer.

@@ -15,13 +15,13 @@ use crate::error::Result;
 use crate::gate::{Action, Principal};
 use crate::state::App;
 
-/// The number of latest inquiries that are examined, in addition to the running ones.
+/// The number of most recent inquiries that are examined, in addition to the running inquiries.
 pub const LATEST: usize = 100;
 /// The maximum number of calls that are examined for one plugin. [`CALLS_OF_A_STEP`] is the maximum for one
 /// step.
 const MAX_CALLS: usize = 200;
 const CALLS_OF_A_STEP: usize = 20;
-/// The statistics are cached for this multiple of the time that they took to compute.
+/// The statistics are cached for this many times as long as they took to compute.
 const FRESH_SHARE: u32 = 20;
 
 /// Usage statistics for one version of a plugin.
@@ -36,7 +36,7 @@ pub struct PluginUse {
 }
 
 impl PluginUse {
-    /// The inquiries that use the plugin. A key that may not read inquiries gets none.
+    /// Returns the inquiries that use the plugin. The list is empty if the principal may not read inquiries.
     pub fn inquiries(&self, principal: &Principal) -> &[Arc<Summary>] {
         if principal.may(Action::InquiryRead) { &self.inquiries } else { &[] }
     }

@@ -16,8 +16,8 @@ pub fn is_range(name: &str) -> bool {
     name.contains("..")
 }
 
-/// Parses the name of a range. Returns the inquiries that cover the range, from among `id`, its predecessors
-/// and its successors. Also returns the parsed range.
+/// Parses the name of a range. Returns the inquiries that cover the range, and the parsed range. The
+/// inquiries are chosen from `id`, its predecessors and its successors.
 pub async fn find(app: &App, id: &InquiryId, name: &str) -> Result<(Revisions, SeriesRange)> {
     let newest = app.conductor.lineage(id).await?.1.newest;
     let plan = recent::plan(app, &newest).await?;

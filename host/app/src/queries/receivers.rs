@@ -48,7 +48,8 @@ pub fn find(app: &App, tenant: &str, name: &str) -> Result<NamedReceiver> {
 /// Maps the name of each receiver to the names of the watches that use it.
 pub type Users = BTreeMap<String, Vec<String>>;
 
-/// Returns, for each named receiver in use, the names of the watches that notify it.
+/// Returns a map from the name of each saved receiver that is in use to the names of the watches that notify
+/// it.
 pub async fn users(app: &App, tenant: &str) -> Result<Users> {
     let mut users = Users::new();
     for watch in watches::running(app, Some(tenant)).await? {

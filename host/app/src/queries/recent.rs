@@ -83,8 +83,8 @@ pub(super) async fn latest<T: Send + 'static>(
     judged(app, principal, plan, observed, room, take).await
 }
 
-/// Returns the predecessors that ran within the time span of a running inquiry's history, newest first. Their
-/// rounds are used to fill that history.
+/// Returns the predecessors of a running inquiry, newest first, as far back in time as its history can reach.
+/// Their rounds fill the part of the history that lies before the inquiry began.
 async fn predecessors(app: &App, id: &InquiryId, plan: &Plan) -> Result<Vec<(InquiryId, Plan)>> {
     if !matches!(app.conductor.lineage(id).await?.0, Link { takeover: Some(_), successor: None, .. }) {
         return Ok(Vec::new());

@@ -61,7 +61,7 @@ fn member(status: MemberStatus) -> Member {
     }
 }
 
-/// The disk of this member.
+/// The disk space and the last backup of this member.
 pub struct Storage {
     /// Its size and its free space.
     pub volume: Volume,

@@ -19,7 +19,7 @@ pub fn is_watching(inquiry: &Summary) -> bool {
     inquiry.continuous && inquiry.stage == SummaryStage::Running && inquiry.cancel_requested.is_none()
 }
 
-/// The running watches of one tenant or of all, newest first.
+/// Returns the running watches of one tenant, or of all tenants, newest first.
 pub async fn running(app: &App, tenant: Option<&str>) -> Result<Vec<Summary>> {
     Ok(inquiries::running_of(app, tenant).await?.0.into_iter().filter(is_watching).collect())
 }

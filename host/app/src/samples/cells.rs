@@ -38,7 +38,8 @@ pub fn leaf(path: &str) -> String {
         .to_ascii_lowercase()
 }
 
-/// Returns a sort key that puts first the paths that share the most leading levels with `value`.
+/// Returns a sort key for `path`. The more leading segments `path` shares with the path `value`, the earlier
+/// it sorts.
 fn distance(path: &str, value: &str) -> Reverse<usize> {
     Reverse(path.split(['.', '/']).zip(value.split(['.', '/'])).take_while(|(a, b)| a == b).count())
 }
@@ -84,9 +85,11 @@ impl Sample {
         })
     }
 
-    /// Returns the cell that holds the time at which the cell named `value` was measured, provided that the
-    /// time is plausible. An absolute time may be days older than `arrived`, because messages can arrive
-    /// late. A local time must be close to `arrived`, because it may otherwise belong to another time zone.
+    /// Returns the cell that says when the cell named `value` was measured. Only a time that is plausible for
+    /// a message that arrived at `arrived` is accepted.
+    ///
+    /// An absolute time may be days older than `arrived`, because messages can arrive late. A local time must
+    /// be close to `arrived`, because a larger difference may mean that the time zone is wrong.
     pub fn time(&self, value: &str, arrived: Timestamp, zone: &TimeZone) -> Option<&Cell> {
         let tolerance = TimeSpan::from_mins(5);
         let clock_error = |cell: &Cell| {

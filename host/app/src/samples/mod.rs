@@ -20,8 +20,8 @@ use crate::state::off_thread;
 
 pub use self::cells::leaf;
 
-/// The maximum number of samples for one channel, which is a stream of messages that drafts listen to.
-/// [`MAX_OF_TENANT`] is the maximum for one tenant.
+/// The maximum number of samples for one channel. A channel is a stream of messages that the form for adding
+/// a sensor listens to. [`MAX_OF_TENANT`] is the maximum for one tenant.
 pub const MAX_SAMPLES: usize = 100;
 const MAX_OF_TENANT: usize = 300;
 /// The maximum length in bytes of a cell's name or text. A longer cell is dropped, because it can be neither

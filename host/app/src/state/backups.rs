@@ -7,8 +7,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// The backups of this member.
 pub struct Backups {
-    /// Allows one backup at a time. Each backup copies the state on the disk, and prevents the deletion of
-    /// blobs.
+    /// Allows one backup at a time, because each backup copies the state on the disk and prevents the
+    /// deletion of blobs.
     slot: Arc<Semaphore>,
     /// An empty file whose modification time is when this member last finished a backup.
     marker: PathBuf,

@@ -9,17 +9,16 @@ use inquisitor_resources::shares::{Share, Shares, share};
 
 use crate::error::{AppError, Result};
 
-/// The memory for instruments is divided by this number to give the budget for request bodies. Responses get
-/// a separate budget of the same size.
+/// The budget for request bodies is the memory for instruments divided by this number. Responses get a
+/// separate budget of the same size.
 const BODIES: usize = 8;
-/// A complete request body reserves this multiple of its size, because parsing a manifest needs much more
-/// memory than its text. An incomplete body reserves only the bytes that have arrived, so that a body that
-/// never ends cannot block other requests.
+/// A complete request body reserves its size multiplied by this factor, because parsing a manifest needs much
+/// more memory than its text. An incomplete body reserves only the bytes that have arrived, so that a body
+/// that never ends cannot block other requests.
 pub const BODY_WEIGHT: usize = 8;
-/// The budget for responses is divided by this number to give the budget for responses to clients without a
-/// key.
+/// The budget for responses to clients without a key is the budget for responses divided by this number.
 const ANONYMOUS: usize = 4;
-/// The memory for instruments is divided by this number to give the budget for reading large records.
+/// The budget for reading large records is the memory for instruments divided by this number.
 const READING: usize = 4;
 /// The maximum number of large responses that are sent concurrently. The largest such response is a
 /// component, which has at most 64 MiB unless the host allows more.
@@ -37,8 +36,8 @@ pub struct Budgets {
     pub bodies: Shares,
     /// KiB for responses that clients have not read yet.
     pub responses: Shares,
-    /// KiB for unread responses to clients without a key, divided by client address. This budget is separate,
-    /// so these clients cannot use up the memory of clients with a key.
+    /// KiB for unread responses to clients without a key, shared between client addresses. This budget is
+    /// separate, so these clients cannot use up the memory of clients with a key.
     pub anonymous_responses: Shares,
     /// MiB for large records while clients read them.
     pub(crate) reading: Shares,

@@ -20,8 +20,8 @@ const MAX_ANSWER: usize = 64 << 10;
 /// The minimum time for which an answer is reused. Several Prometheus servers or pages often ask at nearly
 /// the same time.
 const MIN_FRESH: Duration = Duration::from_secs(1);
-/// The maximum time for which an answer is reused. The reuse time grows with the time that the answer took to
-/// compute. It needs a cap, because an answer may have been slow only because it had to wait.
+/// The maximum time for which a response is reused. The longer a response took to compute, the longer it is
+/// reused. The cap is needed because a response may have been slow only because it had to wait.
 const MAX_FRESH: Duration = Duration::from_secs(30);
 
 /// All caches of responses.
@@ -91,8 +91,8 @@ struct CachedValue {
 }
 
 impl Recent {
-    /// Returns the cached answer if it is fresh, and otherwise the result of `make`. An answer is reused for
-    /// the time that it took to make, multiplied by `reuse`.
+    /// Returns the cached value if it is still fresh, and otherwise the result of `make`. A value stays fresh
+    /// for `reuse` times as long as it took to compute.
     pub(crate) async fn get_or_make<T: Send + Sync + 'static>(
         &self,
         key: &str,

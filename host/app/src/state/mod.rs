@@ -111,7 +111,7 @@ impl App {
     }
 }
 
-/// Run blocking work on a thread of its own.
+/// Runs blocking work on a thread that may block.
 pub async fn off_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
     spawn_blocking(work).await.map_err(|error| AppError::internal(&error))
 }

@@ -4,14 +4,14 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueHint};
 
-/// Back a cluster up, check backups, and restore them.
+/// Back up a cluster, verify backups, and restore them.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
     Create(Create),
-    /// Check a backup, with no host at hand.
+    /// Verify a backup without contacting a host.
     ///
-    /// Every part against its SHA-256, every ledger entry and the root over all of them, and that every blob that the state names is
-    /// there. Exits 0 if it is whole, 1 if it is not.
+    /// Checks every part against its SHA-256, every ledger entry and the ledger's root hash, and that every
+    /// blob that the state refers to is present. Exits 0 if the backup is intact, 1 if it is not.
     #[command(after_help = "\
 Examples:
   inquisitor backup verify monday.tar --checkpoint noted.txt
@@ -20,11 +20,12 @@ Examples:
     Restore(Restore),
 }
 
-/// Back up a cluster while it runs, from any of its members; or the data directory of a host that is stopped.
+/// Back up a running cluster through any of its members, or the data directory of a stopped host.
 ///
-/// One file with all that was committed before, of one moment: inquiries with their reports, plugins, tenants, keys (of their
-/// secrets the hashes) and the ledger. It takes an administrator's key above tenants. The file gets its name once it is whole and
-/// was verified. It holds what tenants keep from each other: store it where only administrators read.
+/// The backup is one file with everything that was committed at one moment: inquiries with their reports,
+/// plugins, tenants, keys (only the hashes of their secrets) and the ledger. The command needs an
+/// administrator's key that is not limited to one tenant. The file gets its final name once it is complete
+/// and verified. It holds the data of all tenants, so store it where only administrators can read it.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -32,17 +33,19 @@ Examples:
   inquisitor backup create - | zstd > monday.tar.zst
   inquisitor backup create lost.tar --data-dir /var/lib/inquisitor    # of a host that is stopped")]
 pub(crate) struct Create {
-    /// The file to make, which must not be there yet; `-` writes to standard output, and does not verify.
+    /// The file to create, which must not exist yet. `-` writes to standard output and skips verification.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
-    /// The data directory of a host that is stopped. What is in its log is applied, as its start would.
+    /// Back up the data directory of a stopped host. The entries in its Raft log are applied first, as they
+    /// would be when the host starts.
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub(crate) data_dir: Option<PathBuf>,
-    /// With --data-dir: also take what the member does not know to be committed. For when the other members are lost: what was
-    /// acknowledged last may be among it, and so may be what never was.
+    /// With --data-dir: also include log entries that this member has not seen committed. Use this if the
+    /// other members are lost. The entries may hold the last acknowledged changes, but also changes that were
+    /// never acknowledged.
     #[arg(long, requires = "data_dir")]
     pub(crate) uncommitted: bool,
-    /// Say nothing while it is made.
+    /// Show no progress.
     #[arg(long, short)]
     pub(crate) quiet: bool,
 }
@@ -53,17 +56,17 @@ pub(crate) struct Source {
     /// The backup; `-` reads standard input.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
-    /// A checkpoint of the ledger that was noted before, as `ledger checkpoint` prints it. Without one, a backup that was made
-    /// up as a whole looks as good as a real one.
+    /// A file with a ledger checkpoint that you saved earlier with `ledger checkpoint`. Without it, a
+    /// completely forged backup cannot be told from a real one.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) checkpoint: Option<PathBuf>,
 }
 
-/// Restore a backup into an empty data directory. It is checked on the way as by `verify`.
+/// Restore a backup into an empty data directory, with the same checks as `verify`.
 ///
-/// The host that starts on it is a new cluster of one member, with an id of its own, so that it is never taken for the one that was
-/// backed up. For three members, start this one alone, wait until it is ready, then start the others with empty directories and
-/// the same RAFT_PEERS: they join it.
+/// A host that starts on this directory forms a new cluster of one member. The cluster has a new id, so it is
+/// never mistaken for the cluster that was backed up. For three members, start this host alone and wait until
+/// it is ready. Then start the others with empty directories and the same RAFT_PEERS, and they join it.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -72,10 +75,10 @@ Examples:
 pub(crate) struct Restore {
     #[command(flatten)]
     pub(crate) source: Source,
-    /// The directory, which must be empty or not there yet.
+    /// The data directory, which must be empty or not exist yet.
     #[arg(long, value_name = "DIR", env = "DATA_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) data_dir: PathBuf,
-    /// Say nothing while it is restored.
+    /// Show no progress.
     #[arg(long, short)]
     pub(crate) quiet: bool,
 }

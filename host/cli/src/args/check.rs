@@ -26,14 +26,15 @@ Examples:
 
 Exit codes: 0 within limits, 1 error, 2 usage or a question about a file, 3 cannot be decided, 4 out of limits.")]
 pub(crate) struct Check {
-    /// The exports, or folders of them.
+    /// The logger exports, or folders that contain them.
     #[arg(required = true, value_name = "FILE", value_hint = ValueHint::AnyPath)]
     pub(crate) files: Vec<PathBuf>,
 
     #[command(flatten)]
     pub(crate) options: Options,
 
-    /// Write the compliance report to this file: .pdf, .html, .md or .json. Only an earlier report is replaced.
+    /// Write the compliance report to this file: .pdf, .html, .md or .json. An existing file is overwritten
+    /// only if it is an earlier report.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) report: Option<PathBuf>,
 
@@ -41,7 +42,8 @@ pub(crate) struct Check {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) save: Option<PathBuf>,
 
-    /// Write the finding, the exports and all else that it rests on to this file, for `inquisitor verify`. A `.pdf` is the report with all that attached.
+    /// Write a bundle with the finding, the exports and all other evidence to this file, for
+    /// `inquisitor verify`. A `.pdf` file gets the report with the bundle attached.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) bundle: Option<PathBuf>,
 

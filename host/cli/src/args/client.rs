@@ -1,4 +1,4 @@
-//! Commands that ask a host: inquiries, tenants, keys, status.
+//! Options of the commands that send requests to a host: inquiries, tenants, keys and status.
 
 use std::path::PathBuf;
 
@@ -6,10 +6,11 @@ use clap::{Args, Subcommand, ValueEnum, ValueHint};
 
 use crate::quantity::{Period, Size};
 
-/// Give an inquiry to a host.
+/// Submit an inquiry to a host.
 ///
-/// Without `--watch` this ends as soon as the host has the inquiry for good, and prints its id. Asking again after a failure
-/// never makes a second inquiry: every submission carries an idempotency key.
+/// Without `--watch`, the command prints the inquiry's id and exits as soon as the host has stored the
+/// inquiry durably. Every submission carries an idempotency key, so the command's retries never create a
+/// second inquiry.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -25,19 +26,21 @@ pub(crate) struct Submit {
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) manifest: PathBuf,
 
-    /// Follow it until it has ended, and print its finding.
+    /// Follow the inquiry until it ends, and print its finding.
     #[arg(long, short, conflicts_with = "dry_run")]
     pub(crate) watch: bool,
 
-    /// Say nothing while it runs.
+    /// Show no progress.
     #[arg(long, short)]
     pub(crate) quiet: bool,
 
-    /// A second submission under the same key is the first one. [default: one drawn for this call]
+    /// A repeated submission with the same key returns the first inquiry instead of creating another.
+    /// [default: a new key for each call]
     #[arg(long, value_name = "KEY", conflicts_with = "dry_run")]
     pub(crate) idempotency_key: Option<String>,
 
-    /// Take over from the running continuous inquiry with the same manifest id. Its alarms and periods go on in the new one.
+    /// Take over from the running continuous inquiry with the same manifest id. Its alarms and periods
+    /// continue in the new inquiry.
     #[arg(long, conflicts_with = "dry_run")]
     pub(crate) replace: bool,
 
@@ -45,13 +48,13 @@ pub(crate) struct Submit {
     #[arg(long)]
     pub(crate) dry_run: bool,
 
-    /// Send the manifest alone: the host reads the file that it names from its own folder. [default: a file of this name beside the
-    /// manifest, or in a folder there, goes along]
+    /// Send only the manifest, so that the host reads the data files from its own folder. [default: data
+    /// files in or below the manifest's folder are sent too]
     #[arg(long)]
     pub(crate) no_file: bool,
 }
 
-/// List, watch and cancel inquiries of a host; fetch what they found.
+/// List, watch and cancel the inquiries of a host, and fetch their results.
 #[derive(Debug, Args)]
 pub(crate) struct InquiryArgs {
     #[command(subcommand)]
@@ -68,16 +71,16 @@ pub(crate) struct InquiryRemoval {
     /// Ids of inquiries.
     #[arg(value_name = "ID", conflicts_with_all = ["older_than", "manifest", "tenant"])]
     pub(crate) ids: Vec<String>,
-    /// All that ended before so long a time.
+    /// Remove all inquiries that ended more than this long ago.
     #[arg(long, value_name = "DURATION")]
     pub(crate) older_than: Option<Period>,
-    /// All of the manifest with this id.
+    /// Remove all ended inquiries of the manifest with this id.
     #[arg(long, value_name = "ID")]
     pub(crate) manifest: Option<String>,
-    /// Only those of this tenant.
+    /// Only inquiries of this tenant.
     #[arg(long, value_name = "NAME")]
     pub(crate) tenant: Option<String>,
-    /// List them, and remove none.
+    /// List the inquiries instead of removing them.
     #[arg(long)]
     pub(crate) dry_run: bool,
 }
@@ -86,52 +89,52 @@ pub(crate) struct InquiryRemoval {
 #[derive(Debug, Subcommand)]
 pub(crate) enum InquiryCommand {
     List(InquiryList),
-    /// Show one: its steps, and its finding if there is one.
+    /// Show an inquiry with its steps, and its finding if it has one.
     Show {
         /// Id of the inquiry, or of its manifest.
         id: String,
     },
-    /// Print what the ledger says of it, in order.
+    /// Print an inquiry's ledger entries, in order.
     #[command(after_help = "Example:\n  inquisitor inquiry events ID --follow")]
     Events {
         /// Id of the inquiry, or of its manifest.
         id: String,
-        /// Go on until it has ended, with what its instruments say.
+        /// Keep printing until the inquiry ends, and include its instruments' logs and progress.
         #[arg(long, short)]
         follow: bool,
         /// Only entries after this index of the ledger.
         #[arg(long, value_name = "INDEX")]
         after: Option<u64>,
     },
-    /// Ask for it to end. One that observes continuously concludes with what it has.
+    /// Ask an inquiry to end. A continuous inquiry concludes with the readings that it has so far.
     Cancel {
         /// Id of the inquiry, or of its manifest.
         id: String,
     },
     Rm(InquiryRemoval),
-    /// Print its finding, with where in the ledger it stands.
+    /// Print an inquiry's finding and its position in the ledger.
     ///
-    /// Exits 0 if it is verified, 3 if inconclusive, 4 if falsified, 1 if there is none.
+    /// Exits 0 if the verdict is verified, 3 if inconclusive, 4 if falsified, 1 if there is no finding.
     Findings {
         /// Id of the inquiry, or of its manifest.
         id: String,
     },
-    /// Print its readings, and which of them count.
+    /// Print an inquiry's readings, and whether the finding uses each.
     #[command(
         after_help = "Examples:\n  inquisitor inquiry readings ID --quantity temperature\n  inquisitor inquiry readings ID --csv > readings.csv"
     )]
     Readings(Readings),
-    /// Print what its instruments logged.
+    /// Print the logs of an inquiry's instruments.
     #[command(
         after_help = "Examples:\n  inquisitor inquiry logs ID\n  inquisitor inquiry logs ID execution/probe"
     )]
     Logs {
         /// Id of the inquiry, or of its manifest.
         id: String,
-        /// Name of a step; without it those of all steps.
+        /// Name of a step. Without it, the logs of all steps are printed.
         step: Option<String>,
     },
-    /// Push rows to one whose substrate is of the type `push`.
+    /// Push rows to an inquiry whose substrate has the type `push`.
     #[command(after_help = "\
 Examples:
   inquisitor inquiry push ID rows.csv
@@ -139,20 +142,21 @@ Examples:
     Push {
         /// Id of the inquiry, or of its manifest.
         id: String,
-        /// CSV with a header (`.csv`), InfluxDB's line protocol (`.lp`), else JSON lines; `-` reads standard input.
+        /// The rows: CSV with a header (`.csv`), InfluxDB line protocol (`.lp`), or otherwise JSON lines. `-`
+        /// reads standard input.
         #[arg(value_hint = ValueHint::FilePath)]
         file: PathBuf,
     },
-    /// List its reports and charts, or fetch them.
+    /// List or download an inquiry's reports and charts.
     #[command(after_help = "Example:\n  inquisitor inquiry artifacts ID --dir ./reports")]
     Artifacts {
         /// Id of the inquiry, or of its manifest.
         id: String,
-        /// Fetch all of them into this folder.
+        /// Download all reports and charts into this folder.
         #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
         dir: Option<PathBuf>,
     },
-    /// Print its manifest.
+    /// Print an inquiry's manifest.
     Manifest {
         /// Id of the inquiry, or of its manifest.
         id: String,
@@ -166,37 +170,37 @@ Examples:
   inquisitor inquiry list --state running
   inquisitor inquiry list --tag cold-chain --all -o json")]
 pub(crate) struct InquiryList {
-    /// Only those that are so.
+    /// Only inquiries in this state.
     #[arg(long, value_enum)]
     pub(crate) state: Option<InquiryState>,
-    /// Only those with this tag.
+    /// Only inquiries with this tag.
     #[arg(long)]
     pub(crate) tag: Option<String>,
-    /// Only those of this tenant.
+    /// Only inquiries of this tenant.
     #[arg(long, value_name = "NAME")]
     pub(crate) tenant: Option<String>,
-    /// Only those of the manifest with this id.
+    /// Only inquiries of the manifest with this id.
     #[arg(long, value_name = "ID")]
     pub(crate) manifest: Option<String>,
-    /// Only those of this kind.
+    /// Only inquiries of this kind.
     #[arg(long)]
     pub(crate) kind: Option<String>,
-    /// How many to list at most.
+    /// The maximum number of inquiries to list.
     #[arg(long, value_name = "COUNT", default_value_t = 50, conflicts_with = "all", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) limit: u64,
-    /// List all of them.
+    /// List all matching inquiries, without a limit.
     #[arg(long)]
     pub(crate) all: bool,
 }
 
-/// How far an inquiry is.
+/// The state of an inquiry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum InquiryState {
     /// Not ended.
     Running,
     /// Ended with a finding.
     Concluded,
-    /// Ended without one.
+    /// Ended without a finding.
     Aborted,
 }
 
@@ -216,27 +220,27 @@ impl InquiryState {
 pub(crate) struct Readings {
     /// Id of the inquiry, or of its manifest.
     pub(crate) id: String,
-    /// Only those of the step of this name.
+    /// Only readings of the step with this name.
     #[arg(long, value_name = "NAME")]
     pub(crate) step: Option<String>,
-    /// Only those of this instrument.
+    /// Only readings of this instrument.
     #[arg(long, value_name = "ID")]
     pub(crate) instrument: Option<String>,
-    /// Only those of this quantity.
+    /// Only readings of this quantity.
     #[arg(long, value_name = "NAME")]
     pub(crate) quantity: Option<String>,
-    /// Only those of this time or later, as `2026-12-18T06:00:00Z`.
+    /// Only readings taken at or after this time, such as `2026-12-18T06:00:00Z`.
     #[arg(long, value_name = "TIME")]
     pub(crate) since: Option<String>,
-    /// How many to print at most. [default: 50; all with --csv]
+    /// The maximum number of readings to print. [default: 50; all with --csv]
     #[arg(long, value_name = "COUNT", conflicts_with = "csv", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) limit: Option<u64>,
-    /// Print all of them as comma-separated values.
+    /// Print all readings as comma-separated values.
     #[arg(long)]
     pub(crate) csv: bool,
 }
 
-/// Tenants of a host, and what they may do.
+/// Manage the tenants of a host and their policies.
 #[derive(Debug, Args)]
 pub(crate) struct TenantArgs {
     #[command(subcommand)]
@@ -259,7 +263,7 @@ Examples:
         /// Name of the tenant.
         name: String,
     },
-    /// Change a tenant. What is not named stays as it is.
+    /// Change a tenant. Settings that you do not give stay unchanged.
     #[command(after_help = "\
 Examples:
   inquisitor tenant set lab-a --unfinished-inquiries 20
@@ -277,110 +281,114 @@ Examples:
 pub(crate) struct TenantChange {
     /// Name of the tenant: lower-case letters, digits and hyphens.
     pub(crate) name: String,
-    /// What it is for.
+    /// A description of the tenant's purpose.
     #[arg(long, value_name = "TEXT")]
     pub(crate) description: Option<String>,
-    /// File with the policy, YAML or JSON; `-` reads standard input. Options below change what it says.
+    /// File with the policy, in YAML or JSON; `-` reads standard input. The policy options below override the
+    /// file.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) policy: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) options: PolicyOptions,
 }
 
-/// A policy in options. A list replaces the whole list, or adds to it.
+/// The options that set a tenant's policy. A list option replaces the policy's whole list, unless `--add` is
+/// given.
 #[derive(Debug, Default, Args)]
 #[command(next_help_heading = "Policy")]
 pub(crate) struct PolicyOptions {
-    /// Add to lists what is named, instead of replacing them.
+    /// Add the given values to the policy's lists instead of replacing the lists.
     #[arg(long)]
     pub(crate) add: bool,
-    /// Kinds of inquiry that it may run. Repeatable.
+    /// Kinds of inquiry that the tenant may run. Repeatable.
     #[arg(long, value_name = "KIND", value_delimiter = ',')]
     pub(crate) kinds: Option<Vec<String>>,
-    /// Plugins that it may use: `name`, `name@version` or `sha256:…`. Repeatable.
+    /// Plugins that the tenant may use: `name`, `name@version` or `sha256:…`. Repeatable.
     #[arg(long, value_name = "PLUGIN", value_delimiter = ',')]
     pub(crate) plugins: Option<Vec<String>>,
-    /// Accept only plugins that this public key of cosign has signed, and no scripts. Repeatable. Without a value: accept any.
+    /// Accept only plugins that are signed with this cosign public key, and refuse scripts. Repeatable.
+    /// Without a value, no signature is required.
     #[arg(long, value_name = "NAME=FILE", num_args = 0..=1, value_parser = signer)]
     pub(crate) signer: Option<Vec<(String, String)>>,
-    /// Where its instruments may speak HTTP: `host:port`, `*` for any. Repeatable.
+    /// Addresses that instruments may reach over HTTP: `host:port`, with `*` for any. Repeatable.
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub(crate) allow_http: Option<Vec<String>>,
-    /// Where its instruments may speak TCP: `host:port`, `*` for any. Repeatable.
+    /// Addresses that instruments may reach over TCP: `host:port`, with `*` for any. Repeatable.
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub(crate) allow_tcp: Option<Vec<String>>,
-    /// Serial ports that its instruments may use, by name. Repeatable.
+    /// Serial ports that instruments may use, by name. Repeatable.
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub(crate) allow_serial: Option<Vec<String>>,
-    /// Folders of the host that its instruments may read. Repeatable.
+    /// Folders on the host that instruments may read. Repeatable.
     #[arg(long, value_name = "DIR", value_delimiter = ',')]
     pub(crate) allow_read: Option<Vec<String>>,
-    /// Folders of the host that its instruments may read and write. Repeatable.
+    /// Folders on the host that instruments may read and write. Repeatable.
     #[arg(long, value_name = "DIR", value_delimiter = ',')]
     pub(crate) allow_write: Option<Vec<String>>,
-    /// What file substrates may read, relative to the host's substrate folder; `.` is all of it. Repeatable.
+    /// Paths that file substrates may read, relative to the host's substrate folder; `.` allows the whole
+    /// folder. Repeatable.
     #[arg(long, value_name = "PATH", value_delimiter = ',')]
     pub(crate) substrate_files: Option<Vec<String>>,
-    /// Secrets that the host may use for its manifests, so that no plugin sees them. NAME@HOST:PORT goes to that address alone.
-    /// Repeatable.
+    /// Secrets that the host itself may use for the tenant's manifests, without showing them to a plugin.
+    /// NAME@HOST:PORT is sent only to that address. Repeatable.
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub(crate) secrets: Option<Vec<String>>,
-    /// Secrets that its manifests may give to a plugin, which can do with them what it likes. Repeatable.
+    /// Secrets that manifests may give to a plugin. The plugin can do anything with them. Repeatable.
     #[arg(long, value_name = "PLUGIN=NAME", value_delimiter = ',', value_parser = plugin_secret)]
     pub(crate) plugin_secrets: Option<Vec<(String, String)>>,
-    /// Most memory of a call.
+    /// Maximum memory of one plugin call.
     #[arg(long, value_name = "SIZE")]
     pub(crate) memory: Option<Size>,
-    /// Most wall time of a call.
+    /// Maximum wall-clock time of one plugin call.
     #[arg(long, value_name = "DURATION")]
     pub(crate) wall: Option<Period>,
-    /// Most instructions of a call.
+    /// Maximum fuel of one plugin call, which is roughly its number of instructions.
     #[arg(long, value_name = "COUNT")]
     pub(crate) fuel: Option<u64>,
-    /// Requests in a second.
+    /// Maximum number of requests per second.
     #[arg(long, value_name = "COUNT")]
     pub(crate) requests_per_second: Option<u32>,
-    /// Requests answered at once.
+    /// Maximum number of concurrent requests.
     #[arg(long, value_name = "COUNT")]
     pub(crate) concurrent_requests: Option<u32>,
-    /// Inquiries submitted in a minute.
+    /// Maximum number of inquiries submitted per minute.
     #[arg(long, value_name = "COUNT")]
     pub(crate) submissions_per_minute: Option<u32>,
-    /// Inquiries that have not ended.
+    /// Maximum number of inquiries that have not ended.
     #[arg(long, value_name = "COUNT")]
     pub(crate) unfinished_inquiries: Option<u32>,
-    /// Plugins uploaded in an hour.
+    /// Maximum number of plugin uploads per hour.
     #[arg(long, value_name = "COUNT")]
     pub(crate) uploads_per_hour: Option<u32>,
-    /// Steps of one inquiry.
+    /// Maximum number of steps in one inquiry.
     #[arg(long, value_name = "COUNT")]
     pub(crate) steps: Option<u32>,
-    /// Remove its inquiries this long after their end.
+    /// Remove inquiries this long after they end.
     #[arg(long, value_name = "DURATION")]
     pub(crate) keep_inquiries: Option<Period>,
-    /// Remove the readings and logs of its inquiries this long after their end.
+    /// Remove the readings and logs of inquiries this long after they end.
     #[arg(long, value_name = "DURATION")]
     pub(crate) keep_readings: Option<Period>,
-    /// Keep so many of its inquiries, those that ended last.
+    /// Keep only this many ended inquiries. The most recently ended ones are kept.
     #[arg(long, value_name = "COUNT")]
     pub(crate) keep_newest: Option<u64>,
-    /// What is kept of the rows, files and answers that its instruments saw.
+    /// How much the host keeps of the rows, files and responses that instruments read.
     #[arg(long, value_enum, value_name = "WHAT")]
     pub(crate) recordings: Option<Recordings>,
-    /// Inquiries that may be kept, ended or not.
+    /// Maximum number of stored inquiries, whether or not they have ended.
     #[arg(long, value_name = "COUNT")]
     pub(crate) quota_inquiries: Option<u64>,
-    /// Size of all that may be stored.
+    /// Maximum total size of the tenant's stored data.
     #[arg(long, value_name = "SIZE")]
     pub(crate) quota_bytes: Option<Size>,
 }
 
-/// What is kept of what instruments saw.
+/// How much the host keeps of the data that instruments read.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum Recordings {
-    /// All of it, so that steps can be replayed.
+    /// Keep all data, so that steps can be replayed.
     Whole,
-    /// Only digests.
+    /// Keep only digests of the data.
     Digests,
 }
 
@@ -389,13 +397,13 @@ fn plugin_secret(text: &str) -> Result<(String, String), String> {
     Ok((plugin.to_owned(), name.to_owned()))
 }
 
-/// What stands in the way of an inquiry.
+/// The subcommands of `inquisitor policy`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PolicyCommand {
-    /// Say why a host refuses a manifest, and which command allows it. Submits nothing.
+    /// Explain why a host refuses a manifest, and which command would allow it. Submits nothing.
     ///
-    /// Tells apart what the key, the tenant's policy and the host's configuration do not allow. Exits 0 if the host would take it, 1
-    /// if not.
+    /// Shows whether each refusal comes from the key, the tenant's policy or the host's configuration. Exits
+    /// 0 if the host would accept the manifest, 1 if not.
     #[command(after_help = "Example:\n  inquisitor policy explain inquiry.yaml")]
     Explain {
         /// The manifest; `-` reads standard input.
@@ -404,7 +412,7 @@ pub(crate) enum PolicyCommand {
     },
 }
 
-/// Keys of a host.
+/// Manage the API keys of a host.
 #[derive(Debug, Args)]
 pub(crate) struct KeyArgs {
     #[command(subcommand)]
@@ -414,25 +422,26 @@ pub(crate) struct KeyArgs {
 /// What to do with keys.
 #[derive(Debug, Subcommand)]
 pub(crate) enum KeyCommand {
-    /// Make a key. Its secret goes to standard output, once; the host keeps only a hash of it.
+    /// Create a key. Its secret is printed once, to standard output; the host stores only a hash.
     #[command(after_help = "\
 Examples:
   inquisitor key create ci --role submitter --tenant lab-a --expires-in 90d
   inquisitor key create gateway --push-to fridge
   inquisitor key create ci --role author > ci.key && chmod 600 ci.key")]
     Create {
-        /// What it is for.
+        /// A name that describes the key's purpose.
         name: String,
-        /// What it may do.
+        /// The role, which decides what the key may do.
         #[arg(long, value_enum, required_unless_present = "push_to")]
         role: Option<RoleName>,
-        /// Let it only push rows to the manifest with this id. It needs no role.
+        /// Allow the key only to push rows to the manifest with this id. Such a key needs no --role.
         #[arg(long, value_name = "MANIFEST")]
         push_to: Option<String>,
-        /// Its tenant. [default: that of the key it is made with; a key without a tenant stands above tenants]
+        /// The new key's tenant. A key without a tenant has access to all tenants. [default: the tenant of
+        /// the key that you use]
         #[arg(long, value_name = "NAME")]
         tenant: Option<String>,
-        /// When it stops working by itself, as `90d`. [default: never]
+        /// How long until the key expires, such as `90d`. [default: never]
         #[arg(long, value_name = "DURATION")]
         expires_in: Option<Period>,
     },
@@ -443,7 +452,7 @@ Examples:
         /// Id of the key.
         id: String,
     },
-    /// Make a key useless at once. It stays listed.
+    /// Revoke a key immediately. It still appears in the list of keys.
     Revoke {
         /// Id of the key.
         id: String,
@@ -453,9 +462,9 @@ Examples:
 /// What a key may do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum RoleName {
-    /// Everything in its tenant; without a tenant, everything.
+    /// May do everything in its tenant, or on the whole host if the key has no tenant.
     Admin,
-    /// Inquiries, plugins and declared manifests; no tenants and no keys.
+    /// Manages inquiries, plugins and declared manifests, but not tenants or keys.
     Operator,
     /// Submits, watches and cancels inquiries.
     Submitter,
@@ -463,11 +472,11 @@ pub(crate) enum RoleName {
     Author,
     /// Reads everything and changes nothing.
     Auditor,
-    /// Reads inquiries, acknowledges their alarms and pauses them.
+    /// Reads inquiries, and acknowledges and pauses their alarms.
     Responder,
 }
 
-/// The cluster that a host is a member of.
+/// Inspect and manage the cluster that a host belongs to.
 #[derive(Debug, Args)]
 pub(crate) struct RaftArgs {
     #[command(subcommand)]
@@ -501,49 +510,55 @@ impl std::str::FromStr for Address {
 /// What to ask of the cluster.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RaftCommand {
-    /// What this member knows of itself and of the others.
+    /// Show this member's view of itself and of the other members.
     Status,
-    /// The members, as this one sees them.
+    /// List the members, as this member sees them.
     Members,
-    /// Hand leadership over. Without a name, the host that is asked does so if it leads, and nothing happens if it does not.
+    /// Transfer leadership to another member. Without --to, this has an effect only if the host that you
+    /// contact is the leader.
     #[command(
         after_help = "Before a host is stopped:\n  inquisitor --server http://127.0.0.1:8000 raft transfer-leader --wait 20s"
     )]
     TransferLeader {
-        /// The member that is to lead.
+        /// The member that should become the leader.
         #[arg(long, value_name = "NAME")]
         to: Option<String>,
-        /// How long it may take.
+        /// How long to wait for the transfer.
         #[arg(long, value_name = "DURATION", default_value = "10s")]
         wait: Period,
     },
-    /// Say how a new member is started, and wait until it belongs to the cluster.
+    /// Show how to start a new member, and wait until it has joined the cluster.
     ///
-    /// A member joins by itself: it is started with RAFT_PEERS that name others, proves itself by the cluster's secret or
-    /// certificate, and becomes a voter once it has caught up. This command changes nothing in the cluster. It prints the
-    /// RAFT_PEERS to start it with, and watches, through the host that is asked, until the member is a voter at its address;
-    /// exits 1 if it is not in time, and says how far it is.
+    /// This command changes nothing in the cluster, because a member joins by itself. You start it with
+    /// RAFT_PEERS that name other members. It authenticates with the cluster's secret or a certificate, and
+    /// becomes a voter once it has caught up.
+    ///
+    /// The command prints the RAFT_PEERS to use, and polls the host that you contact until the new member is
+    /// a voter at the given address. If that does not happen in time, it reports the member's progress and
+    /// exits 1.
     #[command(after_help = "\
 Examples:
   inquisitor raft add host-3=host-3.example:4321               # waits; start the member meanwhile
   inquisitor raft add host-3=host-3.example:4321 --wait 0s     # only says how, and how far it is")]
     Add {
-        /// Its name, and the address of its Raft port.
+        /// The new member's name, and the address of its Raft port.
         #[arg(value_name = "NAME=ADDRESS")]
         member: Address,
-        /// How long to wait for it.
+        /// How long to wait for the member to join.
         #[arg(long, value_name = "DURATION", default_value = "10m")]
         wait: Period,
     },
-    /// Remove a member, whether or not it lives. What only it held is lost with it. See `raft add` for how one is added.
+    /// Remove a member, whether or not it is running. Data that only this member holds are lost. To add a
+    /// member, see `raft add`.
     Remove {
         /// Name of the member.
         name: String,
     },
-    /// Shrink the cluster to the members that are named, before the others are stopped.
+    /// Shrink the cluster to the named members. Run this before you stop the others.
     ///
-    /// The other members are removed one at a time, and only while all that stay are voters that answer. Leadership moves to the
-    /// member that is asked, so ask one that stays. Nothing happens if there are no other members.
+    /// The other members are removed one at a time, and only while all members that stay are voters and
+    /// respond. Leadership moves to the member that you contact, so contact one that stays. Nothing happens
+    /// if there are no other members.
     #[command(after_help = "From five members to three:\n  inquisitor raft keep host-0 host-1 host-2 --yes")]
     Keep {
         /// The members that stay.
@@ -552,15 +567,16 @@ Examples:
         /// Remove the other members. Without this, the command only names them.
         #[arg(long)]
         yes: bool,
-        /// How long it may take.
+        /// How long to wait for the cluster to shrink.
         #[arg(long, value_name = "DURATION", default_value = "2m")]
         wait: Period,
     },
-    /// Have this host make a snapshot, after which it purges its log.
+    /// Make this host take a snapshot and then purge its Raft log.
     Snapshot,
 }
 
-/// The key is checked here, so that a private one never leaves this machine.
+/// Parses `NAME=FILE`, and reads the public key from the file. The key is validated here, so that a private
+/// key that was given by mistake never leaves this machine.
 fn signer(text: &str) -> Result<(String, String), String> {
     let (name, file) = text.split_once('=').ok_or("name the signer and the file, as lab=cosign.pub")?;
     let pem = std::fs::read_to_string(file).map_err(|error| format!("cannot read {file}: {error}"))?;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueHint};
 
-/// Servers and keys under a name, kept in the configuration file.
+/// Manage contexts, which are named pairs of a server and a key in the configuration file.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 Examples:
@@ -20,7 +20,7 @@ pub(crate) enum ContextCommand {
         /// Name of the context.
         name: String,
     },
-    /// Add a context or change one. What is not named stays as it is.
+    /// Add or change a context. Settings that you do not give stay unchanged.
     Set(ContextSet),
     /// Remove a context.
     Rm {
@@ -43,10 +43,10 @@ pub(crate) struct ContextSet {
     /// Read the key from standard input and keep it in the configuration file, which only its owner can read.
     #[arg(long)]
     pub(crate) key_stdin: bool,
-    /// Certificates (PEM) of the authorities to trust instead of the system's.
+    /// Certificates (PEM) of the certificate authorities to trust instead of the system's.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) ca_file: Option<PathBuf>,
-    /// Use it from now on.
+    /// Use this context from now on.
     #[arg(long = "use")]
     pub(crate) make_current: bool,
 }

@@ -18,10 +18,10 @@ Examples:
     Checkpoint {
         #[command(flatten)]
         source: LedgerSource,
-        /// The checkpoint as it was when there were this many entries.
+        /// Print the checkpoint from when the ledger had this many entries.
         #[arg(long, value_name = "ENTRIES")]
         size: Option<u64>,
-        /// Print it as a signed note in the format of C2SP.
+        /// Print the checkpoint as a signed note in the C2SP format.
         #[arg(long)]
         signed: bool,
     },
@@ -48,16 +48,17 @@ Examples:
     /// Print entries of a host's ledger.
     #[command(after_help = "Example:\n  inquisitor ledger entries --from 100 --limit 20")]
     Entries {
-        /// The first one.
+        /// The index of the first entry to print.
         #[arg(long, value_name = "INDEX", default_value_t = 0)]
         from: u64,
-        /// How many at most.
+        /// The maximum number of entries to print.
         #[arg(long, value_name = "COUNT", default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..))]
         limit: u64,
     },
-    /// Print a proof that an entry is in a host's ledger, or that the ledger only grew.
+    /// Print a proof that an entry is in a host's ledger, or that the ledger has only grown.
     ///
-    /// The document holds all that `ledger verify` needs: it can be given to somebody who has nothing else.
+    /// The proof contains everything that `ledger verify` needs, so you can give it to somebody who has no
+    /// other data.
     #[command(after_help = "\
 Examples:
   inquisitor ledger prove 17 > proof.json             # entry 17 is in the ledger
@@ -67,19 +68,20 @@ Examples:
         /// Index of the entry.
         #[arg(required_unless_present = "from", conflicts_with = "from")]
         index: Option<u64>,
-        /// Prove instead that the ledger of this many entries is the beginning of the later one.
+        /// Prove instead that the ledger at this many entries is a prefix of the later ledger.
         #[arg(long, value_name = "ENTRIES")]
         from: Option<u64>,
-        /// The ledger to prove it for, by its number of entries. [default: the ledger as it is now]
+        /// The size of the ledger that the proof is for, as a number of entries. [default: the current size]
         #[arg(long, value_name = "ENTRIES")]
         size: Option<u64>,
-        /// Print it with a signed checkpoint, as a tlog-proof in the format of C2SP.
+        /// Print the proof with a signed checkpoint, in the C2SP tlog-proof format.
         #[arg(long, conflicts_with = "from")]
         signed: bool,
     },
-    /// Check an export or a proof with nothing else at hand.
+    /// Verify an export or a proof without contacting a host.
     ///
-    /// Of an export: every entry canonical, the root as stated. Exits 0 if it is valid, 1 if it is not.
+    /// For an export, checks that every entry is in canonical form and that the stated root hash is correct.
+    /// Exits 0 if the export or proof is valid, 1 if it is not.
     #[command(after_help = "\
 Examples:
   inquisitor ledger export --data-dir ./state > ledger.jsonl
@@ -91,8 +93,9 @@ Examples:
 
 /// Follow a host from another machine, and prove that its ledger only grows.
 ///
-/// The command keeps the last checkpoint in a file, and has the host prove each new one from it. Whoever holds the host's key can sign
-/// a rewritten ledger, and only a checkpoint that was kept elsewhere exposes that.
+/// The command keeps the last checkpoint in a file, and asks the host to prove that each new checkpoint
+/// extends it. Anyone who holds the host's signing key can sign a rewritten ledger. Only a checkpoint that
+/// was kept elsewhere exposes such a rewrite.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Example:
@@ -103,13 +106,13 @@ pub(crate) struct Monitor {
     /// The key that must have signed each checkpoint, as `ledger key` prints it.
     #[arg(long, value_name = "KEY")]
     pub(crate) signer: VerifierKey,
-    /// The file that keeps the last checkpoint. The first run makes it.
+    /// The file that keeps the last checkpoint. The first run creates it.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) state: PathBuf,
     /// The time between two checks.
     #[arg(long, value_name = "TIME", default_value = "1min")]
     pub(crate) interval: Period,
-    /// Check once and end.
+    /// Check once and exit.
     #[arg(long, conflicts_with = "interval")]
     pub(crate) once: bool,
 }
@@ -117,8 +120,8 @@ pub(crate) struct Monitor {
 /// Where a ledger is.
 #[derive(Debug, Args)]
 pub(crate) struct LedgerSource {
-    /// The data directory, while no host runs on it. The option counts before a server in the environment, and `--server` before
-    /// `DATA_DIR`.
+    /// Read the data directory of a stopped host. This option overrides a server in the environment, and
+    /// `--server` overrides `DATA_DIR`.
     #[arg(long, value_name = "DIR", env = "DATA_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) data_dir: Option<PathBuf>,
 }
@@ -137,8 +140,8 @@ pub(crate) struct Verify {
     /// A proof that the ledger only grew, as `ledger prove --from` prints it.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) consistency: Option<PathBuf>,
-    /// A checkpoint that was noted down before or came another way, as `ledger checkpoint` prints it. Without one, an
-    /// export or a proof that was made up as a whole looks as good as a real one.
+    /// A checkpoint from `ledger checkpoint` that you saved earlier or received separately. Without it, a
+    /// completely forged export or proof cannot be told from a real one.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) checkpoint: Option<PathBuf>,
     /// The key that must have signed a signed proof or checkpoint, as `ledger key` prints it.

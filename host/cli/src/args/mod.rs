@@ -1,4 +1,5 @@
-//! The command line: names, defaults and help. What a command does is in `commands/`.
+//! The definition of the command line: names, defaults and help texts. The commands are implemented in
+//! `commands/`.
 
 pub(crate) mod backup;
 pub(crate) mod check;
@@ -48,7 +49,8 @@ pub(crate) struct Cli {
 }
 
 impl Cli {
-    /// Parse the command line of this process. Ends the process after `--help` and the like, or on a usage error.
+    /// Parses the command line of this process. Exits the process on a usage error, and after options such as
+    /// `--help`.
     pub(crate) fn read() -> Self {
         Self::of(std::env::args_os()).unwrap_or_else(|error| error.exit())
     }
@@ -61,13 +63,14 @@ impl Cli {
         Ok(cli)
     }
 
-    /// The whole command line, with its help.
+    /// Returns the definition of the whole command line, including its help texts.
     pub(crate) fn described() -> clap::Command {
         remote::hidden_where_nobody_is_asked(with_short_option_for_file(Self::command()))
     }
 }
 
-/// In `export` and `report`, `-o` names the file. A copy of `--output` without its short form replaces the general option there.
+/// Frees `-o` to name the output file in `export` and `report`. In these two commands, the global `--output`
+/// option is replaced by a copy that has no short form.
 fn with_short_option_for_file(command: clap::Command) -> clap::Command {
     let output = command.get_arguments().filter(|option| option.get_id() == "output");
     let output: Vec<_> = output.map(|option| option.clone().short(None)).collect();
@@ -76,7 +79,8 @@ fn with_short_option_for_file(command: clap::Command) -> clap::Command {
         .fold(command, |command, name| command.mut_subcommand(name, |sub| sub.args(output.clone())))
 }
 
-/// Treat an empty variable as not set: deployments also name variables that they have no value for.
+/// Makes empty environment variables count as not set. Deployments often define variables for which they have
+/// no value.
 fn without_empty_variables(command: clap::Command) -> clap::Command {
     let empty = |name: &std::ffi::OsStr| std::env::var_os(name).is_some_and(|value| value.is_empty());
     command
@@ -99,16 +103,16 @@ pub(crate) struct Global {
     #[arg(long, global = true, value_enum, default_value_t = Color::Auto)]
     pub(crate) color: Color,
 
-    /// What the host logs to standard error: off, error, warn, info, debug, trace, or a filter such as
+    /// The level of the log on standard error: off, error, warn, info, debug, trace, or a filter such as
     /// `warn,inquisitor_runtime=debug`. [default: info for `serve`, else warn]
     #[arg(long, global = true, env = "LOG_LEVEL", value_name = "LEVEL")]
     pub(crate) log_level: Option<String>,
 
-    /// How log lines look. [default: text]
+    /// The format of log lines. [default: text]
     #[arg(long, global = true, value_enum, env = "LOG_FORMAT", ignore_case = true)]
     pub(crate) log_format: Option<LogFormat>,
 
-    /// Where `run` and `serve` send traces: an OpenTelemetry collector that takes OTLP over HTTP, as
+    /// Where `run` and `serve` send traces: an OpenTelemetry collector that accepts OTLP over HTTP, such as
     /// `http://collector:4318`.
     #[arg(
         long,
@@ -128,7 +132,7 @@ pub(crate) struct Global {
 /// How results are printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Output {
-    /// For people.
+    /// Human-readable text.
     Text,
     /// One JSON document on standard output.
     Json,
@@ -139,7 +143,7 @@ pub(crate) enum Output {
 /// When to use colour.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Color {
-    /// On a terminal.
+    /// Only on a terminal.
     Auto,
     /// Always.
     Always,
@@ -147,16 +151,16 @@ pub(crate) enum Color {
     Never,
 }
 
-/// How log lines look.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum LogFormat {
     /// A JSON object for each line.
     Json,
-    /// For people.
+    /// Human-readable text.
     Text,
 }
 
-/// What to do. A command whose options are a type of its own is described there.
+/// The subcommands. If a variant has no doc comment, its help text is on the type that holds its options.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     Check(Box<Check>),
@@ -181,26 +185,26 @@ pub(crate) enum Command {
     Report(Report),
     Export(Export),
     Verify(Verify),
-    /// Write, build, check and try instruments, and put them on a host.
+    /// Write, build, check and try plugins, and upload them to a host.
     #[command(subcommand)]
     Plugin(Plugin),
     /// Read and verify the ledger of a host, or of a data directory.
     #[command(subcommand)]
     Ledger(Ledger),
     Tenant(TenantArgs),
-    /// Why a host refuses an inquiry, and what allows it.
+    /// Explain why a host refuses an inquiry, and how to allow it.
     #[command(subcommand)]
     Policy(PolicyCommand),
     Key(KeyArgs),
-    /// A host at a glance.
+    /// Show an overview of a host's status.
     ///
-    /// Exits 1 if it is not ready.
+    /// Exits 1 if the host is not ready.
     Status,
     Raft(RaftArgs),
-    /// Back a cluster up, check backups, and restore them.
+    /// Back up a cluster, verify backups, and restore them.
     #[command(subcommand)]
     Backup(BackupCommand),
-    /// Servers and keys under a name.
+    /// Manage contexts, which are named pairs of a server and a key.
     #[command(subcommand)]
     Context(ContextCommand),
     /// Print a completion script for a shell.
@@ -220,10 +224,10 @@ pub(crate) enum Command {
     },
 }
 
-/// Run an inquiry to its finding, on this machine.
+/// Run an inquiry on this machine and print its finding.
 ///
-/// Progress goes to standard error, the finding to standard output. An instrument with a `probeInterval` is observed as often
-/// as the steps say, not continuously.
+/// Progress goes to standard error, and the finding to standard output. An instrument with a `probeInterval`
+/// is not observed continuously, but only as often as the steps specify.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -238,8 +242,8 @@ pub(crate) struct Run {
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) manifest: PathBuf,
 
-    /// Where the ledger and all records are kept. An inquiry of the same manifest that was interrupted there is finished
-    /// first. [default: a temporary folder]
+    /// Where the ledger and all records are kept. If this folder holds an interrupted inquiry of the same
+    /// manifest, that inquiry is resumed. [default: a temporary folder]
     #[arg(long, value_name = "DIR", env = "DATA_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) data_dir: Option<PathBuf>,
 
@@ -247,7 +251,8 @@ pub(crate) struct Run {
     #[arg(long, value_name = "DIR", env = "ARTIFACT_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) artifact_dir: Option<PathBuf>,
 
-    /// Write the finding and all that it rests on to this file, for `inquisitor verify`. A `.pdf` is the report with all that attached.
+    /// Write a bundle with the finding and all its evidence to this file, for `inquisitor verify`. A `.pdf`
+    /// file gets the report with the bundle attached.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) bundle: Option<PathBuf>,
 
@@ -262,12 +267,12 @@ pub(crate) struct Run {
     #[arg(long, value_name = "DIR", env = "INQUISITOR_SECRET_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) secret_dir: Option<PathBuf>,
 
-    /// A serial port that the manifest may grant, as `balance=/dev/ttyUSB0,9600,8N1`; `,rtscts` or `,xonxoff` adds flow control.
-    /// Repeatable, or separated by semicolons.
+    /// A serial port that the manifest may grant, such as `balance=/dev/ttyUSB0,9600,8N1`. Append `,rtscts`
+    /// or `,xonxoff` for flow control. Repeatable, or separated by semicolons.
     #[arg(long, value_name = "NAME=DEVICE", env = "SERIAL_PORTS", value_delimiter = ';')]
     pub(crate) serial_port: Vec<SerialPort>,
 
-    /// Say nothing while it runs.
+    /// Show no progress.
     #[arg(long, short)]
     pub(crate) quiet: bool,
 

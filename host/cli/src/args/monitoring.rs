@@ -32,21 +32,21 @@ pub(crate) enum AlarmCommand {
 /// List the alarms that are open or unacknowledged, newest first.
 #[derive(Debug, Args)]
 pub(crate) struct AlarmList {
-    /// Only those of this inquiry, its predecessors and its successors.
+    /// Only alarms of this inquiry, its predecessors and its successors.
     #[arg(long, value_name = "ID")]
     pub(crate) inquiry: Option<String>,
-    /// Only those of this tenant.
+    /// Only alarms of this tenant.
     #[arg(long, value_name = "NAME")]
     pub(crate) tenant: Option<String>,
-    /// Also list those that are closed and acknowledged.
+    /// Also list alarms that are both closed and acknowledged.
     #[arg(long)]
     pub(crate) all: bool,
 }
 
-/// Keep and test the receivers that are told of alarms.
+/// Manage and test the receivers that are notified of alarms.
 #[derive(Debug, Args)]
 pub(crate) struct ReceiverArgs {
-    /// The tenant that keeps them. [default: that of the key]
+    /// The tenant that owns the receivers. [default: the key's tenant]
     #[arg(long, value_name = "NAME", global = true)]
     pub(crate) tenant: Option<String>,
     #[command(subcommand)]
@@ -55,14 +55,14 @@ pub(crate) struct ReceiverArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReceiverCommand {
-    /// List the named receivers, and all that fail.
+    /// List the named receivers, and every receiver that is failing.
     List,
     /// Add or replace a named receiver.
     #[command(
         after_help = "Example:\n  echo '{ type: ntfy, url: \"https://ntfy.example.com/lab\" }' | inquisitor receiver set phones -"
     )]
     Set {
-        /// The name by which manifests refer to it.
+        /// The name by which manifests refer to the receiver.
         name: String,
         /// YAML or JSON with the fields of an entry of `alarms.notify`; `-` for standard input.
         #[arg(value_hint = ValueHint::FilePath)]
@@ -70,10 +70,10 @@ pub(crate) enum ReceiverCommand {
     },
     /// Remove a named receiver.
     Remove {
-        /// Its name.
+        /// The name of the receiver.
         name: String,
     },
-    /// Send a test. Exits 1 if a receiver does not accept it.
+    /// Send a test notice. Exits 1 if a receiver does not accept it.
     Test {
         /// The name of a receiver.
         #[arg(required_unless_present = "inquiry")]
@@ -92,7 +92,7 @@ pub(crate) enum PauseCommand {
         /// Id of the inquiry, or of its manifest.
         id: String,
     },
-    /// End a pause now, or call off one that has not begun.
+    /// End a pause now, or cancel a pause that has not begun.
     End {
         /// Id of the inquiry, or of its manifest.
         id: String,
@@ -101,7 +101,7 @@ pub(crate) enum PauseCommand {
     },
 }
 
-/// Plan a pause. No alarm opens during it, but its readings are judged like all others.
+/// Plan a pause. No alarm opens during a pause, but the readings still count towards the verdict.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -111,19 +111,19 @@ Examples:
 pub(crate) struct PauseAdd {
     /// Id of the inquiry, or of its manifest.
     pub(crate) id: String,
-    /// When it begins, with the offset from UTC. [default: now]
+    /// When the pause begins, including the offset from UTC. [default: now]
     #[arg(long, value_name = "TIME", value_parser = moment)]
     pub(crate) from: Option<jiff::Timestamp>,
-    /// When it ends, with the offset from UTC.
+    /// When the pause ends, including the offset from UTC.
     #[arg(long, value_name = "TIME", value_parser = moment)]
     pub(crate) until: Option<jiff::Timestamp>,
-    /// How long it lasts.
+    /// How long the pause lasts.
     #[arg(long = "for", value_name = "DURATION")]
     pub(crate) length: Option<Period>,
     /// Pause only the alarms of this instrument. Repeatable.
     #[arg(long, value_name = "ID")]
     pub(crate) instrument: Vec<String>,
-    /// Why there are to be no alarms.
+    /// The reason for the pause.
     #[arg(long, value_name = "TEXT")]
     pub(crate) reason: String,
 }
@@ -148,7 +148,7 @@ pub(crate) enum PeriodCommand {
     Reports {
         #[command(flatten)]
         which: WhichPeriod,
-        /// The folder in which a subfolder with the period's name is made.
+        /// The folder to write to. The reports go into a subfolder that is named after the period.
         #[arg(long, value_name = "DIR", default_value = ".", value_hint = ValueHint::DirPath)]
         dir: PathBuf,
     },
@@ -160,14 +160,16 @@ pub(crate) enum PeriodCommand {
 pub(crate) struct WhichPeriod {
     /// Id of the inquiry, or of its manifest.
     pub(crate) id: String,
-    /// Name of a closed period, `current` for the one that runs, or a range such as `2026-03-02..2026-03-09@fridge-2`.
+    /// Name of a closed period, `current` for the running period, or a range such as
+    /// `2026-03-02..2026-03-09@fridge-2`.
     #[arg(default_value = "current")]
     pub(crate) period: String,
 }
 
-/// Judge any range of a continuous inquiry's readings, or export them.
+/// Judge or export the readings of a continuous inquiry for any range of time.
 ///
-/// Exits 0 if the range is verified, 3 if inconclusive, 4 if falsified. An export as CSV judges nothing, and exits 0.
+/// Exits 0 if the range is verified, 3 if inconclusive, 4 if falsified. A CSV export has no verdict, and
+/// exits 0.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -179,7 +181,8 @@ pub(crate) struct Report {
     /// Only this instrument.
     #[arg(long, value_name = "ID")]
     pub(crate) instrument: Option<String>,
-    /// A date, a time, or a duration before now. Without an offset, it is in the manifest's `time_zone`, or else in UTC.
+    /// The start: a date, a time, or a duration before now. Without an offset, it is in the manifest's
+    /// `time_zone`, or else in UTC.
     #[arg(long, value_name = "TIME")]
     pub(crate) from: Option<String>,
     /// The end, which is not included. A date means the start of that day. [default: now]

@@ -1,4 +1,4 @@
-//! `inquisitor plugin`: for authors of instruments, and for those who put them on a host.
+//! Options of `inquisitor plugin`, the commands for writing plugins and for uploading them to a host.
 
 use std::path::PathBuf;
 
@@ -7,7 +7,7 @@ use inquisitor_manifest::spec::SerialPort;
 
 use super::plugin_sources::PluginSources;
 
-/// Write, build, check and try instruments, and put them on a host.
+/// Write, build, check and try plugins, and upload them to a host.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Plugin {
     New(PluginNew),
@@ -22,7 +22,8 @@ pub(crate) enum Plugin {
     Publish(PluginPublish),
     List(Box<PluginList>),
     Push(PluginPush),
-    /// Move the running inquiries that use an older version of a plugin to this one. Exits 1 if one cannot move.
+    /// Move the running inquiries that use an older version of a plugin to the given version. Exits 1 if an
+    /// inquiry cannot be moved.
     #[command(after_help = "Example:\n  inquisitor plugin rollout ph-meter")]
     Rollout {
         /// The plugin: `name` for its newest version, `name@version`, or its digest.
@@ -31,7 +32,7 @@ pub(crate) enum Plugin {
         #[arg(long, value_name = "NAME")]
         tenant: Option<String>,
     },
-    /// Take a plugin off a host. Refused while an inquiry that has not ended uses it.
+    /// Remove a plugin from a host. Refused while an unfinished inquiry uses the plugin.
     #[command(after_help = "Example:\n  inquisitor plugin rm ph-meter@1.2.0")]
     Rm {
         /// The plugin: `name@version`, `name`, or its digest.
@@ -39,23 +40,24 @@ pub(crate) enum Plugin {
     },
 }
 
-/// List the plugins that manifests may name: those on this machine, or a host's where a server or context is named.
+/// List the plugins on this machine, or the plugins of a host if you name a server or a context.
 ///
-/// A context that is merely in use is not meant here, since `run` and `validate` take the plugins of this machine.
+/// The current context is ignored unless you name it, because `run` and `validate` use the plugins on this
+/// machine.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   inquisitor plugin list
   inquisitor plugin list --server http://127.0.0.1:8000 --name ph-meter")]
 pub(crate) struct PluginList {
-    /// Only those of this name.
+    /// Only plugins with this name.
     #[arg(long, value_name = "NAME")]
     pub(crate) name: Option<String>,
     #[command(flatten)]
     pub(crate) sources: PluginSources,
 }
 
-/// Put a component on a host.
+/// Upload a plugin to a host.
 #[derive(Debug, Default, Args)]
 #[command(after_help = "\
 Examples:
@@ -64,23 +66,25 @@ Examples:
   inquisitor plugin push oci://registry.example.com/lab/ph-meter:1.2.0
   inquisitor plugin push target/ph-meter.wasm --replace      # while you write it: no new version each time")]
 pub(crate) struct PluginPush {
-    /// The component, a project's folder, or a reference from which the host pulls it.
+    /// The component's file, a project's folder, or a registry reference from which the host pulls the
+    /// component.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
-    /// The tenant that it is for. [default: the key's; with a key above tenants: everybody]
+    /// The tenant that gets the plugin. [default: the key's tenant, or all tenants if the key has none]
     #[arg(long, value_name = "NAME")]
     pub(crate) tenant: Option<String>,
-    /// Take the place of the uploaded one with the same name and version, and accept a tag that has moved.
+    /// Replace an uploaded plugin with the same name and version, and accept a registry tag that now points
+    /// to different content.
     #[arg(long)]
     pub(crate) replace: bool,
     /// Send your login for the registry to the host, which uses it once.
     #[arg(long)]
     pub(crate) with_login: bool,
 
-    /// Do not wait until the host has compiled it: print where its status is.
+    /// Do not wait until the host has compiled the plugin. Print the address of the upload's status instead.
     #[arg(long = "async")]
     pub(crate) in_background: bool,
-    /// Say nothing while it is sent.
+    /// Show no progress.
     #[arg(long, short)]
     pub(crate) quiet: bool,
 }
@@ -94,17 +98,17 @@ Examples:
 pub(crate) struct PluginNew {
     /// Name of the instrument and its folder: lower case, digits and hyphens.
     pub(crate) name: String,
-    /// What it is written in.
+    /// The language of the new project.
     #[arg(long, value_enum, default_value_t = Language::Rust)]
     pub(crate) language: Language,
-    /// What it reads.
+    /// The template to start from, which decides what the instrument reads.
     #[arg(long, value_enum, default_value_t = Template::Device)]
     pub(crate) template: Template,
 
-    /// Where to make the folder. [default: here]
+    /// Where to create the project's folder. [default: the current folder]
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub(crate) path: Option<PathBuf>,
-    /// Use the SDK for Rust in this folder, and put no copy of it into the project.
+    /// Use the Rust SDK in this folder instead of copying the SDK into the project.
     #[arg(long, value_name = "DIR", env = "INQUISITOR_SDK", value_hint = ValueHint::DirPath)]
     pub(crate) sdk: Option<PathBuf>,
 }
@@ -121,20 +125,20 @@ pub(crate) enum Language {
     Typescript,
 }
 
-/// The instrument that a new project begins with.
+/// The template for a new project.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Template {
-    /// Asks a device over TCP or a serial port, and comes with its simulator.
+    /// Queries a device over TCP or a serial port, and includes a simulator of the device.
     Device,
     /// Reads a column of the inquiry's data.
     Table,
 }
 
-/// Build an instrument, in Rust, Python or TypeScript, to a component.
+/// Build a Rust, Python or TypeScript project into a component.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  inquisitor plugin build plugins/echo --out echo.wasm")]
 pub(crate) struct PluginBuild {
-    /// The folder with its Cargo.toml, pyproject.toml or package.json.
+    /// The folder with the project's Cargo.toml, pyproject.toml or package.json.
     #[arg(default_value = ".", value_hint = ValueHint::DirPath)]
     pub(crate) dir: PathBuf,
     /// Where to write the component. [default: target/NAME.wasm in the instrument's folder]
@@ -163,13 +167,13 @@ pub(crate) struct PluginInstall {
 /// A plugin whose sources are part of this binary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Installable {
-    /// Runs Python scripts that stand in a manifest.
+    /// Runs Python scripts that are written in a manifest.
     Python,
 }
 
-/// Say whether a file is a component that this host runs, and if not, what is missing.
+/// Check whether this host can run a component, and list the problems if it cannot.
 ///
-/// Exits 0 if it is, 1 if it is not.
+/// Exits 0 if the component can run, 1 if it cannot.
 #[derive(Debug, Args)]
 pub(crate) struct PluginCheck {
     /// The component.
@@ -180,10 +184,11 @@ pub(crate) struct PluginCheck {
     pub(crate) cache_dir: Option<PathBuf>,
 }
 
-/// Compile components ahead, for a host's image or package.
+/// Compile components ahead of time, for a host's image or package.
 ///
-/// The code runs on any processor of this architecture. A host takes it from `../lib/inquisitor/compiled` beside its binary, where
-/// root alone can write there; it compiles for itself what it does not find.
+/// The code runs on any processor of this architecture. A host loads it from `../lib/inquisitor/compiled`,
+/// relative to its binary, provided that only root can write to that folder. The host compiles any component
+/// that it does not find there.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example:\n  inquisitor plugin compile /usr/local/lib/inquisitor/plugins/*.wasm --out /usr/local/lib/inquisitor/compiled"
@@ -197,10 +202,10 @@ pub(crate) struct PluginCompile {
     pub(crate) out: PathBuf,
 }
 
-/// Print what a component says of itself.
+/// Print the metadata that a component declares.
 #[derive(Debug, Args)]
 pub(crate) struct PluginInspect {
-    /// The component's file, or the name of a shipped plugin, as `table`.
+    /// The component's file, or the name of a shipped plugin, such as `table`.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
     /// Where compiled code is kept between runs.
@@ -216,10 +221,11 @@ pub(crate) struct PluginInspect {
   inquisitor plugin call probe.wasm --substrate '{"type": "synthetic", "generator": "gaussian", "parameters": {"samples": 10}}'
   inquisitor plugin call modbus.wasm --params @modbus.json --allow-tcp 10.0.0.5:502"#)]
 pub(crate) struct PluginCall {
-    /// A component's file or reference, a project's folder, the name of a shipped plugin, as `table`, or a script in Python that stands in for one in a manifest.
+    /// The plugin to call: a component's file or registry reference, a project's folder, the name of a
+    /// shipped plugin such as `table`, or a Python script like those in a manifest.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
-    /// Write the conversation with devices and the readings to this file, for `plugin test`.
+    /// Record the traffic with devices and the readings in this file, for `plugin test`.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["allow_read", "allow_write"])]
     pub(crate) record: Option<PathBuf>,
 
@@ -227,7 +233,7 @@ pub(crate) struct PluginCall {
     pub(crate) options: CallOptions,
 }
 
-/// Call a project on each save, and show its readings and logs.
+/// Call a project's plugin each time a file is saved, and show its readings and logs.
 ///
 /// If a server or a context is named, each save also replaces the plugin on that host.
 #[derive(Debug, Args)]
@@ -241,13 +247,15 @@ pub(crate) struct PluginDev {
     pub(crate) options: CallOptions,
 }
 
-/// Replay what `plugin call --record` has recorded, and show where bytes or readings differ. Exits 1 if any do.
+/// Replay the recordings of `plugin call --record`, and show where bytes or readings differ. Exits 1 if there
+/// are differences.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  inquisitor plugin test\n  inquisitor plugin test target/ph-meter.wasm bench.yaml"
 )]
 pub(crate) struct PluginTest {
-    /// The plugin, as for `plugin call`, and then the recordings. [default: the project here, and its tests/*.yaml]
+    /// The plugin, as for `plugin call`, followed by the recordings. [default: the project in the current
+    /// folder, and its tests/*.yaml]
     #[arg(value_hint = ValueHint::AnyPath)]
     pub(crate) paths: Vec<PathBuf>,
 
@@ -256,9 +264,9 @@ pub(crate) struct PluginTest {
     pub(crate) cache_dir: Option<PathBuf>,
 }
 
-/// Put a component into an OCI registry, with the login that `docker login` has stored.
+/// Publish a component to an OCI registry, using the login that `docker login` has stored.
 ///
-/// Prints the reference with its digest, as cosign takes it.
+/// Prints the reference with its digest, in the form that cosign accepts.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example:\n  inquisitor plugin publish target/ph-meter.wasm oci://registry.example.com/lab/ph-meter:1.2.0"
@@ -268,7 +276,7 @@ pub(crate) struct PluginPublish {
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
 
-    /// Where it goes: `oci://REGISTRY/NAME:TAG`.
+    /// The reference to publish to: `oci://REGISTRY/NAME:TAG`.
     pub(crate) reference: inquisitor_registry::Reference,
 
     /// Where compiled code is kept between runs.
@@ -287,37 +295,38 @@ pub(crate) struct CallOptions {
     /// The data: a csv, tsv or jsonl file, or a substrate source as JSON.
     #[arg(long, value_name = "FILE|JSON", value_hint = ValueHint::FilePath)]
     pub(crate) substrate: Option<String>,
-    /// Limit on memory, as `64MiB`.
+    /// Limit on memory, such as `64MiB`.
     #[arg(long, value_name = "SIZE")]
     pub(crate) memory: Option<String>,
-    /// Limit on wall time, as `10s`.
+    /// Limit on wall-clock time, such as `10s`.
     #[arg(long, value_name = "DURATION")]
     pub(crate) wall: Option<String>,
     /// Limit on instructions; also reports how many were used.
     #[arg(long)]
     pub(crate) fuel: Option<u64>,
-    /// Let it speak HTTP with this `host:port`. Repeatable.
+    /// Allow the plugin to send HTTP requests to this `host:port`. Repeatable.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) allow_http: Vec<String>,
-    /// Let it speak TCP with this `host:port`. Repeatable.
+    /// Allow the plugin to open TCP connections to this `host:port`. Repeatable.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) allow_tcp: Vec<String>,
-    /// Let it use this serial port, as `balance=/dev/ttyUSB0,9600,8N1`. Repeatable.
+    /// Allow the plugin to use this serial port, such as `balance=/dev/ttyUSB0,9600,8N1`. Repeatable.
     #[arg(long, value_name = "NAME=DEVICE")]
     pub(crate) serial_port: Vec<SerialPort>,
-    /// Speak TLS for it with the addresses of --allow-tcp.
+    /// Use TLS for the plugin's connections to the addresses in --allow-tcp.
     #[arg(long)]
     pub(crate) tls: bool,
-    /// The certificate (PEM) of the servers or of their authority, for TLS and HTTPS.
+    /// The certificate (PEM) to trust for TLS and HTTPS: the server's own, or that of its certificate
+    /// authority.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) trust: Option<PathBuf>,
-    /// Let it read this folder. Repeatable.
+    /// Allow the plugin to read this folder. Repeatable.
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub(crate) allow_read: Vec<PathBuf>,
-    /// Let it read and write this folder. Repeatable.
+    /// Allow the plugin to read and write this folder. Repeatable.
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub(crate) allow_write: Vec<PathBuf>,
-    /// Seed of its randomness and of a synthetic substrate.
+    /// Seed for the plugin's random numbers and for a synthetic substrate.
     #[arg(long, default_value_t = 0)]
     pub(crate) seed: u64,
     /// Where compiled code is kept between runs.

@@ -4,13 +4,14 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 
-/// Where plugins and compiled code lie.
+/// The locations of plugins and of compiled code.
 #[allow(rustdoc::broken_intra_doc_links, reason = "the comments of the fields are help texts")]
 #[derive(Debug, Clone, Args)]
 pub(crate) struct PluginSources {
-    /// A component to use beside the installed ones. Takes precedence over an installed plugin of the same name. Repeatable.
+    /// An extra component to load. It takes precedence over an installed plugin of the same name. Repeatable.
     ///
-    /// It may be a reference, as `oci://REGISTRY/NAME:TAG`. `serve` installs that once for all tenants, as `plugin push` does.
+    /// The value may be a registry reference of the form `oci://REGISTRY/NAME:TAG`. `serve` installs such a
+    /// plugin once for all tenants, as `plugin push` does.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) plugin: Vec<PathBuf>,
 

@@ -8,10 +8,10 @@ use inquisitor_ledger::VerifierKey;
 use super::ledger::LedgerSource;
 use crate::secret::Secret;
 
-/// Write a finding and all that it rests on into one file, which anybody can verify.
+/// Export a finding and all its evidence as a bundle, a single file that anybody can verify.
 ///
-/// The bundle is a tar file. It has the manifest, the plugins, the input files, all that the instruments saw, their readings, the
-/// reports, and the signed proofs of the ledger.
+/// The bundle is a tar file. It contains the manifest, the plugins, the input files, all data that the
+/// instruments read, their readings, the reports, and the ledger's signed proofs.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -19,7 +19,7 @@ Examples:
   inquisitor export ID --period 2026-03-29 -o march-29.tar
   inquisitor export ID --data-dir ./state -o shipment.tar")]
 pub(crate) struct Export {
-    /// An inquiry that has concluded, or that has the period.
+    /// Id of a concluded inquiry or, with --period, of the inquiry that the period belongs to.
     pub(crate) id: String,
 
     /// Export this closed period of the inquiry.
@@ -39,15 +39,16 @@ pub(crate) struct Export {
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct Stamping {
-    /// The RFC 3161 authority that stamps the bundles which this process signs.
+    /// The RFC 3161 timestamp authority that timestamps the bundles that this process signs.
     #[arg(long, value_name = "URL", env = "TIMESTAMP_URL", hide_env_values = true, value_hint = ValueHint::Url)]
     pub(crate) timestamp_url: Option<Secret>,
 }
 
-/// Check a bundle without its host and without a network.
+/// Verify a bundle without its host and without a network.
 ///
-/// The command checks the signature and the proofs, parses the input files again, replays every step in the sandbox, draws the
-/// finding again, and compares. It says what was proved and what was not.
+/// The command checks the signature and the proofs, parses the input files again, and replays every step in
+/// the sandbox. It then recomputes the finding and compares it with the one in the bundle. The output says
+/// what was proved and what was not.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -61,15 +62,17 @@ pub(crate) struct Verify {
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
 
-    /// Files that must be reports of this finding.
+    /// Report files to check. Each must be a report of the bundle's finding.
     #[arg(value_name = "REPORT", value_hint = ValueHint::FilePath)]
     pub(crate) reports: Vec<PathBuf>,
 
-    /// The certificate of the authority that must have stamped the bundle, or that of its root.
+    /// The certificate of the timestamp authority that must have timestamped the bundle, or that authority's
+    /// root certificate.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) timestamp_cert: Option<PathBuf>,
 
-    /// The key that must have signed it, as `inquisitor ledger key` prints it. Get it from the host's operator.
+    /// The key that must have signed the bundle, as `inquisitor ledger key` prints it. Get the key from the
+    /// host's operator.
     #[arg(long, value_name = "KEY")]
     pub(crate) signer: Option<VerifierKey>,
 

@@ -1,4 +1,5 @@
-//! How a host is reached: options of every command that asks one, before or after its name.
+//! The options for connecting to a host. Every command that contacts a host accepts them, before or after the
+//! command's name.
 
 use std::path::PathBuf;
 
@@ -9,42 +10,45 @@ use clap::{ArgMatches, Args, Command, ValueHint};
 use crate::quantity::Period;
 use crate::secret::Secret;
 
-/// Options of every command that asks a host.
+/// Options of every command that contacts a host.
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Connection")]
 pub(crate) struct Remote {
-    /// Address of the host, as `https://inquisitor.example:8000`. Asked directly: proxies named in the environment are not
-    /// used. [default: that of the context, else http://127.0.0.1:8000]
+    /// Address of the host, such as `https://inquisitor.example:8000`. Proxy settings in the environment are
+    /// ignored. [default: the context's server, else http://127.0.0.1:8000]
     #[arg(long, global = true, env = "INQUISITOR_SERVER", value_name = "URL", value_hint = ValueHint::Url)]
     pub(crate) server: Option<String>,
 
-    /// Key to ask with. Other users of this machine can see options; prefer the environment or `--key-file`.
+    /// The API key. Other users of this machine can see command-line options, so prefer the environment
+    /// variable or `--key-file`.
     #[arg(long, global = true, env = "INQUISITOR_KEY", hide_env_values = true, value_name = "KEY")]
     pub(crate) key: Option<Secret>,
 
-    /// File with the key. [default: that of the context]
+    /// File with the API key. [default: the context's key]
     #[arg(long, global = true, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) key_file: Option<PathBuf>,
 
-    /// Server and key under a name: see `inquisitor context`. [default: the one that is in use, unless a server is named]
+    /// The named server and key to use; see `inquisitor context`. [default: the current context, unless a
+    /// server is named]
     #[arg(long, global = true, env = "INQUISITOR_CONTEXT", value_name = "NAME")]
     pub(crate) context: Option<String>,
 
-    /// Certificates (PEM) of the authorities to trust instead of the system's.
+    /// Certificates (PEM) of the certificate authorities to trust instead of the system's.
     #[arg(long, global = true, env = "INQUISITOR_CA_FILE", value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) ca_file: Option<PathBuf>,
 
-    /// How long one answer may take, as `30s`. Uploads and streams may take longer, as long as something moves.
+    /// The timeout for one response, such as `30s`. Uploads and streams may take longer, as long as they keep
+    /// transferring data.
     #[arg(long, global = true, value_name = "DURATION", default_value = "30s")]
     pub(crate) timeout: Period,
 
-    /// How long to try again while the host cannot be reached or is busy; `0s`: not at all. Only what is safe to ask twice is. A host that
-    /// loads its plugins has 5 minutes at least.
+    /// How long to retry while the host is unreachable or busy; `0s` turns retries off. Only requests that
+    /// are safe to repeat are retried. A host that is loading its plugins gets at least 5 minutes.
     #[arg(long, global = true, value_name = "DURATION", default_value = "30s")]
     pub(crate) retry_for: Period,
 }
 
-/// Commands that ask no host. Includes their subcommands.
+/// The commands that contact no host. Each entry also covers the command's subcommands.
 const ASK_NOBODY: &[&[&str]] = &[
     &["run"],
     &["validate"],
@@ -68,7 +72,7 @@ const ASK_NOBODY: &[&[&str]] = &[
     &["backup", "restore"],
 ];
 
-/// Hide the connection options in the help of commands that ask no host.
+/// Hides the connection options in the help of commands that contact no host.
 pub(crate) fn hidden_where_nobody_is_asked(command: Command) -> Command {
     ASK_NOBODY.iter().copied().fold(command, hidden_below)
 }
@@ -86,11 +90,12 @@ fn options() -> impl Iterator<Item = clap::Arg> {
 }
 
 impl Remote {
-    /// Decide between two options for the same thing (a context and a server, or a key and its file): the command
-    /// line wins over the environment. Refuses contradictions.
+    /// Resolves conflicts between two options for the same thing, such as a context and a server, or a key
+    /// and a key file. The command line takes precedence over the environment.
     ///
     /// # Errors
-    /// A usage error: both a key and a key file, or a connection option for a command that asks no host.
+    /// Returns a usage error if both a key and a key file are given, or if a connection option is given to a
+    /// command that contacts no host.
     pub(crate) fn settle(&mut self, command: &mut Command, matches: &ArgMatches) -> Result<(), clap::Error> {
         let said = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);
         let from_environment = |id: &str| matches.value_source(id) == Some(ValueSource::EnvVariable);
@@ -108,7 +113,8 @@ impl Remote {
             self.context = None;
         }
         if names_folder(matches) || names(matches) == ["check"] {
-            // `--data-dir` wins over a server or context in the environment. `check` uploads files only when it is told to.
+            // Ignore a server or context from the environment, because `--data-dir` takes precedence over it.
+            // Also ignore it for `check`, which uploads files only if the command line names a host.
             self.server.take_if(|_| from_environment("server"));
             self.context.take_if(|_| from_environment("context"));
         }
@@ -133,7 +139,8 @@ impl Remote {
         }
     }
 
-    /// Whether this call names a host. Some commands also work without one, but ask it if it is named.
+    /// Returns whether the user named a host, by server or by context. Some commands work locally, and
+    /// contact a host only if one is named.
     pub(crate) fn is_named(&self) -> bool {
         self.server.is_some() || self.context.is_some()
     }

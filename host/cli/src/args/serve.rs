@@ -13,12 +13,13 @@ use crate::quantity::{Network, Period, Size};
 use crate::role::HostRole;
 use crate::secret::Secret;
 
-/// Run a host: the pages, the API, declared manifests and metrics, until it is told to stop.
+/// Run a host, which serves the pages, the API and metrics, and runs declared manifests.
 ///
-/// Settings are also environment variables and keys of the configuration file (`http-listen = "0.0.0.0:8000"`); the
-/// option goes before the variable, and that before the file. An empty variable counts as not set.
+/// Settings can also be environment variables or keys of the configuration file
+/// (`http-listen = "0.0.0.0:8000"`). An option overrides the variable, and the variable overrides the file.
+/// An empty variable counts as not set.
 ///
-/// SIGTERM and SIGINT stop the host when what is under way is done; a second signal stops it at once.
+/// SIGTERM and SIGINT stop the host once the work in progress is done. A second signal stops it at once.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -29,12 +30,12 @@ Examples:
   inquisitor serve --role worker                     # with RAFT_PEERS and WORKER_SECRET
   inquisitor serve --print-config                    # what it would start with")]
 pub(crate) struct Serve {
-    /// Start alone in a temporary folder, with live examples. One of them raises an alarm. Settings for folders of data and
-    /// manifests, and for a cluster, are not used.
+    /// Start a single host in a temporary folder, with live examples. One example raises an alarm. The
+    /// settings for data and manifest folders and for a cluster are ignored.
     #[arg(long)]
     pub(crate) demo: bool,
 
-    /// What this host is in its cluster. [default: member]
+    /// The role of this host in its cluster. [default: member]
     #[arg(long, value_name = "ROLE", env = "HOST_ROLE")]
     pub(crate) role: Option<HostRole>,
 
@@ -42,11 +43,12 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "DIR", env = "DATA_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) data_dir: Option<PathBuf>,
 
-    /// Folder of declared manifests. What is in it runs; what is taken away ends.
+    /// Folder of declared manifests. The host runs each manifest in it, and ends the inquiry when its file is
+    /// removed.
     #[arg(long, value_name = "DIR", env = "MANIFEST_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) manifest_dir: Option<PathBuf>,
 
-    /// Folder for the reports that manifests want written to files, one folder below it for each tenant.
+    /// Folder for the reports that manifests write to files, with a subfolder for each tenant.
     #[arg(long, value_name = "DIR", env = "ARTIFACT_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) artifact_dir: Option<PathBuf>,
 
@@ -61,21 +63,22 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "NAME", env = "RAFT_NODE_ID")]
     pub(crate) raft_node_id: Option<String>,
 
-    /// All members of the cluster, this one included: `host:port` whose first label is the member's name, or `name=host:port`,
-    /// separated by commas. [default: this host is alone]
+    /// All members of the cluster, including this one, separated by commas. Each is `name=host:port`, or
+    /// `host:port` if the first DNS label is the member's name. [default: a single host]
     #[arg(long, value_name = "LIST", env = "RAFT_PEERS", help_heading = "Cluster")]
     pub(crate) raft_peers: Option<String>,
 
-    /// Address for the other members. [default: 0.0.0.0:4321]
+    /// Address on which to listen for the other members. [default: 0.0.0.0:4321]
     #[arg(long, value_name = "ADDRESS", env = "RAFT_LISTEN", help_heading = "Cluster")]
     pub(crate) raft_listen: Option<SocketAddr>,
 
-    /// How long members do without their leader before they elect another one, the same on all. Longer where the network or the machines
-    /// are slow. [default: 500ms]
+    /// How long members wait for a silent leader before they elect a new one. Use the same value on all
+    /// members, and raise it for slow networks or machines. [default: 500ms]
     #[arg(long, value_name = "DURATION", env = "RAFT_ELECTION_TIMEOUT", help_heading = "Cluster")]
     pub(crate) raft_election_timeout: Option<Period>,
 
-    /// What members prove themselves with, the same on all; at least 16 characters. Prefer `--cluster-secret-file` or the variable.
+    /// The secret with which members authenticate each other. It must be the same on all members, and have at
+    /// least 16 characters. Prefer `--cluster-secret-file` or the variable.
     #[arg(
         long,
         value_name = "SECRET",
@@ -86,11 +89,12 @@ pub(crate) struct Serve {
     )]
     pub(crate) cluster_secret: Option<Secret>,
 
-    /// File with what members prove themselves with; `-` reads standard input.
+    /// File with the cluster secret; `-` reads standard input.
     #[arg(long, value_name = "FILE", env = "CLUSTER_SECRET_FILE", value_hint = ValueHint::FilePath, help_heading = "Cluster")]
     pub(crate) cluster_secret_file: Option<PathBuf>,
 
-    /// The cluster secret that is being replaced. It is accepted too, so that one rolling restart changes the secret.
+    /// The previous cluster secret. The host still accepts it, so that you can change the secret with one
+    /// rolling restart.
     #[arg(
         long,
         value_name = "SECRET",
@@ -100,7 +104,8 @@ pub(crate) struct Serve {
     )]
     pub(crate) previous_cluster_secret: Option<Secret>,
 
-    /// The secret of workers, the same on workers and members; at least 16 characters. Without it, a member accepts no workers.
+    /// The secret with which workers authenticate. It must be the same on workers and members, and have at
+    /// least 16 characters. Without it, a member accepts no workers.
     #[arg(
         long,
         value_name = "SECRET",
@@ -111,11 +116,11 @@ pub(crate) struct Serve {
     )]
     pub(crate) worker_secret: Option<Secret>,
 
-    /// File with the secret of workers; `-` reads standard input.
+    /// File with the worker secret; `-` reads standard input.
     #[arg(long, value_name = "FILE", env = "WORKER_SECRET_FILE", value_hint = ValueHint::FilePath, help_heading = "Cluster")]
     pub(crate) worker_secret_file: Option<PathBuf>,
 
-    /// The secret of workers that is being replaced. It is accepted too.
+    /// The previous worker secret, which the host still accepts.
     #[arg(
         long,
         value_name = "SECRET",
@@ -145,16 +150,17 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "BOOL", env = "RAFT_REJOIN", num_args = 0..=1, default_missing_value = "true", help_heading = "Cluster")]
     pub(crate) raft_rejoin: Option<bool>,
 
-    /// If false, a member without a leader is ready while too few of its peers' names resolve to make a majority. [default: false with
-    /// POD_NAME, else true]
+    /// If false, a member without a leader reports itself as ready while too few of its peers' names resolve
+    /// to form a majority. [default: false with POD_NAME, else true]
     #[arg(long, value_name = "BOOL", env = "STRICT_READINESS", num_args = 0..=1, default_missing_value = "true", help_heading = "Cluster")]
     pub(crate) strict_readiness: Option<bool>,
 
-    /// Authorities that sign members' certificates, PEM; in place of a secret.
+    /// The certificate authorities (PEM) that sign the members' certificates. Use this instead of a cluster
+    /// secret.
     #[arg(long, value_name = "FILE", env = "RAFT_TLS_CA", value_hint = ValueHint::FilePath, help_heading = "Cluster")]
     pub(crate) raft_tls_ca: Option<PathBuf>,
 
-    /// This member's certificate, with its name as a DNS name, PEM.
+    /// This member's certificate (PEM). One of its DNS names must be the member's name.
     #[arg(long, value_name = "FILE", env = "RAFT_TLS_CERT", value_hint = ValueHint::FilePath, help_heading = "Cluster")]
     pub(crate) raft_tls_cert: Option<PathBuf>,
 
@@ -166,16 +172,18 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "NAME", env = "POD_NAME", hide_short_help = true)]
     pub(crate) pod_name: Option<String>,
 
-    /// Namespace of the pod that this host runs in; goes into every line of the log.
+    /// Namespace of the pod that this host runs in. It is added to every log line.
     #[arg(long, value_name = "NAME", env = "POD_NAMESPACE", hide_short_help = true)]
     pub(crate) pod_namespace: Option<String>,
 
-    /// Address for HTTP; port 0 takes a free one. [default: 0.0.0.0:8000 with an API key, 127.0.0.1:8000 without]
+    /// Address on which to listen for HTTP; port 0 picks a free port. [default: 0.0.0.0:8000 with an API key,
+    /// 127.0.0.1:8000 without]
     #[arg(long, value_name = "ADDRESS", env = "HTTP_LISTEN", help_heading = "HTTP")]
     pub(crate) http_listen: Option<SocketAddr>,
 
-    /// The first administrator's key. Without one the host asks nobody for a key, and listens on loopback only. It stands in the list of
-    /// processes until the host has started; prefer `--api-key-file` or the variable.
+    /// The first administrator's key. Without it, the host requires no authentication and listens only on
+    /// loopback. This option is visible in the process list until the host has started, so prefer
+    /// `--api-key-file` or the variable.
     #[arg(
         long,
         value_name = "KEY",
@@ -190,7 +198,7 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "FILE", env = "API_KEY_FILE", value_hint = ValueHint::FilePath, help_heading = "HTTP")]
     pub(crate) api_key_file: Option<PathBuf>,
 
-    /// The API key that is being replaced. It is accepted too, so that clients can change over.
+    /// The previous API key. The host still accepts it, so that clients have time to switch.
     #[arg(long, value_name = "KEY", env = "PREVIOUS_API_KEY", hide_env_values = true, help_heading = "HTTP")]
     pub(crate) previous_api_key: Option<Secret>,
 
@@ -202,7 +210,7 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "FILE", env = "HTTP_TLS_KEY", value_hint = ValueHint::FilePath, help_heading = "HTTP")]
     pub(crate) http_tls_key: Option<PathBuf>,
 
-    /// Write the address that the host is reached at, as `http://127.0.0.1:41873`, into this file as soon as it listens.
+    /// Write the host's address, such as `http://127.0.0.1:41873`, to this file as soon as the host listens.
     #[arg(long, value_name = "FILE", env = "ADDRESS_FILE", value_hint = ValueHint::FilePath, help_heading = "HTTP")]
     pub(crate) address_file: Option<PathBuf>,
 
@@ -211,40 +219,42 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "NAME", env = "ALLOW_SECRETS", value_delimiter = ',')]
     pub(crate) allow_secret: Vec<String>,
 
-    /// Folder with a file for each secret; secrets that have none are taken from the environment.
+    /// Folder with a file for each secret. A secret without a file is read from the environment.
     #[arg(long, value_name = "DIR", env = "INQUISITOR_SECRET_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) secret_dir: Option<PathBuf>,
 
-    /// A folder of this machine that policies may let instruments read, with all that lies in it. No policy grants any other.
-    /// Repeatable, or separated by commas.
+    /// A folder on this machine that policies may let instruments read, including its contents. Policies
+    /// cannot grant any other folder. Repeatable, or separated by commas.
     #[arg(long, value_name = "DIR", env = "ALLOW_READ", value_delimiter = ',', value_hint = ValueHint::DirPath)]
     pub(crate) allow_read: Vec<PathBuf>,
 
-    /// The same, also to write.
+    /// Like --allow-read, but policies may also let instruments write to the folder.
     #[arg(long, value_name = "DIR", env = "ALLOW_WRITE", value_delimiter = ',', value_hint = ValueHint::DirPath)]
     pub(crate) allow_write: Vec<PathBuf>,
 
-    /// A network that instruments may reach, as `10.20.0.0/16` or one address. No policy grants any other. Repeatable, or separated
-    /// by commas. [default: all, save for this host, its cluster and its link, which a policy has to name by their address]
+    /// A network that instruments may reach, such as `10.20.0.0/16` or a single address. Policies cannot
+    /// grant any other network. Repeatable, or separated by commas. [default: all, but a policy must name
+    /// this host, its cluster and link-local addresses by their IP address]
     #[arg(long, value_name = "NETWORK", env = "ALLOW_NETWORK", value_delimiter = ',')]
     pub(crate) allow_network: Vec<Network>,
 
-    /// A serial port that policies may grant, as `balance=/dev/ttyUSB0,9600,8N1`; `,rtscts` or `,xonxoff` adds flow control.
-    /// Repeatable, or separated by semicolons.
+    /// A serial port that policies may grant, such as `balance=/dev/ttyUSB0,9600,8N1`. Append `,rtscts` or
+    /// `,xonxoff` for flow control. Repeatable, or separated by semicolons.
     #[arg(long, value_name = "NAME=DEVICE", env = "SERIAL_PORTS", value_delimiter = ';')]
     pub(crate) serial_port: Vec<SerialPort>,
 
-    /// A name that clients reach this host or its cluster by, as that of a load balancer. Where it leads, instruments come only where a
-    /// policy names the address. Repeatable, or separated by commas.
+    /// A DNS name of this host or its cluster, such as that of a load balancer. Instruments may connect to
+    /// its IP addresses only if a policy names the address. Repeatable, or separated by commas.
     #[arg(long, value_name = "HOST", env = "OWN_NAMES", value_delimiter = ',')]
     pub(crate) own_name: Vec<String>,
 
-    /// Where a web page comes from that may use this host from a browser, as `https://dashboard.example.com`. Repeatable, or separated by
-    /// commas.
+    /// The origin of a web page that may call this host from a browser, such as
+    /// `https://dashboard.example.com`. Repeatable, or separated by commas.
     #[arg(long, value_name = "ORIGIN", env = "ALLOW_ORIGIN", value_delimiter = ',')]
     pub(crate) allow_origin: Vec<Origin>,
 
-    /// The address at which people reach this host, as `https://inquisitor.example.com`. Notices of alarms link to it.
+    /// The address at which people reach this host, such as `https://inquisitor.example.com`. Notices of
+    /// alarms link to it.
     #[arg(long, value_name = "URL", env = "EXTERNAL_URL", value_hint = ValueHint::Url)]
     pub(crate) external_url: Option<String>,
 
@@ -255,7 +265,7 @@ pub(crate) struct Serve {
     #[arg(skip)]
     pub(crate) taken: BTreeMap<String, Secret>,
 
-    /// Print what the host would start with, secrets struck out, and end. The text is a configuration file.
+    /// Print the effective settings as a configuration file, with secrets redacted, and exit.
     #[arg(long)]
     pub(crate) print_config: bool,
 
@@ -265,10 +275,10 @@ pub(crate) struct Serve {
 
 /// One of a host's own secrets.
 pub(crate) struct OwnSecret<'a> {
-    /// The name of its variable.
+    /// The name of the secret's environment variable.
     pub(crate) name: &'static str,
     pub(crate) value: &'a mut Option<Secret>,
-    /// The file that was named in its place.
+    /// The file to read the secret from, if the user named a file instead of giving the value.
     pub(crate) file: Option<&'a Path>,
 }
 
@@ -292,11 +302,12 @@ impl Serve {
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Limits")]
 pub(crate) struct ServeBounds {
-    /// Memory that the host may use with all that it runs. [default: the container's limit, else the machine's memory]
+    /// Total memory that the host and everything it runs may use. [default: the container's limit, else the
+    /// machine's memory]
     #[arg(long, value_name = "SIZE", env = "MAX_MEMORY")]
     pub(crate) max_memory: Option<Size>,
 
-    /// Memory that an instrument may take to say who it is. [default: 64MiB]
+    /// Memory that a plugin may use while the host asks for its metadata. [default: 64MiB]
     #[arg(long, value_name = "SIZE", env = "MAX_DESCRIBE_MEMORY")]
     pub(crate) max_describe_memory: Option<Size>,
 
@@ -304,27 +315,29 @@ pub(crate) struct ServeBounds {
     #[arg(long, value_name = "SIZE", env = "MAX_PLUGIN_SIZE")]
     pub(crate) max_plugin_size: Option<Size>,
 
-    /// Largest body of any other request. [default: 8MiB]
+    /// Largest body of a request other than a plugin upload. [default: 8MiB]
     #[arg(long, value_name = "SIZE", env = "MAX_BODY_SIZE")]
     pub(crate) max_body_size: Option<Size>,
 
-    /// Connections open at once; beyond them probes alone are answered. [default: 4096]
+    /// Maximum number of open connections. Beyond it, only health and readiness probes are answered.
+    /// [default: 4096]
     #[arg(long, value_name = "COUNT", env = "MAX_CONNECTIONS", value_parser = positive)]
     pub(crate) max_connections: Option<usize>,
 
-    /// Requests answered at once; more get 429. [default: 1024]
+    /// Maximum number of concurrent requests. Further requests get 429. [default: 1024]
     #[arg(long, value_name = "COUNT", env = "MAX_REQUESTS", value_parser = positive)]
     pub(crate) max_requests: Option<usize>,
 
-    /// Event streams open at once; more get 429. [default: 2048]
+    /// Maximum number of open event streams. Further streams get 429. [default: 2048]
     #[arg(long, value_name = "COUNT", env = "MAX_EVENT_STREAMS", value_parser = positive)]
     pub(crate) max_event_streams: Option<usize>,
 
-    /// Inquiries that run at once; more wait in a queue. [default: 64]
+    /// Maximum number of inquiries that run at once. Further inquiries wait in a queue. [default: 64]
     #[arg(long, value_name = "COUNT", env = "MAX_RUNNING", value_parser = positive)]
     pub(crate) max_running: Option<usize>,
 
-    /// Steps that run on this host at once, up to 192. With 0, a member leaves steps to the other hosts. [default: 100]
+    /// Maximum number of steps that run on this host at once, up to 192. With 0, a member leaves all steps to
+    /// the other hosts. [default: 100]
     #[arg(long, value_name = "COUNT", env = "MAX_STEPS")]
     pub(crate) max_steps: Option<u32>,
 
@@ -332,11 +345,13 @@ pub(crate) struct ServeBounds {
     #[arg(long, value_name = "DURATION", env = "KEEP_INQUIRIES")]
     pub(crate) keep_inquiries: Option<Period>,
 
-    /// Readings and logs of ended inquiries are removed after this time; findings and reports stay. [default: with the inquiry]
+    /// Readings and logs of ended inquiries are removed after this time; findings and reports stay. [default:
+    /// when the inquiry is removed]
     #[arg(long, value_name = "DURATION", env = "KEEP_READINGS")]
     pub(crate) keep_readings: Option<Period>,
 
-    /// Of each tenant only so many inquiries are kept, those that ended last. [default: all]
+    /// How many ended inquiries are kept for each tenant. The most recently ended ones are kept. [default:
+    /// all]
     #[arg(long, value_name = "COUNT", env = "KEEP_NEWEST", value_parser = positive)]
     pub(crate) keep_newest: Option<usize>,
 
@@ -344,11 +359,11 @@ pub(crate) struct ServeBounds {
     #[arg(long, value_name = "DURATION", env = "HEADER_TIMEOUT")]
     pub(crate) header_timeout: Option<Period>,
 
-    /// How long a client may take to send the body of a request that is no upload. [default: 30s]
+    /// How long a client may take to send the body of a request, except for uploads. [default: 30s]
     #[arg(long, value_name = "DURATION", env = "BODY_TIMEOUT")]
     pub(crate) body_timeout: Option<Period>,
 
-    /// How long a stopping host waits for what is under way. [default: 25s]
+    /// How long a stopping host waits for requests and steps in progress. [default: 25s]
     #[arg(long, value_name = "DURATION", env = "SHUTDOWN_TIMEOUT")]
     pub(crate) shutdown_timeout: Option<Period>,
 }

@@ -24,7 +24,7 @@ const SILENCE: Duration = Duration::from_secs(45);
 /// comment.
 const STAYED_OPEN: Duration = Duration::from_secs(20);
 
-/// The most bytes that may arrive between two events. Real events are far smaller.
+/// The maximum number of bytes that may arrive between two events. Real events are far smaller.
 const MAX_EVENT: usize = 1 << 20;
 
 /// An event of an inquiry, as sent by a host.
@@ -123,7 +123,8 @@ impl<'a> Following<'a> {
         }
     }
 
-    /// Wait before connecting again. Gives up if the stream has been broken for too long.
+    /// Handles a broken stream by waiting before the next connection attempt. Returns the error if the stream
+    /// has been broken for too long.
     async fn broken(&mut self, error: ClientError) -> Result<(), ClientError> {
         self.events = None;
         // A stream that stayed open was working, even if it delivered no events.

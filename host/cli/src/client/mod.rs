@@ -28,11 +28,11 @@ pub(crate) use target::address;
 /// The maximum size of a response that is read into memory, in bytes. Pages of readings are the largest
 /// responses. A malicious response may take fifty times its size once it is parsed.
 const MAX_ANSWER: usize = 32 << 20;
-/// The most bytes that all pages of a list may have together.
+/// The maximum total size of all pages of a list, in bytes.
 const MAX_LIST: usize = 128 << 20;
 /// How many bytes of a response are shown if the server is not an Inquisitor host.
 const MAX_STRANGE: usize = 200;
-/// The most items that are requested for one page.
+/// The maximum number of items that are requested for one page.
 const PAGE: u64 = 500;
 /// The maximum number of items when a whole list is fetched. For a longer list, the user must give a limit.
 const MAX_ITEMS: usize = 250_000;
@@ -64,7 +64,7 @@ pub(crate) struct Request {
 }
 
 impl Request {
-    /// Add a header.
+    /// Adds a header.
     ///
     /// # Errors
     /// If the value is not allowed in a header.
@@ -81,7 +81,7 @@ impl Request {
         self
     }
 
-    /// Mark the request as one that may be sent twice without further effect.
+    /// Marks the request as idempotent, so that it may be retried.
     pub(crate) fn safe_to_repeat(mut self) -> Self {
         self.again = true;
         self
@@ -267,7 +267,7 @@ impl Client {
         }
     }
 
-    /// Send a request and read the whole answer.
+    /// Sends a request and reads the whole response.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -285,7 +285,8 @@ impl Client {
         Ok(JsonResponse { status, headers, value, bytes: body.len(), url })
     }
 
-    /// Send a request and return the response before its body is read. Retries if that is safe and may help.
+    /// Sends a request and returns the response before its body is read. Retries if that is safe and may
+    /// help.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -324,7 +325,7 @@ impl Client {
         }
     }
 
-    /// Send a request once, with `patience` as its time limit.
+    /// Sends a request once, with `patience` as its time limit.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -378,7 +379,7 @@ impl Client {
         Err(Failed { error, retry_after })
     }
 
-    /// Send a body that is too large for memory. Does not retry.
+    /// Sends a body that is too large for memory. Does not retry.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -414,7 +415,7 @@ impl Client {
         }
     }
 
-    /// The whole body.
+    /// Reads the whole body of a response.
     ///
     /// # Errors
     /// If the connection breaks, or the body is larger than [`MAX_ANSWER`].

@@ -8,8 +8,9 @@ const FIRST: Duration = Duration::from_millis(250);
 /// The longest wait, unless the host asks for a longer one.
 const LONGEST: Duration = Duration::from_secs(5);
 
-/// Returns how long to wait after `failures` failures within `elapsed`, or `None` if the wait would end after
-/// `budget`. A wait that the host asked for takes precedence over the backoff.
+/// Returns how long to wait before the next retry, after `failures` failures in the time `elapsed`. Returns
+/// `None` if waiting would take the total time beyond `budget`. If the host asked for a specific wait
+/// (`asked`), that wait takes precedence over the backoff.
 pub(crate) fn wait(
     failures: u32,
     elapsed: Duration,

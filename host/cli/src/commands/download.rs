@@ -13,8 +13,9 @@ use crate::print;
 /// The maximum size of a downloaded artifact, in bytes.
 const MAX_ARTIFACT: u64 = 1 << 30;
 
-/// Returns whether a name that a host chose is a plain file name. The name must not lead to another folder.
-/// It must not be a hidden file either, because programs load some of those automatically, such as `.bashrc`.
+/// Returns whether a name that came from a host is a plain file name. The name must not lead to another
+/// folder. It must not name a hidden file either, because programs load some hidden files automatically, such
+/// as `.bashrc`.
 fn is_plain_name(name: &str) -> bool {
     Path::new(name).file_name() == Some(name.as_ref())
         && !name.starts_with('.')
@@ -30,7 +31,7 @@ pub(super) fn within(dir: &Path, name: &str) -> anyhow::Result<PathBuf> {
     Ok(dir.join(name))
 }
 
-/// Downloads the answer of a route to `path`. The file appears only when it is complete.
+/// Downloads the response of an API route to `path`. The file appears only when it is complete.
 pub(super) async fn to_file(client: &Client, route: &[&str], path: &Path) -> anyhow::Result<()> {
     into(client, route, &[], NewFile::begin(path)?).await
 }

@@ -111,7 +111,7 @@ pub(crate) fn run(global: &Global, args: &args::example::Example) -> anyhow::Res
     Ok(ExitCode::SUCCESS)
 }
 
-/// Write all files of the example. Writes nothing if one of them exists.
+/// Writes all files of the example. Writes nothing if any of the files already exists.
 fn write(example: &Example, folder: &Path) -> anyhow::Result<()> {
     let mut paths = example.files.iter().map(|(name, _)| folder.join(name));
     if let Some(existing) = paths.find(|path| path.symlink_metadata().is_ok()) {

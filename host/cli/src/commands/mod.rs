@@ -37,7 +37,7 @@ use self::async_runtime::block_on;
 use crate::args::{Cli, Command};
 use crate::settings::Settings;
 
-/// Run the command.
+/// Runs the command.
 ///
 /// # Errors
 /// The reason why it failed, to be shown to the user.

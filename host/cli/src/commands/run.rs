@@ -42,7 +42,7 @@ pub(super) struct Delivery<'a> {
     pub(super) report: Option<&'a Path>,
 }
 
-/// Run a manifest that was already read, and show its finding.
+/// Runs a manifest that was already read, and shows its finding.
 pub(super) async fn execute(
     global: &Global,
     settings: &Settings,
@@ -82,8 +82,8 @@ pub(super) async fn execute(
     }
     let authority = if bundle.is_some() { export::authority(&args.stamping, settings)? } else { None };
     let kept_in = args.data_dir.as_ref().or(settings.data_dir.as_ref());
-    // Keep recordings only if there is a bundle or a permanent data directory. Otherwise nobody can ask for a
-    // signature or a recording later.
+    // Keep recordings only if there is a bundle or a permanent data directory. Without either, nobody could
+    // use a signature or a recording after the run.
     let is_provable = bundle.is_some() || kept_in.is_some();
     let signer = ledger_key::local(settings, kept_in.map(PathBuf::as_path))?;
     // Warn only for a temporary data directory, because a permanent one gets its own key.
@@ -111,8 +111,8 @@ pub(super) async fn execute(
     let host =
         host::open(&data_dir, runtime, catalogue, secrets(args, settings), serial_ports, signer).await?;
     if temporary.is_some() {
-        // Use the newest format, which stores readings faster. No earlier version will ever open a temporary
-        // folder.
+        // Use the newest data format, which stores readings faster. This is safe, because no earlier release
+        // will ever open a temporary folder.
         host.conductor.use_format(DataFormat::NEWEST).await?;
     }
     let base_dir = Some(manifest.folder.clone());
@@ -204,8 +204,8 @@ struct Driven {
     delivered: bool,
 }
 
-/// Run one inquiry to its end. If reports cannot be written to their destination, the error is printed, and the
-/// finding still counts.
+/// Runs one inquiry to its end. If its reports cannot be written to their destination, the error is printed,
+/// and the finding remains valid.
 async fn one(
     engine: &Engine,
     conductor: &Conductor,
@@ -224,8 +224,8 @@ async fn one(
     }
 }
 
-/// Returns a note that this command observes only once and then ends. Returns `None` if no instrument has a
-/// probe interval.
+/// Returns a note that tells the user that `run` observes continuous instruments only once. Returns `None` if
+/// no instrument has a probe interval.
 fn observed_once(plan: &Plan) -> Option<String> {
     let continuous: Vec<&str> = plan
         .instruments

@@ -148,8 +148,8 @@ fn named_files(manifest: &input::Text) -> anyhow::Result<Files> {
         }
         attach(&mut files, path, file)?;
     }
-    // On the host, a pattern matches only the files that were sent from its folder. Fail if that would
-    // silently drop a match.
+    // On the host, a pattern sees only the sent files of a folder if any file of that folder was sent. Fail
+    // if a matching file in such a folder cannot be sent, because the host would silently miss it.
     let is_beside_sent = |path: &str| files.keys().any(|sent| folder_of(sent) == folder_of(path));
     if let Some(left) = parsed.matched_files().find(|path| !files.contains_key(*path) && is_beside_sent(path))
     {
@@ -241,7 +241,7 @@ fn validated(global: &Global, manifest: &input::Text, answer: &JsonResponse) -> 
     Ok(if valid { ExitCode::SUCCESS } else { ExitCode::from(exit::ERROR) })
 }
 
-/// A host's diagnostics, shown with the lines of the manifest that was sent.
+/// Renders a host's diagnostics as text, with the relevant lines of the manifest that was sent.
 fn rendered(manifest: &input::Text, mut diagnostics: Vec<Diagnostic>, color: bool) -> String {
     let fits = |diagnostic: &Diagnostic| {
         let span = diagnostic.span;

@@ -89,7 +89,7 @@ fn changed(mut policy: Policy, options: &PolicyOptions) -> Policy {
         kept.into_iter().filter(|_| add).chain(given.iter().cloned()).collect()
     };
     for (kept, given) in [(&mut policy.kinds, &options.kinds), (&mut policy.plugins, &options.plugins)] {
-        // `None` already allows everything, so `--add` leaves it unchanged.
+        // A list that is `None` allows everything, so `--add` leaves it unchanged.
         if let Some(given) = given
             && !(add && kept.is_none())
         {

@@ -21,7 +21,7 @@ pub(crate) struct Report<'a> {
     valid: bool,
     errors: usize,
     warnings: usize,
-    /// The number of diagnostics that were left out because they exceeded the limit.
+    /// The number of diagnostics that were left out because there were too many.
     omitted: usize,
     diagnostics: &'a [Diagnostic],
 }

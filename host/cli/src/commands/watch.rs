@@ -18,9 +18,9 @@ use crate::{exit, print};
 
 /// The result of following an inquiry until it ended.
 pub(crate) struct Ended {
-    /// The exit code of its verdict.
+    /// The exit code for the inquiry's verdict.
     pub(crate) code: ExitCode,
-    /// The names of its reports and charts.
+    /// The names of the inquiry's reports and charts.
     pub(crate) artifacts: Vec<String>,
     pub(crate) has_finding: bool,
 }
@@ -102,7 +102,7 @@ async fn conclusion(
     Ok(exit::of(finding.verdict))
 }
 
-/// The summary of a finding, as `run` prints it.
+/// Prints the summary of a finding in the same form as `run`.
 pub(crate) fn show_finding(
     global: &Global,
     details: &InquiryDetails,

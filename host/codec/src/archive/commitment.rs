@@ -32,8 +32,8 @@ impl Archive {
         batches.into_values()
     }
 
-    /// Computes the commitment for one of the [`Self::batches`], whose readings must be sorted by time.
-    /// Bundles depend on the hashed bytes, so their encoding must never change.
+    /// Computes the commitment of `self`, which must be one batch from [`Self::batches`] with its readings
+    /// sorted by time. Bundles depend on the hashed bytes, so their encoding must never change.
     pub fn commitment(&self) -> Commitment {
         // The stored encoding turns -0.0 into 0.0. Adding zero does the same here, so that the digest is the
         // same before and after storing.

@@ -1,4 +1,5 @@
-//! The readings of series and periods, sorted into columns. [`Archive::encode`] compresses them without loss.
+//! An [`Archive`] holds the readings of a series or a period in columns. [`Archive::encode`] compresses them
+//! without loss.
 
 mod commitment;
 mod encoding;
@@ -15,7 +16,7 @@ pub use self::encoding::ArchiveError;
 /// The names of the attributes that give the time span of a round's rows. These attributes are not archived,
 /// because they differ in each round and a period has its own span.
 const OF_THE_ROUND: [&str; 2] = ["record_from", "record_until"];
-/// The largest integer that a float holds exactly.
+/// The limit up to which an `f64` represents every integer exactly.
 const MAX_EXACT: u64 = 1 << 53;
 
 /// The properties that all entries of a column share.
@@ -115,9 +116,9 @@ impl Column {
 /// One reading of an archive.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Entry<'a> {
-    /// What was measured, and by which instrument.
+    /// The properties that the reading shares with its column, such as the instrument and the quantity.
     pub shape: &'a Shape,
-    /// Nanoseconds since the Unix epoch.
+    /// The time of the reading, in nanoseconds since the Unix epoch.
     pub time: Timestamp,
     /// The round that produced the reading.
     pub provenance: Provenance,
@@ -137,7 +138,8 @@ pub struct Archive {
 
 impl Archive {
     /// Adds the readings of a round. A reading without a time gets the round's time, truncated to
-    /// milliseconds. `first` is the provenance of the first reading.
+    /// milliseconds. `first` is the provenance of the first reading. `is_read_again` says whether the source
+    /// returns the same rows in many rounds.
     pub fn add_round(&mut self, observed: Observed, first: Provenance, is_read_again: bool) {
         let mut all = (first.index..).map(|index| Provenance { index, ..first });
         let Observed { instrument, step, time, observation } = observed;

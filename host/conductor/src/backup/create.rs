@@ -70,7 +70,7 @@ impl Source {
     }
 }
 
-/// A copy of the state at one moment.
+/// A copy of the state at one moment, in a temporary file.
 struct Copied {
     file: File,
     part: StatePart,

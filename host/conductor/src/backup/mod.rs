@@ -43,8 +43,8 @@ const MAX_MANIFEST_BYTES: u64 = 64 << 10;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BackupManifest {
-    /// The backup file's format version. It is 1 for data formats up to 2, and rises by one with each later
-    /// data format.
+    /// The backup file's format version. Data formats 1 and 2 use version 1, data format 3 uses version 2,
+    /// and so on.
     pub format: u32,
     /// The version of the program that made the backup.
     pub program: String,

@@ -23,7 +23,7 @@ use crate::storage::blocking::blocking;
 /// The number of log entries that are applied in one batch.
 const SLICE: u64 = 256;
 
-/// The open Raft log. It prevents a host from starting on the directory until it is dropped.
+/// The open Raft log. No host can start on the directory until this value is dropped.
 struct OpenLog(Arc<Shared>);
 
 impl Drop for OpenLog {
@@ -41,9 +41,9 @@ impl Backup {
     /// Begins a backup of a stopped host's data directory. Returns the backup and the number of log entries
     /// that it leaves out.
     ///
-    /// The log entries are applied first, as they are when the host starts. If the member was the only voter,
-    /// or if `uncommitted` is set, all entries are applied. Otherwise only the entries that the member knows
-    /// to be committed are applied.
+    /// Pending log entries are first applied to the state, as when the host starts. If the member was the
+    /// only voter, or if `uncommitted` is set, all entries are applied. Otherwise only the entries that the
+    /// member knows to be committed are applied.
     ///
     /// # Errors
     /// If a host runs on the directory, it is not a data directory, nothing was ever committed in it, or a

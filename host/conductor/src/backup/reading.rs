@@ -95,7 +95,8 @@ impl<'a, R: Read> Reading<'a, R> {
         Ok(())
     }
 
-    /// Reads the blobs and, if `kept` is given, stores them there. The stored files are synced, their directories are not.
+    /// Reads and checks the blobs. If `kept` is given, also stores them there. The stored files are synced to
+    /// disk, but their directories are not.
     pub(super) fn blobs(&mut self, kept: Option<&Blobs>) -> Result<()> {
         let mut bytes = 0;
         let mut hasher = Sha256::new();

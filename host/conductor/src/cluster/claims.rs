@@ -1,12 +1,12 @@
 //! Records which disk owns each member name. A disk is identified by its incarnation, a random id that is
 //! generated when the disk is first written. The owner of a name is the first incarnation that this member
-//! ever saw under that name, and the record of it is a claim.
+//! ever saw under that name. The record of a name's owner is called a claim.
 //!
 //! A member that has lost its disk has also lost its vote and its log, so it must not act under its old id.
 //! The member cannot detect this itself. The other members can, because each has recorded the name's earlier
 //! incarnation. A claim is written to disk before any peer learns of it, and never changes. Claims are stored
-//! in the state file, beside the identity. They are not part of the replicated state, because they are needed
-//! before the replicated state exists.
+//! in the state file, beside the member's identity. They are not part of the replicated state, because they
+//! are needed before the replicated state exists.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -40,10 +40,12 @@ enum Failure {
 }
 
 impl Node {
-    /// Commits an encoded command. `needs_request_id` says that applying it twice would do harm.
+    /// Commits an encoded command. Set `needs_request_id` if applying the command twice would do harm. In a
+    /// cluster, such a command gets a unique id, so that a retry is not applied again.
     ///
     /// # Errors
-    /// [`JournalError::Unavailable`] when no leader or majority answered in time; the command may be committed later.
+    /// [`JournalError::Unavailable`] if no leader or majority answered in time. The command may still be
+    /// committed later.
     pub(crate) async fn commit(&self, command: Bytes, needs_request_id: bool) -> Result<Committed> {
         let begun = Instant::now();
         let wait = begun + LEADER_TIMEOUT;
@@ -64,7 +66,7 @@ impl Node {
                 Err(Failure::Again(why)) => problem = why,
                 Err(Failure::Never(error)) => return Err(error),
             }
-            // Give up at the same deadline as when there is no leader, even if a leader is known but does not
+            // Stop retrying after `LEADER_TIMEOUT`. This limit also applies if a leader is known but does not
             // answer.
             if Instant::now() + PAUSE >= wait {
                 break;

@@ -16,7 +16,7 @@ use crate::error::{ConductorError, Result};
 /// The default number of log entries between snapshots. In practice, the log's size in bytes triggers a
 /// snapshot much earlier ([`crate::log::compact`]).
 const SNAPSHOT_EVERY: u64 = 1_000_000;
-/// The most log entries by which a new member may lag when it becomes a voter.
+/// A new member becomes a voter only when it lags by at most this many log entries.
 pub(crate) const CAUGHT_UP: u64 = 1_000;
 
 /// The settings with which a conductor is opened.
@@ -50,8 +50,9 @@ pub struct ClusterConfig {
     pub credentials: Credentials,
     /// Interval of the leader's heartbeats.
     pub heartbeat: Duration,
-    /// How long a member waits after it last heard from its leader. After this time, the member starts an
-    /// election within a further 3/8 of this time. Must be at least three heartbeat intervals.
+    /// How long a member waits for a silent leader. When this timeout expires, the member starts an election
+    /// after a random delay of up to 3/8 of the timeout. The timeout must be at least three heartbeat
+    /// intervals.
     pub election_timeout: Duration,
     /// How long a new member waits for all listed members before it forms the cluster with a majority of them.
     pub forming_grace: Duration,
@@ -60,7 +61,7 @@ pub struct ClusterConfig {
     pub rejoins: bool,
     /// Resolves the host names in `peers`.
     pub resolver: Arc<dyn Resolver>,
-    /// The newest data format that this member announces. Tests lower it, so that the member stands in for an older release.
+    /// The newest data format that this member announces. Tests lower it to simulate an older release.
     pub newest_format: DataFormat,
 }
 

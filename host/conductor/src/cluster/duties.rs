@@ -48,8 +48,8 @@ async fn perform(node: &Node, running: &Running) -> Result<(), String> {
     Ok(())
 }
 
-/// Proposes this disk's random id as the cluster id. This has no effect if an earlier leader has already set
-/// one.
+/// Proposes the random cluster id from this member's identity as the id of the cluster. This has no effect if
+/// an earlier leader has already set the id.
 pub(crate) async fn found(node: &Node, running: &Running) -> Result<(), String> {
     let cluster = node.identity().cluster;
     let command = Proposal::SetClusterId(cluster).encode().map_err(|error| error.to_string())?;

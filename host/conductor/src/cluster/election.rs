@@ -1,4 +1,4 @@
-//! Decides when a member stands for election, and whether the others would vote for it.
+//! Decides when a member starts an election, and answers the Pre-Vote requests of other members.
 //!
 //! openraft's own timer starts an election without asking any peer. A member that was cut off would then
 //! return with a higher term, and force a healthy leader to step down. So that timer is off, and this task
@@ -37,7 +37,7 @@ pub(crate) fn answer(running: &Running, links: &Links, from: u64, asked: &PreVot
     PreVoteReply { granted: !has_leader && !is_ahead, is_member: is_member || !has_leader }
 }
 
-/// Stands for election whenever there is no leader and a majority would vote for this member. Returns when
+/// Starts an election whenever there is no leader and a majority would vote for this member. Returns when
 /// Raft stops.
 pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {
     let timeout = links.config.election_timeout;
@@ -133,7 +133,8 @@ async fn would_win(running: &Running, links: &Links) -> Option<bool> {
         .collect();
     loop {
         if is_majority(membership.membership(), &granted) {
-            // This member may have been elected meanwhile.
+            // A majority would vote for this member. An election is only needed if the member has not become
+            // the leader meanwhile.
             return Some(!running.leads());
         }
         match replies.next().await {

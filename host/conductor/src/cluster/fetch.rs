@@ -327,7 +327,7 @@ impl Node {
         }
     }
 
-    /// The peer's name and address.
+    /// Returns the name and address of `peer`, so that a blob can be fetched from it.
     fn source(&self, peer: &PeerIdentity) -> Option<Member> {
         let of_cluster = self.running().and_then(|running| {
             let membership = running.membership();

@@ -69,7 +69,7 @@ enum Advice {
 struct Situation<'a> {
     name: &'a MemberName,
     incarnation: Uuid,
-    /// The peer list in its normalized form.
+    /// This member's list of peers, as normalized text.
     list: String,
     /// The names of all listed members.
     listed: Vec<&'a MemberName>,
@@ -166,7 +166,8 @@ pub(crate) async fn form(node: &Node, links: &Arc<Links>) -> Result<Beginning> {
         .peers
         .iter()
         .filter(|(other, _)| *other != name)
-        // The peers' ids are not known yet. A hello is addressed to whichever disk has the name.
+        // The peers' Raft ids are not known yet, so the id is 0. A hello is addressed by name, to whichever
+        // disk has that name.
         .map(|(other, address)| Target {
             id: 0,
             member: Member { name: other.to_string(), address: address.to_string() },
@@ -211,8 +212,8 @@ pub(crate) async fn form(node: &Node, links: &Arc<Links>) -> Result<Beginning> {
         situation.is_grace_over = begun.elapsed() >= links.config.forming_grace;
         match situation.advice() {
             Advice::Begin(beginning) => return Ok(beginning),
-            // Suggest a blocked network only after the grace period, because members that start together
-            // cannot connect at first.
+            // Mention a blocked network as a possible cause only after the grace period, because it is normal
+            // that members which start together cannot connect at first.
             Advice::Wait(what) if is_blocked && situation.is_grace_over => {
                 node.set_stage(MemberStage::Forming(format!("{what}; {BLOCKED}")));
             }

@@ -1,11 +1,12 @@
-//! The member's identity: generated when its disk is first written, and bound to that disk.
+//! The member's identity, which is generated when its disk is first written and belongs to that disk.
 //!
 //! A Raft member's id identifies its log. A new disk under an old name has another log, so it must have
-//! another id, or the cluster could count one member twice and split. So there are two kinds of ids:
-//! - the *disk's id* is a hash of its incarnation, which is random. A disk that joins a cluster, or is alone, acts under it;
-//! - the *genesis id* of a name is a hash of the name. Members that form a cluster act under it, so that all
-//!   of them can write the same initial membership after agreeing only on the list of names. Only one disk
-//!   may ever act under a genesis id: the one whose incarnation a majority has recorded as the name's first
+//! another id. Otherwise the cluster could count one member twice and split. So there are two kinds of ids:
+//! - The *disk's id* is a hash of the disk's incarnation, which is a random UUID. A member uses this id if it
+//!   joins an existing cluster or runs alone.
+//! - The *genesis id* is a hash of the member's name. Members that form a new cluster use these ids, so that
+//!   all of them can write the same initial membership after agreeing only on the list of names. Only one
+//!   disk may ever use a genesis id: the disk that a majority has recorded as the first owner of the name
 //!   ([`crate::cluster::claims`]).
 
 use std::os::unix::fs::DirBuilderExt;
@@ -29,7 +30,7 @@ const MEMBER: &str = "member";
 /// The version of the format in which the identity is stored.
 const FORMAT: u32 = 1;
 
-/// The member that a data directory belongs to.
+/// The identity of the member that a data directory belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
     /// The member's human-readable name. It stays the same when the disk is replaced.
@@ -77,8 +78,9 @@ impl Identity {
         Self { name: name.to_owned(), incarnation, node_id, cluster: Uuid::new_v4() }
     }
 
-    /// Reads the disk's identity, or generates and stores a new one. A changed name is stored too. Changing
-    /// the name is an error if the disk acts under the genesis id of its old name.
+    /// Reads the disk's identity, or generates and stores a new one. If `name` differs from the stored name,
+    /// stores the new name. Such a change is an error if the member's Raft id is the genesis id of its old
+    /// name.
     pub(crate) fn load(store: &Store, name: &str) -> Result<Self> {
         let stored = Self::read(store)?;
         if let Some(identity) = &stored
@@ -169,14 +171,15 @@ impl Layout {
         Ok(layout)
     }
 
-    /// Marks a directory of format 1 as format 2, in which rows are compressed and references to blobs are
-    /// counted. From then on, a release that reads only format 1 refuses the directory.
+    /// Changes the marker of a data directory from format 1 to format 2. In format 2, rows are compressed and
+    /// references to blobs are counted. After the change, a release that reads only format 1 refuses the
+    /// directory.
     pub(crate) fn upgrade(&self, dir: &Path) -> Result<()> {
         if marked(dir)? >= Some(DataFormat::V2) {
             return Ok(());
         }
-        // The conversion writes new rows beside the old ones. If it ran out of space, neither the old nor the
-        // new release could start.
+        // Check the free space first, because the conversion writes new rows beside the old ones. If it ran
+        // out of space, neither the old nor the new release could start.
         let needed = self.state.metadata().map_or(0, |about| about.len());
         let free = Volume::of(dir)?.free;
         if free < needed {

@@ -1,14 +1,14 @@
 //! Cluster membership: joining, becoming a voter, and leaving.
 //!
 //! Each member should be a voter, listed with its current address. Until it is, the member keeps sending join
-//! requests to the leader, and each time the leader takes it one step further:
-//! 1. It becomes a learner, which receives the log and has no vote. This is refused while another member of
-//!    this name answers.
-//! 2. Once it has caught up with the log and holds every blob that its state names, it becomes a voter, in one change of the
-//!    membership (joint consensus). It takes the place of an earlier disk of its name, if there was one.
+//! requests to the leader. Each request takes the member one step further:
+//! 1. The member becomes a learner, which receives the log and has no vote. The leader refuses this step
+//!    while another member with the same name is alive.
+//! 2. The member becomes a voter, once it has caught up with the log and holds every blob that its state
+//!    refers to. The same membership change (joint consensus) removes any earlier disk with the same name.
 //!
-//! Nothing has to be remembered between two requests, so either member may stop, and another may become the leader, at any
-//! moment.
+//! No state is kept between two requests. So at any moment, the member or the leader may stop, and the leader
+//! may change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -36,7 +36,8 @@ const BACKFILL_DEADLINE: Duration = Duration::from_secs(600);
 /// with its current address.
 const PAUSE: Duration = Duration::from_millis(300);
 
-/// Returns whether the join request is for the peer that sent it.
+/// Returns whether the join request names the id and the name of the peer that sent it. A member may only ask
+/// to join for itself.
 pub(crate) fn is_own(peer: &PeerIdentity, from: u64, join: &Join) -> bool {
     join.id == from && join.member.name == peer.name.as_str()
 }
@@ -87,8 +88,8 @@ pub(crate) async fn settle(node: Arc<Node>, links: Arc<Links>) {
     let Some(running) = node.running() else { return };
     let mut metrics = running.raft.server_metrics();
     let mut is_ready = false;
-    // A newly admitted disk first receives older memberships that do not contain it, even after a restart.
-    // These do not mean that it was removed.
+    // Whether this member has yet to see itself in a membership. A newly admitted member first receives older
+    // memberships that do not contain it, even after a restart. These do not mean that it was removed.
     let mut is_new = true;
     let waiting = match node.stage() {
         MemberStage::Member => {
@@ -103,8 +104,9 @@ pub(crate) async fn settle(node: Arc<Node>, links: Arc<Links>) {
             Standing::Settled => {
                 node.set_stage(MemberStage::Member);
                 if std::mem::take(&mut is_ready) && !hold_all(&node, &links).await {
-                    // Any blob that the state has referred to since the first check is still on a majority of
-                    // the old voters.
+                    // This member has just become a voter, and a second check for missing blobs failed. A
+                    // warning is enough. Any blob that the state began to refer to after the first check is
+                    // still on a majority of the old voters.
                     tracing::warn!("blobs may be missing; they are fetched when they are needed");
                 }
             }
@@ -155,7 +157,7 @@ fn standing(membership: &StoredMembership, id: u64, address: &str) -> Standing {
 }
 
 /// Waits until everything committed so far is applied, then fetches every blob that the state refers to.
-/// Returns whether all those blobs are here. Does not wait for later commits.
+/// Returns whether this member now has all those blobs. Does not wait for later commits.
 async fn hold_all(node: &Node, links: &Links) -> bool {
     fetch_missing(node, links).await == Some(0)
 }
@@ -249,8 +251,8 @@ fn has_caught_up(running: &Running, id: u64) -> bool {
     matched.is_some_and(|matched| metrics.last_log_index.unwrap_or_default() <= matched + CAUGHT_UP)
 }
 
-/// Refuses a new disk while another disk of the same name answers. The leader contacts each member with every
-/// heartbeat, so a short wait is enough to hear from a live one.
+/// Refuses a new disk if an existing member with the same name is still alive. The leader contacts each
+/// member with every heartbeat, so a short wait is enough to find out.
 async fn refuse_live(
     node: &Node,
     running: &Running,
@@ -337,7 +339,8 @@ async fn copy_blobs_from(node: &Node, running: &Running, name: &str) -> Result<(
     let asked =
         others.iter().map(|other| links.exchange::<Option<usize>>(running.id, other, Class::Bulk, &question));
     let (here, there) = tokio::join!(fetch_missing(node, links), futures::future::join_all(asked));
-    // A member of an earlier release does not report missing blobs. It fetches a blob when it needs it.
+    // A member of an earlier release does not report how many blobs it lacks, so its count is `None`. Such a
+    // member fetches a blob when it needs it.
     let there: Vec<Option<usize>> = there.into_iter().map(|missing| missing.ok().flatten()).collect();
     match (there[leaving], there.iter().chain([&here]).flatten().max()) {
         (Some(lost), Some(&missing)) if missing > lost => Err(format!(
@@ -376,8 +379,9 @@ impl Node {
             };
             match reply {
                 ChangeReply::Done => {
-                    // The change is committed. Wait until it is visible on this member too. Raft's loop has
-                    // updated the metrics by the time it answers another request.
+                    // The change is committed. Wait until it is visible on this member too. The empty
+                    // `with_raft_state` call waits for Raft's loop, which updates the metrics before it
+                    // answers.
                     let _ = self.linearize().await;
                     let _ = running.raft.with_raft_state(|_| ()).await;
                     return Ok(());

@@ -3,12 +3,13 @@
 //! - `config`, `peers`: a member's configuration; `node`: what the parts of a running member share.
 //! - `identity`, `claims`: a member's identity; `forming`: how a new disk becomes a member; `members`:
 //!   joining, becoming a voter, leaving; `rejoin`: coming back after a removal.
-//! - `network`: requests to other members; `service`, `receiving`: answers to theirs.
-//! - `election`: when a member stands for election; `duties`: what the leader must do; `transfer`: handing leadership over.
+//! - `network`: requests to other members; `service`, `receiving`: handling their requests.
+//! - `election`: when a member starts an election; `duties`: what the leader must do; `transfer`: handing
+//!   leadership over.
 //! - `commit`, `forward`, `propose`: commands, on any member and in batches; `reads`, `read_index`: linearizable reads.
 //! - `switch`: switching to a later data format once all members read it.
 //! - `fetch`, `transfers`: blobs between members.
-//! - `steps`, `worker`: attempts at steps that the leader leases to others.
+//! - `steps`, `worker`: running steps on other members for the leader.
 
 pub(crate) mod claims;
 pub(crate) mod commit;

@@ -217,8 +217,9 @@ impl Running {
         self.raft.metrics().borrow().clone()
     }
 
-    // These methods read the server metrics, because their callers wait for changes of those metrics.
-    // openraft updates its three kinds of metrics one after another, so the other kinds may disagree.
+    // The following methods read openraft's server metrics, because their callers wait for changes of those
+    // metrics. openraft has two other kinds of metrics and updates the three one after another, so the others
+    // may briefly disagree.
     pub(crate) fn membership(&self) -> Arc<StoredMembership> {
         self.raft.server_metrics().borrow().membership_config.clone()
     }

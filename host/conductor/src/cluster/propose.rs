@@ -35,7 +35,7 @@ pub(crate) struct Committed {
     pub(crate) applied: Applied,
 }
 
-/// The reason why a command got no answer. The command may still be committed.
+/// The reason why a command got no result. The command may still be committed.
 type NotNow = String;
 /// The channel that returns a command's result to its caller.
 type ReplySender = oneshot::Sender<Result<Committed, NotNow>>;

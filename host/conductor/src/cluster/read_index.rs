@@ -49,8 +49,8 @@ impl ReadIndex {
         Self { waiting, gate }
     }
 
-    /// Prevents the leader from contacting the other members for reads until the guard is dropped. Readers
-    /// wait in the meantime.
+    /// Pauses this member's leadership checks for reads, so that it does not contact the other members, until
+    /// the guard is dropped. Readers wait in the meantime.
     pub(crate) async fn hold(&self) -> MutexGuard<'_, ()> {
         self.gate.lock().await
     }

@@ -23,8 +23,8 @@ const STALLED: Duration = Duration::from_secs(60);
 /// Receives one snapshot at a time.
 pub(crate) struct Receiver {
     snapshots: PathBuf,
-    /// The file with the pieces received so far, and its length. The snapshot's hash later shows whether the
-    /// pieces belong together.
+    /// The file with the pieces received so far, and its length. Pieces of different snapshots are detected
+    /// later, when the snapshot's hash is checked.
     under_way: Mutex<Option<(NamedTempFile, u64)>>,
 }
 
@@ -66,8 +66,9 @@ impl Receiver {
                 }
                 _ => return Err(ConductorError::Cluster("a piece of the snapshot is missing".into())),
             };
-            // Check for room now, because once the log is purged the member cannot start without installing
-            // this snapshot. The rows take more space in the state file than in the snapshot.
+            // Check the free disk space now, because once the log is purged the member cannot start without
+            // installing this snapshot. Require twice the size received so far, because the rows take more
+            // space in the state file than in the snapshot.
             if !Volume::of(&dir)?.has_room_for_accepted(2 * piece.offset) {
                 let problem = "this member's volume has no room for the state of the others; enlarge it";
                 return Err(ConductorError::Cluster(problem.into()));

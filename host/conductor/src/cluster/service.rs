@@ -36,8 +36,9 @@ impl Service {
 
     async fn answer(&self, peer: &PeerIdentity, request: Request) -> HandlerResult {
         let path = request.path;
-        // Refuse requests from a peer that cannot read the cluster's data format, except for its hello. A new
-        // disk shows its operator why a join was refused, but not why a hello failed.
+        // Refuse requests from a peer that cannot read the cluster's data format. Its hello is still
+        // answered, so that the refusal comes at the join request. A new member shows its operator why a join
+        // was refused, but not why a hello failed.
         if path != wire::HELLO
             && let Some(problem) = switch::refusal(&self.node, peer)
         {
@@ -204,7 +205,7 @@ impl Handler for Service {
 
 /// Commits a command that another member has forwarded.
 async fn propose(node: &Node, running: &Running, command: Bytes) -> ProposeReply {
-    // Check the command first, because every member will apply whatever this member accepts.
+    // Validate the command before proposing it, because every member will apply whatever the leader accepts.
     match Logged::decode(&command).and_then(|logged| logged.check().map(|()| logged.proposal.is_new_work())) {
         Ok(true) if let Some(obstacle) = node.blobs.obstacle() => ProposeReply::NotNow(obstacle),
         Ok(_) => running.proposer.propose_for(command).await,

@@ -1,13 +1,13 @@
 //! Switches a cluster to a later data format.
 //!
-//! In the handshake of every connection, a member announces the newest format that it reads, as its newest
-//! protocol version. When a command needs a later format than the cluster has, the leader asks every member
-//! at that moment, including learners. Announcements are never stored, so a member that was rolled back is
-//! judged by the release that it runs now. If all members read the format, the leader commits the switch,
-//! which is a log entry with the format's number and no commands. The command is proposed only after that, so
-//! it follows the switch in every log.
+//! In the handshake of every connection, a member announces the newest format that it reads, in the form of
+//! its newest protocol version. When a command needs a later format than the cluster has, the leader asks
+//! every member, including learners, which format it reads. The answers are never stored, so they always
+//! reflect the release that a member runs now, even after a rollback. If all members read the format, the
+//! leader commits the switch, which is a log entry with the format's number and no commands. The command is
+//! proposed only after that, so it follows the switch in every log.
 //!
-//! A member can still be rolled back between its answer and the switch. An older program stops at the switch
+//! A member can still be rolled back between its answer and the switch. Its older release stops at the switch
 //! entry, so it never applies a command that it would misread. Members that have switched refuse its requests
 //! and do not connect to it.
 
@@ -92,7 +92,7 @@ async fn ask_leader(links: &Links, running: &Running, leader: &Target, format: D
     })
 }
 
-/// The leader's side: commits the switch if every member reads the format.
+/// Commits the switch to `format` if every member reads that format. Runs on the leader.
 pub(crate) async fn switch(node: &Node, running: &Running, format: DataFormat) -> SwitchReply {
     let not_now = |why: &str| SwitchError::NotNow(why.to_owned());
     // Catch up first. A new leader may not have applied an earlier switch yet, and that switch is valid even
@@ -124,8 +124,8 @@ pub(crate) async fn switch(node: &Node, running: &Running, format: DataFormat) -
     committed.unwrap_or_else(|_| Err(not_now("a majority of the members does not answer")))
 }
 
-/// Returns why this member prevents the switch to `format`, and what to do about it. Returns `None` if the
-/// member reads the format.
+/// Returns why `member` prevents the switch to `format`, and what to do about it. Returns `None` if `member`
+/// reads the format.
 async fn obstacle(node: &Node, running: &Running, member: Target, format: DataFormat) -> Option<String> {
     let newest = match &node.links {
         Some(links) if member.id != running.id => {

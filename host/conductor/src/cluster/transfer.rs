@@ -2,11 +2,13 @@
 //!
 //! openraft can do this only through an election, and a member refuses to vote for a new candidate within an
 //! election timeout of hearing from its leader. The leader itself hears from no other leader, so it can vote
-//! once an election timeout has passed since its own election. With up to three voters, the votes of the
-//! leader and the successor are a majority, and the transfer takes two round trips. In a larger cluster the
-//! leader stops its heartbeats. The successor then stands for election as soon as the others may vote, which
-//! is before they would stand themselves. Nothing is proposed during the transfer, because the successor must
-//! have the whole log.
+//! once an election timeout has passed since its own election.
+//!
+//! With up to three voters, the votes of the leader and the successor are a majority, and the transfer takes
+//! two round trips. In a larger cluster the leader stops its heartbeats. The successor then starts an
+//! election as soon as the other members may vote, which is before they would start one themselves.
+//!
+//! Nothing is proposed during the transfer, because the successor must have the whole log.
 
 use std::time::Duration;
 
@@ -33,7 +35,8 @@ const SMALL_CLUSTER: usize = 3;
 pub(crate) enum Handed {
     /// The chosen successor became the leader.
     Over,
-    /// Another member, which stood for election at the same moment, became the leader.
+    /// A member other than the chosen successor became the leader, because it started an election at the same
+    /// moment.
     Elsewhere,
 }
 

@@ -1,4 +1,4 @@
-//! The worker that runs the steps which the leader leases to this member.
+//! Holds the [`Worker`] that runs steps on this member at the leader's request.
 
 use std::sync::{Arc, Weak};
 

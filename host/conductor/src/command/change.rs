@@ -1,15 +1,17 @@
 //! Commands as the log stores them, and their conversion from the engine's commands.
 //!
-//! Applying a command stores its plans, records, findings and policies without reading them. The proposer
-//! encodes them as JSON once, and all members keep that JSON byte for byte. So their digests are the same on
-//! every member, whatever version it runs. JSON is used because those types are tagged enums and free-form
-//! parameters, which need a self-describing format. On a plan of a thousand steps, CBOR was 27 % smaller but
-//! took 1.7 times as long to write and read back. The values that members need in order to apply a command
-//! are stored beside the JSON, as typed fields in postcard. JSON cannot represent readings that are not
-//! finite, so such a command is refused before it is proposed.
+//! The member that proposes a command encodes its plans, records, findings and policies as JSON, once. All
+//! members store that JSON byte for byte, without parsing it. So the digests are the same on every member,
+//! whatever version it runs. The values that members need in order to apply a command are stored beside the
+//! JSON, as typed fields in postcard.
 //!
-//! A change of these types needs a new data format, and an arm in [`Command::format`] for the commands that
-//! use it.
+//! JSON is used because plans and the other types contain tagged enums and free-form parameters, which need a
+//! self-describing format. On a plan of a thousand steps, CBOR was 27 % smaller but took 1.7 times as long to
+//! write and read back. JSON cannot represent readings that are not finite, so a command with such a reading
+//! is refused before it is proposed.
+//!
+//! A change of the types in this module needs a new data format, and an arm in [`Command::format`] for the
+//! commands that use it.
 
 use bytes::Bytes;
 use inquisitor_journal::lineage::{LineageChange, Takeover};
@@ -29,7 +31,7 @@ use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
 use crate::storage::encoding::encode;
 
-/// The most bytes of one encoded command. A plan of ten thousand steps has about four million. The limit
+/// The maximum size of one encoded command in bytes. A plan of ten thousand steps takes about 4 MB. The limit
 /// exists because a log entry is held in memory and sent to every member as a whole.
 pub const MAX_COMMAND_BYTES: usize = 32 << 20;
 
@@ -141,7 +143,8 @@ pub(crate) enum Change {
     InstallPlugin {
         plugin: PluginRecord,
         at: Timestamp,
-        /// This field exists since data format 9.
+        /// Where the plugin was pulled from, if it came from a registry. This field exists since data format
+        /// 9.
         #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         pulled: Option<Pulled>,
     },

@@ -13,7 +13,8 @@ use crate::error::{ConductorError, Result};
 
 /// The most bytes of an inquiry's id, which is part of every storage key.
 pub const MAX_INQUIRY_ID_BYTES: usize = 64;
-/// The most artifacts of one inquiry: its reports and its basis. They are all listed in one ledger entry.
+/// The maximum number of artifacts of one inquiry: its reports, and one more for the basis of its finding.
+/// They are all listed in one ledger entry.
 pub const MAX_ARTIFACTS: usize = inquisitor_manifest::MAX_REPORTS + 1;
 /// The most bytes of rows in one push. The rows become part of the log and are sent to every member.
 pub const MAX_PUSH_BYTES: usize = 1 << 20;
@@ -49,7 +50,7 @@ impl Proposal {
         if (size - change.map_or(0, Change::opaque_bytes)) * 6 <= MAX_ENTRY_BYTES - LEDGER_ENTRY_FRAME_BYTES {
             return Ok(());
         }
-        // The number with the most digits that a ledger entry could contain.
+        // Measure the ledger entries with the longest number that they could contain.
         const LONGEST: u64 = MAX_SAFE_INTEGER;
         if let Some(change) = change {
             fits(change.ledger_entry(LONGEST, LONGEST, &Note::Pruned(u32::MAX)).to_bytes())?;

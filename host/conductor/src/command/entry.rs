@@ -180,14 +180,14 @@ impl Change {
 fn rounds_entry(note: &Note) -> (&'static str, Value) {
     let body = match note {
         Note::Gathered { first, count, root } => json!({ "first": first, "count": count, "root": root }),
-        // The entry's body comes only from the note, because the change itself carries no data for it.
+        // Without a summary in the note, the body is empty, because the change itself carries no data for it.
         _ => json!({}),
     };
     ("rounds-recorded", body)
 }
 
-/// Builds the kind and body of a lineage change's ledger entry. The ledger allows no fractional numbers, so
-/// values are written as text.
+/// Builds the kind and body of the ledger entry for a [`LineageChange`]. The ledger allows no fractional
+/// numbers, so values are written as text.
 fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static str, Value) {
     let text = |number: Option<f64>| number.map(|number| number.to_string());
     let signed = |mut body: Value, Signature { key, name, reason, .. }: &Signature| {

@@ -39,7 +39,7 @@ pub(crate) struct PlanFacts {
     pub(crate) idempotency: Option<RawDigest>,
 }
 
-/// The facts about a record that the ledger and the search for unused blobs need.
+/// The facts about a step's record that are needed to write its ledger entry and to find unused blobs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RecordFacts {
     /// The step's outcome: `completed`, `skipped`, or the name of the failure.

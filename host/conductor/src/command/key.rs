@@ -21,7 +21,7 @@ pub(crate) struct KeyFacts {
     pub(crate) revoked: Option<Timestamp>,
 }
 
-/// A row of the table of keys.
+/// A row in the state's table of API keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct KeyRow {
     pub(crate) key: KeyFacts,

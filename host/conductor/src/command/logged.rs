@@ -112,9 +112,9 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
     )
 }
 
-/// Returns whether the proposing member must wait until it has applied the command itself. Most commands
-/// wait, because their result is then read from that member's state. Pushed rows and submissions without a
-/// takeover do not wait, since linearizable reads find them anyway.
+/// Returns whether the proposing member must wait until it has applied the command to its own state. For most
+/// commands it must, because their result is then read from that state. It need not wait for pushed rows or
+/// for a submission without a takeover, since linearizable reads find those anyway.
 pub(crate) fn waits_until_applied(command: &Command) -> bool {
     match command {
         Command::Submit { takeover: None, .. } | Command::Push { .. } => false,

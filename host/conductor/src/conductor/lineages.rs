@@ -53,8 +53,8 @@ impl Conductor {
         self.read(|store| lineages::unsettled(&View::new(store)?)).await
     }
 
-    /// Returns the running inquiries of a tenant whose lineages have periods, alarms or pauses that ended
-    /// before `before`. If `only_readings` is set, only the readings of periods are considered.
+    /// Returns a tenant's running inquiries whose lineage has a period, an alarm or a pause that ended before
+    /// `before`. If `only_readings` is set, only the readings of periods are considered.
     pub async fn expiring_lineages(
         &self,
         tenant: &str,

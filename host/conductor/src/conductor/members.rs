@@ -15,7 +15,7 @@ use crate::cluster::node::{MemberStage, Running};
 use crate::cluster::switch;
 use crate::error::Result;
 
-/// The status of a cluster member, as seen by the member that was asked.
+/// The status of a cluster member, as seen by the member that reports it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberStatus {
     /// The member's name.
@@ -26,20 +26,20 @@ pub struct MemberStatus {
     pub address: String,
     /// Whether the member is a voter. Otherwise it is a learner, which receives the log and does not vote.
     pub voter: bool,
-    /// Whether the member is the leader, as far as the member that was asked knows.
+    /// Whether the member is the leader, as far as the reporting member knows.
     pub leader: bool,
     /// The index of the last log entry that the member is known to hold. Only the leader knows this about
     /// other members.
     pub matched_index: Option<u64>,
     /// The number of log entries by which the member is behind the leader. Only the leader knows this.
     pub lag: Option<u64>,
-    /// Milliseconds since the member that was asked last had an answer from the member described here. `None`
-    /// if it never had one.
+    /// Milliseconds since this member last answered the member that reports the status. `None` if it never
+    /// did.
     pub last_contact_ms: Option<u64>,
     /// The reason why the member has not answered since its last contact.
     pub problem: Option<String>,
-    /// The newest data format that the member reads. This is known only if the member that was asked is
-    /// connected to it. The leader connects to all members.
+    /// The newest data format that the member reads. Known only if the reporting member is connected to it.
+    /// The leader connects to all members.
     pub newest_format: Option<u16>,
 }
 
@@ -90,8 +90,8 @@ impl Conductor {
             && self.last_contact(running).is_some_and(|contact| u128::from(contact) <= patience.as_millis())
     }
 
-    /// Returns the id of the leader, for status reports. If this member is the leader in Raft's view but is
-    /// cut off from its majority, returns `None`.
+    /// Returns the id of the leader, for status reports. Returns `None` if Raft regards this member as the
+    /// leader, but the member is cut off from the majority.
     pub(super) fn named_leader(&self, running: &Running) -> Option<u64> {
         running.leader().map(|leader| leader.id).filter(|id| *id != running.id || self.has_leader(running))
     }

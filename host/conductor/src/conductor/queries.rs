@@ -65,9 +65,9 @@ pub struct RaftStatus {
     pub last_log_index: Option<u64>,
     /// Index of the last log entry applied.
     pub applied_index: Option<u64>,
-    /// Index of the last log entry in the last snapshot.
+    /// Index of the last log entry that the latest snapshot includes.
     pub snapshot_index: Option<u64>,
-    /// Index of the last log entry purged.
+    /// Index of the last entry that was purged from the log.
     pub purged_index: Option<u64>,
     /// A hash over all writes to the state up to `applied_index`. If two members have the same index and
     /// different hashes, their states have diverged.
@@ -246,13 +246,15 @@ impl Conductor {
         self.read(move |store| list::expired(store, &tenant, keep, before, limit)).await
     }
 
-    /// The unfinished inquiries that come from files in the directory of declared manifests, oldest first.
+    /// Returns the unfinished inquiries that were started from files in the host's manifest directory, oldest
+    /// first.
     pub async fn declared(&self) -> Result<Vec<Summary>> {
         self.read(list::declared).await
     }
 
-    /// Returns up to `limit` of a tenant's most recent inquiries. Also returns the newest unfinished inquiry
-    /// of each of the tenant's manifests, again up to `limit`. The combined list is sorted newest first.
+    /// Returns a tenant's most recent inquiries, together with the newest unfinished inquiry of each of its
+    /// manifests. Each of the two groups has at most `limit` inquiries. The combined list is sorted newest
+    /// first.
     pub async fn recent(&self, tenant: &str, limit: usize) -> Result<Vec<Summary>> {
         let tenant = tenant.to_owned();
         self.read(move |store| list::recent(store, &tenant, limit)).await
@@ -396,7 +398,7 @@ impl Conductor {
         .await
     }
 
-    /// The ledger's checkpoint when it had `size` entries.
+    /// Returns the checkpoint that the ledger had when it held `size` entries.
     ///
     /// # Errors
     /// If the ledger has fewer than `size` entries, or the state cannot be read.
@@ -404,10 +406,11 @@ impl Conductor {
         self.read_few(|store| read::checkpoint_at(store, size))
     }
 
-    /// The proof that an entry is in the ledger of `size` entries, for [`inquisitor_ledger::verify_inclusion`].
+    /// Returns the proof that the entry at `index` is among the first `size` entries of the ledger.
+    /// [`inquisitor_ledger::verify_inclusion`] checks such a proof.
     ///
     /// # Errors
-    /// When there is no such position, or the state cannot be read.
+    /// If the ledger has no such entry or size, or the state cannot be read.
     pub async fn inclusion_proof(&self, index: u64, size: u64) -> Result<Vec<Hash>> {
         self.read_few(|store| read::inclusion(store, index, size))
     }
@@ -421,10 +424,11 @@ impl Conductor {
         self.read_few(|store| read::consistency(store, from, to))
     }
 
-    /// Writes the whole ledger as JSON lines, the checkpoint last, for [`inquisitor_ledger::verify_export`]. Blocking.
+    /// Writes the whole ledger to `out` as JSON lines, followed by the checkpoint.
+    /// [`inquisitor_ledger::verify_export`] checks such an export. Blocking.
     ///
     /// # Errors
-    /// When the state cannot be read or `out` not written.
+    /// If the state cannot be read, or writing to `out` fails.
     pub fn export_ledger(&self, out: &mut dyn Write) -> Result<Checkpoint> {
         read::export(&self.node.state, out)
     }

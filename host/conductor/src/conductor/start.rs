@@ -23,7 +23,8 @@ use crate::storage::blocking::blocking;
 use crate::storage::database::LITTLE;
 use crate::storage::volume::Volume;
 
-/// The number of log bytes that may be kept for lagging members even if the state is smaller than this.
+/// The number of log bytes that may be kept for lagging members when the state is small. A larger state
+/// raises the limit to its own size (see [`most_kept`]).
 const KEPT_LOG_BYTES: u64 = 64 << 20;
 
 /// The configuration and stores that are needed to start Raft.

@@ -73,8 +73,9 @@ async fn give_space_back(log: Arc<Shared>) {
     }
 }
 
-/// Removes the marks up to which the log can be purged, and returns the last of them. A mark qualifies if the
-/// slowest member has reached its index, or if its byte position is before `oldest_kept`.
+/// Removes the snapshot marks up to which the log can be purged, and returns the newest of them. A mark
+/// qualifies if the log of the slowest member has reached the mark's index. It also qualifies if its byte
+/// position is before `oldest_kept`, the oldest position that is kept for lagging members.
 fn take_unneeded(marks: &mut VecDeque<Mark>, slowest: u64, oldest_kept: u64) -> Option<Mark> {
     let unneeded = marks.partition_point(|mark| mark.index <= slowest || mark.appended < oldest_kept);
     marks.drain(..unneeded).next_back()

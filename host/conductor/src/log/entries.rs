@@ -10,8 +10,8 @@ use crate::storage::encoding::{decode, encode};
 
 /// Encodes an entry for the log's file. Returns the bytes and their size before compression.
 ///
-/// Only entries that contain `Round` commands are compressed. These commands are very similar, and no release
-/// before data format 9 has to read them.
+/// Only entries that contain `Round` commands are compressed. Such commands compress well, because they
+/// resemble each other. Also, no release before data format 9 has to read them.
 pub(super) fn encode_entry(entry: &Entry) -> Result<(Vec<u8>, usize)> {
     let bytes = encode(entry)?;
     let has_rounds = matches!(&entry.payload, EntryPayload::Normal(batch) if batch.changes.iter().any(|one| is_round(one)));

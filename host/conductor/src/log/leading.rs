@@ -2,8 +2,8 @@
 //! module does no I/O.
 //!
 //! openraft sends entries to followers only once they are on the leader's disk, so a commit would wait for
-//! two disk writes in sequence. To avoid that, the leader's entries count as appended at once whenever every
-//! majority needs another member. They are then written and sent at the same time. A follower's
+//! two disk writes in sequence. To avoid that, the leader's entries count as appended at once, provided that
+//! every majority needs another member. They are then written and sent at the same time. A follower's
 //! acknowledgement is passed to openraft only once the entries are on the leader's own disk too
 //! ([`crate::cluster::network`]). So every committed entry is on the disks of a majority that includes the
 //! leader.
@@ -19,7 +19,8 @@ use std::collections::BTreeSet;
 
 use crate::raft::{LogId, Membership, Vote, is_majority};
 
-/// The facts that a member's log tracks about the member's own leadership.
+/// The data that the log needs to decide whether this member's entries count as appended before they are on
+/// disk.
 #[derive(Default)]
 pub(crate) struct Leading {
     /// This member's id in the cluster, or `None` for a single member.
@@ -31,7 +32,7 @@ pub(crate) struct Leading {
 #[derive(Clone, Copy)]
 struct Known {
     index: Option<u64>,
-    /// Whether every majority includes a member other than this one.
+    /// Whether this member is not a majority by itself, so that every commit needs another member.
     needs_others: bool,
 }
 

@@ -48,8 +48,8 @@ const FORMAT: u32 = 1;
 /// The size of redb's cache for the log's file. The cache is small, because the file is mostly written and
 /// rarely read.
 const CACHE_BYTES: usize = 1 << 20;
-/// The number of entries that stay in memory after they are written to disk, for members that are slightly
-/// behind.
+/// The number of entries that stay in memory after they are written to disk, so that they can be sent to
+/// slightly lagging members without reading the file.
 const RECENT_ENTRIES: usize = 1024;
 /// The most bytes of the entries that stay in memory once they are on disk.
 const RECENT_BYTES: usize = 4 << 20;
@@ -70,7 +70,8 @@ pub(crate) struct Shared {
     /// The first index that is not on disk yet, or the error that stopped all further writes.
     durable: watch::Sender<Result<u64, String>>,
     writer: Writer,
-    /// The part of the `appended` byte count that has been purged from the log.
+    /// The number of bytes that have been purged from the log. Subtracting it from `appended` gives the
+    /// approximate size of the remaining entries.
     purged: AtomicU64,
 }
 
@@ -112,7 +113,8 @@ impl Tail {
         Ok(Some(recent))
     }
 
-    /// Drops the oldest entries beyond the limits, if they are on disk.
+    /// Drops the oldest entries from memory while [`RECENT_ENTRIES`] or [`RECENT_BYTES`] is exceeded. Entries
+    /// that are not on disk yet are never dropped.
     fn trim(&mut self) {
         while self.entries.len() > RECENT_ENTRIES || self.bytes > RECENT_BYTES {
             let Some(first) = self.entries.first_entry() else { return };
@@ -174,7 +176,7 @@ impl Shared {
         }
     }
 
-    /// Notes how many of the [`Self::appended`] bytes are purged.
+    /// Records that the log has been purged up to the position `bytes` of the [`Self::appended`] counter.
     fn note_purged(&self, bytes: u64) {
         self.purged.store(bytes, Ordering::Relaxed);
     }
@@ -316,8 +318,9 @@ impl RaftLog {
     }
 
     /// Records that this member takes part in a cluster under this id. If the member was the leader when it
-    /// stopped, it does not resume leading, although openraft would let it. Followers may have entries of its
-    /// term that its own disk has lost, and it would write different entries at those indexes.
+    /// stopped, this also prevents it from resuming the leadership, which openraft would allow. Followers may
+    /// have entries of its term that never reached its own disk, and it would write different entries at
+    /// those indexes.
     pub(crate) fn act_as(&self, id: u64) {
         let mut recent = self.shared.recent();
         recent.leading.act_as(id);
@@ -389,8 +392,8 @@ impl RaftLogReader<TypeConfig> for RaftLog {
 }
 
 impl RaftLog {
-    /// Reads the entries in `from..to`, each with its encoded size. The latest entries are in memory, and are
-    /// the ones that are applied and sent to other members. Only older entries need a blocking thread.
+    /// Reads the entries in `from..to`, each with its encoded size. Most reads are for the latest entries,
+    /// which are in memory. Only older entries are read from the file, on a blocking thread.
     async fn read(&self, from: u64, to: u64, max_bytes: usize) -> Result<Vec<(Entry, usize)>> {
         // Fail if the log can no longer be written, so that entries which are not stored are not sent to
         // other members. This error stops openraft.

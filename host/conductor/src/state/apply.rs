@@ -2,7 +2,8 @@
 //! and knows neither Raft nor files.
 //!
 //! - this module: the order of operations, and the ledger.
-//! - `submission`: accepting an inquiry; `steps`: leases and records; `ending`: findings and ends.
+//! - `submission`: accepting an inquiry; `steps`: leases and records; `ending`: findings, and ending an
+//!   inquiry.
 //! - `gathered`: one ledger entry for many rounds; `removal`: removing data for retention.
 //! - `gating`: tenants and their keys, plugins and saved values; `once`: commands that may arrive twice;
 //!   `pushed`: rows that wait for instruments; `lineages`: alarms, pauses, periods and takeovers.
@@ -107,7 +108,8 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
     apply_and_tell(rows, progress, change)
 }
 
-/// Applies a change and records it, together with the changes that it entails.
+/// Applies a change and records it in the ledger or among the gathered entries. Does the same for the changes
+/// that it entails, such as closing the alarms of an inquiry that ends.
 fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Applied> {
     // Close open alarms before the inquiry ends, because the end must be the inquiry's last ledger entry.
     if let Change::Conclude { inquiry, at, .. } | Change::Abort { inquiry, at, .. } = change {

@@ -31,7 +31,7 @@ const REFERENCES: TableDefinition<'static, RawDigest, u64> = TableDefinition::ne
 /// A table with a single row, which holds the two counts of [`RowBytes`].
 const ROW_BYTES: TableDefinition<'static, (), (u64, u64)> = TableDefinition::new("row-bytes");
 
-/// Bytes of the keys and the compressed values in the file.
+/// The total size of the keys and the compressed values in the file, in bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct RowBytes {
     pub(crate) all: u64,
@@ -41,7 +41,7 @@ pub(crate) struct RowBytes {
 
 type ReadTable = ReadOnlyTable<&'static [u8], &'static [u8]>;
 
-/// A read transaction on the file. While it exists, redb cannot reuse any page that it can see.
+/// A read transaction on the file. While it exists, redb cannot reuse the pages that the transaction can see.
 pub(crate) struct FileReader {
     path: PathBuf,
     transaction: ReadTransaction,
@@ -196,7 +196,8 @@ pub(crate) struct FileWriter<'txn> {
     compressor: Compressor,
     /// The change in each blob's reference count.
     references: BTreeMap<RawDigest, i64>,
-    /// The change in each of the two counts of [`RowBytes`].
+    /// The change in the size of the rows, in bytes: first of all rows, then of the ledger's rows (see
+    /// [`RowBytes`]).
     grown: (i64, i64),
 }
 
@@ -215,7 +216,7 @@ impl<'txn> FileWriter<'txn> {
         }
     }
 
-    /// Like [`Self::new`], and removes all rows first.
+    /// Removes all rows from the file, then creates a writer like [`Self::new`].
     pub(crate) fn emptied(store: &'txn Store, transaction: &'txn WriteTransaction) -> Result<Self> {
         for &table in Table::ALL {
             transaction.delete_table(table.definition()).map_err(store.error())?;

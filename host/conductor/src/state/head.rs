@@ -20,7 +20,8 @@ pub(crate) const HEAD: &[u8] = b"head";
 pub(crate) const CLUSTER: &[u8] = b"cluster";
 pub(crate) const MEMBERSHIP: &[u8] = b"membership";
 
-/// The position of the state in the log and in the ledger. Written with every transaction.
+/// How far the log has been applied, and how far the ledger has grown. This row is written with every
+/// transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct Head {
     pub(crate) applied: Option<LogId>,
@@ -45,8 +46,8 @@ impl Head {
 
     /// Adds one applied entry to the state hash: `SHA-256(hash so far ‖ index ‖ SHA-256(every row written and
     /// removed))`. The hash of the empty state is 0. Two members with the same hash at the same index wrote
-    /// the same rows in the same order, from the first entry on. A hash over the whole state would prove no
-    /// more, and would need a full scan.
+    /// the same rows in the same order, from the first entry on. So there is no need to hash the whole state,
+    /// which would take a full scan.
     pub(crate) fn step(&mut self, id: LogId, written: &Hash) {
         let hash = Sha256::new()
             .chain_update(self.state_hash.0)

@@ -100,7 +100,7 @@ pub(crate) fn plugin_key(tenant: Option<&str>, digest: &str) -> Vec<u8> {
 /// them.
 pub(crate) const LOWEST_STORED_LEVEL: u8 = 3;
 
-/// Key of a subtree of the ledger.
+/// Returns the key for the hash of one subtree of the ledger's Merkle tree.
 pub(crate) fn node_key(level: u8, index: u64) -> [u8; 9] {
     let mut key = [0; 9];
     key[0] = level;

@@ -209,8 +209,8 @@ pub(crate) fn of_period<T: DeserializeOwned>(
 }
 
 /// Returns the time before which a lineage's rows expire. This is `before`, or the end of the newest closed
-/// period if that is earlier. The newest period must never expire, because its end defines the start of the
-/// next one.
+/// period if that is earlier. The newest closed period must never expire, because its end defines the start
+/// of the next period.
 pub(crate) fn expiry(lineage: &Lineage, before: Timestamp) -> Timestamp {
     lineage.closed.as_ref().map_or(before, |(_, until)| before.min(*until))
 }
@@ -220,7 +220,7 @@ pub(crate) fn has_expired(alarm: &Alarm, before: Timestamp) -> bool {
     !alarm.needs_attention() && alarm.closing.is_some_and(|closing| closing.until < before)
 }
 
-/// Returns the running inquiries of a tenant whose lineages have periods, alarms or pauses that ended before
+/// Returns a tenant's running inquiries whose lineage has a period, an alarm or a pause that ended before
 /// `before`. If `only_readings` is set, only the readings of periods are considered.
 pub(crate) fn expiring(
     view: &View,

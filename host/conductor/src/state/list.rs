@@ -16,8 +16,8 @@ use crate::state::store::StateStore;
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
 
-/// The most inquiries that one page scans, however few of them match. This bounds the cost of a call, even
-/// with a very selective filter.
+/// The maximum number of inquiries that are scanned for one page, even if few of them match. This bounds the
+/// cost of a call with a very selective filter.
 pub const MAX_PAGE_SCAN: usize = 5_000;
 
 /// The number of rows that are read in one batch.
@@ -273,7 +273,8 @@ pub(crate) fn unfinished(store: &StateStore) -> Result<Vec<InquiryId>> {
     rows.into_iter().map(|(_, row)| Ok(unfinished_row(&row)?.inquiry)).collect()
 }
 
-/// The unfinished inquiries that come from declared manifests, oldest first.
+/// Returns the unfinished inquiries that were started from files in the host's manifest directory, oldest
+/// first.
 pub(crate) fn declared(store: &StateStore) -> Result<Vec<Summary>> {
     let view = View::new(store)?;
     let mut found = Vec::new();
@@ -286,8 +287,8 @@ pub(crate) fn declared(store: &StateStore) -> Result<Vec<Summary>> {
     Ok(found)
 }
 
-/// Returns up to `limit` of a tenant's most recent inquiries. Also returns the newest unfinished inquiry of
-/// each of the tenant's manifests, again up to `limit`. The combined list is sorted newest first.
+/// Returns a tenant's most recent inquiries, together with the newest unfinished inquiry of each of its
+/// manifests. Each of the two groups has at most `limit` inquiries. The combined list is sorted newest first.
 pub(crate) fn recent(store: &StateStore, tenant: &str, limit: usize) -> Result<Vec<Summary>> {
     let view = View::new(store)?;
     let prefix = text_key(&[tenant]);
@@ -352,8 +353,8 @@ pub(crate) fn with_old_readings(
     let mut found = Vec::new();
     for row in view.iter(Table::TenantOrder, &text_key(&[tenant]))? {
         let id = decode_id(row?.1)?;
-        // Do this cheap check first. Most inquiries lost their readings long ago, and this function runs
-        // every few seconds.
+        // Do this cheap check first. The readings of most inquiries were removed long ago, and this function
+        // runs every few seconds.
         if view.has(Table::RemovedReadings, id.as_bytes())? {
             continue;
         }

@@ -1,9 +1,9 @@
 //! The state machine: applies the entries of the log to the state. Nothing else changes the state.
 //!
 //! # Durability
-//! Entries that openraft delivers together are applied in one write, which includes the position in the log.
-//! Applied rows are in memory first ([`crate::state::store`]); once there are enough, they go to the state's
-//! file in the background.
+//! Entries that openraft delivers together are applied in one write, which also stores the last applied log
+//! position. Applied rows are in memory first ([`crate::state::store`]); once there are enough, they go to
+//! the state's file in the background.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
@@ -44,7 +44,7 @@ pub(crate) struct StateMachine {
     snapshots: PathBuf,
     head: Head,
     published: Published,
-    /// The running flush of rows from memory to the file.
+    /// The background task that is flushing rows from memory to the file, if there is one.
     flush: Option<JoinHandle<Result<()>>>,
 }
 
@@ -113,8 +113,8 @@ impl StateMachine {
         self.published.clone()
     }
 
-    /// Starts a flush to the file once enough rows are in memory. First waits for the previous flush, so that
-    /// memory never holds more than twice that amount.
+    /// Starts a flush to the file once [`FLUSH_BYTES`] of rows are in memory. First waits for the previous
+    /// flush, so that memory never holds more than twice that amount.
     async fn flush_if_due(&mut self) -> Result<()> {
         if self.store.unflushed_bytes() < FLUSH_BYTES {
             return Ok(());

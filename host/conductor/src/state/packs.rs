@@ -56,9 +56,9 @@ impl<'a> Stored<'a> {
     }
 }
 
-/// Returns the part of a key that identifies its owner, such as an inquiry or a step. This is the key without
-/// its last eight bytes, which hold a number, or a round and an attempt. A pack holds the rows of only one
-/// owner, so that the owner's new rows sort after the pack.
+/// Returns the part of a key that identifies the row's owner, such as an inquiry or a step. This is the key
+/// without its last eight bytes, which hold a number, or a round and an attempt. A pack holds the rows of
+/// only one owner. So the owner's new rows sort after the pack, and not into its middle.
 fn owner(key: &[u8]) -> &[u8] {
     &key[..key.len().saturating_sub(8)]
 }
@@ -77,7 +77,7 @@ pub(super) struct PackWriter<'txn> {
     loose: BTreeMap<Vec<u8>, Vec<u8>>,
     /// The bytes that were written to `loose`.
     loose_bytes: usize,
-    /// The first key in the file after the rows in `loose`.
+    /// The key of the next row in the file after the rows in `loose`, if there is one.
     next: Option<Vec<u8>>,
     /// By how many bytes the table has grown.
     grown: i64,
@@ -191,8 +191,9 @@ mod tests {
         }
     }
 
-    /// Applies each batch of changes to a store and to a model. The first rows are written before the data
-    /// format is switched. About four rows fill a pack.
+    /// Applies each batch of changes to a store and to an in-memory model of it. The first rows are written
+    /// before the switch to the data format that allows packs. The values are so large that about four rows
+    /// fill a pack.
     fn try_out(flushes: Vec<Vec<(u8, Option<u8>)>>) {
         let dir = tempfile::tempdir().unwrap();
         let store = StateStore::open(&dir.path().join("state.redb")).unwrap();

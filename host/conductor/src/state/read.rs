@@ -34,13 +34,13 @@ use crate::storage::encoding::{decode, decode_json};
 /// position where the last call ended.
 pub const MAX_PAGE: usize = 1000;
 
-/// The maximum number of steps of an inquiry that is read without a blocking thread. Such a read takes well
-/// below a millisecond.
+/// An inquiry with more steps than this is read on a blocking thread. Reading a smaller one takes well below
+/// a millisecond.
 const SMALL_STEPS: u32 = 8;
-/// The maximum size in bytes of the finding of an inquiry that is read without a blocking thread. The limit
-/// is needed because a finding can be large: it lists up to 100,000 moments.
+/// An inquiry whose finding has more bytes than this is read on a blocking thread. A finding can be large,
+/// because it lists up to 100,000 moments.
 const SMALL_END: usize = 64 << 10;
-/// The maximum memory in bytes for the plan of an inquiry that is read without a blocking thread.
+/// An inquiry whose plan needs more bytes of memory than this is read on a blocking thread.
 const SMALL_PLAN: usize = 256 << 10;
 
 /// An entry's index and canonical bytes.

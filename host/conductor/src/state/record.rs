@@ -73,7 +73,7 @@ pub(crate) struct PlanRow {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct UnfinishedRow {
     pub(crate) inquiry: InquiryId,
-    /// Whether the inquiry comes from a file in the directory of declared manifests.
+    /// Whether the inquiry was started from a file in the host's manifest directory.
     pub(crate) declared: bool,
     /// The digests of the blobs that the plan refers to, in ascending order. These are its components and any
     /// file that was submitted with it.
@@ -181,12 +181,13 @@ pub(crate) struct Backlog {
     pub(crate) due: u64,
     /// The number of pushes that the step's next round reads, at least 1.
     pub(crate) part: u64,
-    /// Whether the step has skipped a push. If so, it counts as behind from then on.
+    /// Whether the step has skipped a push that its instrument rejected. If so, the step permanently counts
+    /// as behind.
     pub(crate) has_skipped: bool,
 }
 
-/// The bookkeeping for an inquiry's gathered entries, which are numbered from 0. It tracks which of them the
-/// ledger already covers.
+/// The bookkeeping for an inquiry's gathered entries, which describe its rounds after the first and are
+/// numbered from 0. It tracks which of them the ledger already covers.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub(crate) struct GatheredRow {
     /// The number of the oldest gathered entry that is still stored.

@@ -41,9 +41,10 @@ pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<RawDigest>> {
     })
 }
 
-/// Inserts into `named` the blobs that one row refers to. A manifest that is stored in the state needs no
-/// blob, so its row removes its digest from the set. Rows must come in the order of [`Table::ALL`], in which
-/// the rows that refer to a manifest come before the manifest.
+/// Extends the set `named` with the blobs that one row refers to. A manifest whose text is stored in the
+/// state needs no blob, so a row of [`Table::Manifests`] removes its digest from the set. This works only if
+/// the rows come in the order of [`Table::ALL`], in which the rows that refer to a manifest come before the
+/// manifest.
 pub(crate) fn mark_row(table: Table, key: &[u8], row: &[u8], named: &mut HashSet<RawDigest>) -> Result<()> {
     if table == Table::Manifests {
         named.remove(key);

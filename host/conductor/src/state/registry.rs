@@ -16,8 +16,8 @@ use crate::storage::encoding::{decode, decode_json};
 /// An in-memory snapshot of the tenants, keys and uploaded plugins in this member's applied state.
 #[derive(Debug, Clone, Default)]
 pub struct Registry {
-    /// The number of ledger entries that were applied when this registry was built. It grows with every
-    /// change.
+    /// The size of the ledger when this registry was built. It grows with every change, so it serves as a
+    /// version number.
     pub version: u64,
     // Each of the following fields is in an `Arc`, so that successive snapshots share it until it changes.
     tenants: Arc<BTreeMap<String, Arc<Tenant>>>,
@@ -103,8 +103,8 @@ impl Registry {
     }
 }
 
-/// Returns the default tenant with its initial settings. Its policy allows reading the host's whole folder of
-/// data files (the substrate folder), as people who work on the host machine can.
+/// Returns the default tenant with its initial settings. Its policy allows reading all of the host's folder
+/// of data files (the substrate folder), which people who work on the host machine can read too.
 fn default_tenant() -> Tenant {
     Tenant {
         name: DEFAULT_TENANT.to_owned(),

@@ -139,8 +139,8 @@ pub(crate) type RegistryChange = (Table, Vec<u8>, Option<Vec<u8>>);
 /// Rows of one table that are being written.
 type Written = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
-/// A write buffer on top of the existing rows. Reads see both. It also hashes the rows that each log entry
-/// writes.
+/// A write buffer on top of the existing rows. Reads see both the buffered and the existing rows. The writer
+/// also hashes the rows that each log entry writes, for the state hash.
 pub(crate) struct RowWriter {
     view: View,
     written: [Written; Table::ALL.len()],

@@ -1,22 +1,26 @@
 //! Snapshots: the whole applied state as a stream of rows.
 //!
 //! No separate snapshot is kept on the disk, because the state's file serves as one. Building a snapshot only
-//! writes the newest rows to that file. The rows are read when a member needs them, and go straight to the
+//! flushes the newest rows to that file. The rows are read when a member needs them, and go straight to the
 //! network.
 //!
 //! # Format
-//! `INQSNAP` and a zero byte, the format as u32; the meta data's length as u32 and the meta data (postcard);
-//! then each row: table u8, key length u32, key, value length u32, value; finally the byte 255, the number of
-//! rows as u64 and the SHA-256 of all bytes before it. Numbers are little-endian.
+//! Numbers are little-endian. A snapshot consists of:
+//! 1. `INQSNAP`, a zero byte, and the format as u32.
+//! 2. The metadata's length as u32, and the metadata in postcard.
+//! 3. For each row: the table as u8, the key's length as u32, the key, the value's length as u32, and the
+//!    value.
+//! 4. The byte 255, the number of rows as u64, and the SHA-256 of all preceding bytes.
 //!
 //! # Long reads
-//! The rows must be consistent, so they are read under one transaction. While it is open, redb reuses no
-//! page, and the file grows by what is written meanwhile. Memory does not grow with the state.
+//! The rows must be consistent, so they are read in one transaction. While it is open, redb reuses no page,
+//! and the file grows by what is written meanwhile. Memory use does not grow with the size of the state.
 //!
 //! # Crashes
-//! openraft purges the log up to a snapshot from another member before the snapshot's rows are in the state's
-//! file. So the whole snapshot is synced to `snapshots/received.snap` before it is passed to openraft. If a
-//! crash follows, the next start installs that file, provided that the log has been purged beyond the state.
+//! When a snapshot arrives from another member, openraft purges the log before the snapshot's rows are in the
+//! state's file. So the whole snapshot is synced to `snapshots/received.snap` before it is passed to
+//! openraft. After a crash, the next start installs that file if the log has been purged beyond the last
+//! entry that the state contains.
 
 use std::fs::File;
 use std::io::{BufReader, Read, Write};
@@ -113,7 +117,7 @@ impl<R: Read> Read for Hashing<R> {
     }
 }
 
-/// Writes a snapshot of all rows of the file. `out` should have a buffer.
+/// Writes a snapshot of all rows of the file. `out` should be buffered.
 pub(crate) fn write(file: &Arc<FileReader>, out: &mut dyn Write) -> Result<()> {
     let failed = |error| ConductorError::io("write", Path::new("a snapshot"))(error);
     let mut out = Hashing::new(out);
@@ -226,7 +230,7 @@ fn damaged(error: std::io::Error) -> ConductorError {
     ConductorError::damaged("the snapshot", error)
 }
 
-/// A file to receive a snapshot in; it is removed when it is dropped.
+/// Creates a temporary file in which to receive a snapshot. The file is removed when it is dropped.
 pub(crate) fn draft(dir: &Path) -> Result<NamedTempFile> {
     NamedTempFile::new_in(dir).map_err(ConductorError::io("create a file in", dir))
 }
@@ -263,8 +267,8 @@ pub(crate) fn install_received(store: &StateStore, dir: &Path) -> Result<()> {
 /// Finishes a snapshot installation that a crash interrupted, and empties the snapshot folder. Called at
 /// startup. `purged` is the last entry that was purged from the log.
 pub(crate) fn resume_install(store: &StateStore, dir: &Path, purged: Option<LogId>) -> Result<()> {
-    // Install only if the state is behind the purged log. Otherwise the installation either finished or never
-    // began, and the log has every entry that follows the state.
+    // Install the snapshot only if the log was purged beyond the last applied entry. Otherwise the
+    // installation either finished or never began, and the log has every entry that follows the state.
     if dir.join(RECEIVED).exists() && Head::read(&View::new(store)?)?.applied < purged {
         tracing::info!("a snapshot of another member is installed, which an unclean stop had broken off");
         install_received(store, dir)?;

@@ -5,9 +5,9 @@
 //! log. The log is durable before anything is applied, and is never purged beyond what the file holds
 //! ([`crate::state::snapshot`]). etcd keeps its state in the same way.
 //!
-//! Non-durable redb transactions could replace the rows in memory, and would save 300 lines. In a measurement
-//! with them, a host accepted 5 to 44 % fewer submissions per second (`cargo xtask bench server`), because
-//! each commit creates new pages for all its tables.
+//! Using non-durable redb transactions instead of keeping rows in memory would save 300 lines. In a
+//! measurement with them, a host accepted 5 to 44 % fewer submissions per second
+//! (`cargo xtask bench server`), because each commit creates new pages for all its tables.
 //!
 //! [`StateStore::write`] lets one task write at a time. Readers see the rows of one moment and never wait.
 
@@ -28,8 +28,8 @@ use crate::storage::database::{Commit, Store};
 use crate::storage::format::mark;
 
 /// The size at which the rows in memory are flushed to the file. A larger value means fewer transactions, so
-/// pages with frequently changed rows are rewritten less often. But a start after an unclean stop must apply
-/// up to this much again.
+/// pages with frequently changed rows are rewritten less often. But after an unclean stop, up to this many
+/// bytes of rows must be rebuilt from the log.
 pub(crate) const FLUSH_BYTES: usize = 32 << 20;
 /// The size of redb's cache for the state's file. A small cache suffices, because frequently used rows are
 /// few and small, and the operating system caches the file too.
@@ -62,13 +62,13 @@ pub(crate) struct Unflushed {
     active: Arc<Memtable>,
     /// The memtable that is being flushed to the file, if any.
     leaving: Option<Leaving>,
-    /// The last complete version; rows with a later one are still being written.
+    /// The version of the last completed write. Rows with a later version are still being written.
     version: u64,
     /// All rows up to this version are in the file.
     flushed: u64,
     counts: Counts,
-    /// A reader of the file as of the last flush. It is `None` until the first read after a flush. While it
-    /// is open, redb cannot free any page that it can see.
+    /// A reader of the file as of the last flush. It is `None` until the first read after a flush. While the
+    /// reader is open, redb cannot free the pages that the reader can see.
     file: Option<Arc<FileReader>>,
 }
 
@@ -164,7 +164,8 @@ impl StateStore {
         lock(&self.writing)
     }
 
-    /// Adds written rows, which become visible all at once. The caller holds [`StateStore::writing`].
+    /// Adds the rows of one write to the active memtable. They become visible all at once. The caller must
+    /// hold the [`StateStore::writing`] lock.
     pub(crate) fn take_in(&self, rows: impl Iterator<Item = (Table, ChangedRow)>, counts: Counts) {
         let (active, version) = {
             let recent = lock(&self.recent);

@@ -1,5 +1,5 @@
 //! Deletes the blobs that the state does not refer to, in a pass that is called a sweep. Such blobs come from
-//! pruned records, from removed uploads, and from puts whose command was never proposed.
+//! pruned records, from removed uploads, and from commands that stored (put) a blob but were never proposed.
 //!
 //! The first sweep after a start checks every file. Later sweeps check only the blobs that were put, or lost
 //! their last reference ([`crate::state::file`]), since the previous sweep.
@@ -27,8 +27,8 @@ use crate::storage::blobs::{Blobs, RENEW_AFTER};
 /// The minimum age of a blob that a sweep may delete. It is much longer than the time between a command
 /// referring to a blob and that command being applied.
 pub const MIN_SWEEP_AGE: Duration = Duration::from_secs(600);
-// The file of a blob that a command in flight refers to is at most `RENEW_AFTER + COUNTS_FOR` old. That must
-// be less than `MIN_SWEEP_AGE`, so that a sweep cannot delete the blob.
+// If a command in flight refers to a blob, the blob's file is at most `RENEW_AFTER + COUNTS_FOR` old. That
+// age must be less than `MIN_SWEEP_AGE`, so that a sweep cannot delete the blob.
 const _: () = assert!(RENEW_AFTER.as_secs() + COUNTS_FOR.as_secs() < MIN_SWEEP_AGE.as_secs());
 
 /// The totals of the files that a sweep deleted.
@@ -66,8 +66,8 @@ pub(crate) fn sweep(
 
 fn delete_unnamed(store: &StateStore, blobs: &Blobs, older_than: Duration) -> Result<Swept> {
     store.flush()?;
-    // Take the released blobs before reading the references. A blob that is released later is then left for
-    // the next sweep.
+    // Take the set of blobs that lost their last reference before reading the references. A blob that loses
+    // its last reference later is then left for the next sweep.
     let released = store.take_released();
     let mut candidates = blobs.take_candidates();
     match released {

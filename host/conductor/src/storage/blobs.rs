@@ -19,9 +19,9 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::error::{ConductorError, Result, chain};
 use crate::storage::volume::Volume;
 
-/// The minimum age at which a blob's modification time is renewed. It is renewed when the blob is put again
-/// or a command refers to it, which protects the blob from being deleted as unused. Younger files are left
-/// alone, so a blob that was just put needs no extra work.
+/// A blob's modification time is renewed only if it is at least this old. The renewal happens when the blob
+/// is stored again or a command refers to it, and protects the blob from being deleted as unused. Younger
+/// files are left alone, so a blob that was just stored needs no extra work.
 pub(crate) const RENEW_AFTER: Duration = Duration::from_secs(60);
 /// Prefix of the name of a blob's file while it is written.
 const INCOMING: &str = ".incoming-";
@@ -32,9 +32,11 @@ pub(crate) struct Blobs {
     // This mutex is also held while a file's time is renewed and while a file is removed, so that the two
     // cannot overlap.
     totals: Arc<Mutex<Totals>>,
-    /// Blobs that were recently put and found intact. They are never swept, whatever their modification time.
+    /// Blobs that were recently stored, or stored again and found intact. A sweep never deletes them,
+    /// whatever their modification time.
     recent: Arc<RecentDigests<Hash>>,
-    /// Blobs whose directory entries were synced to disk when they were looked up.
+    /// Blobs whose folder [`Self::hold`] has recently synced to disk, so that it need not sync the folder
+    /// again.
     synced: Arc<RecentDigests<Hash>>,
     /// The subfolders whose own directory entries are known to be durable. Each of the 256 subfolders is
     /// created only when its first blob arrives. Otherwise a short run would spend a tenth of its time on
@@ -115,7 +117,7 @@ impl Blobs {
         std::mem::take(&mut self.candidates())
     }
 
-    /// Removes a blob if its file is at least `than` old and the blob was not put recently. Returns the
+    /// Removes a blob if its file's age is at least `than`, and the blob was not stored recently. Returns the
     /// blob's size if it was removed.
     pub(crate) fn remove_older(&self, digest: &Hash, than: Duration) -> Result<Option<u64>> {
         let mut totals = self.lock();
@@ -184,8 +186,9 @@ impl Blobs {
         }
         let path = self.path(&digest);
         if self.renew(&path).map_err(|error| failed(chain(&error)))? {
-            // A file gets its final name only when it is complete and on disk. If a failing disk has damaged
-            // it since, write it again, because a put guarantees that the blob can be read.
+            // The file exists, and was complete and on disk when it got its final name. A failing disk may
+            // have damaged it since, so compare its content. If it differs, write it again, because a
+            // successful put guarantees that the blob can be read.
             if std::fs::read(&path).is_ok_and(|stored| stored == bytes) {
                 // The task that wrote this file may not have synced the folder yet, or its sync may have
                 // failed.
@@ -290,7 +293,7 @@ impl Blobs {
         let hash: Hash = digest.parse().map_err(|error| failed(chain(&error)))?;
         let read = self.read(&hash).map_err(failed);
         if read.is_err() {
-            // Forget the blob, so that the next put checks the file and repairs it.
+            // Remove the blob from the recent blobs, so that the next put checks the file and repairs it.
             self.recent.forget(&hash);
         }
         read

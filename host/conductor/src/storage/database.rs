@@ -14,8 +14,8 @@ use tokio::sync::SetOnce;
 use crate::error::{ConductorError, Result};
 use crate::storage::volume::Volume;
 
-/// The least wasted space that is worth a compaction. A compaction may itself write about this much, so it
-/// also needs this much free space.
+/// The minimum number of wasted bytes for which a file is compacted. A compaction may itself write about this
+/// much, so it also needs this much free space.
 pub(crate) const LITTLE: u64 = 2 << 20;
 /// Files below this size are compacted only on a full volume.
 pub(crate) const LARGE: u64 = 64 << 20;
@@ -118,17 +118,19 @@ impl Store {
             .map_err(ConductorError::io("read", &self.path))
     }
 
-    /// Compacts the file if the `used` bytes of the rows are a third or less of its size on disk. All other
-    /// access waits during the compaction. Does nothing while a read transaction is open.
+    /// Compacts the file if its rows take up a third or less of its size on disk. `used` is the size of the
+    /// rows in bytes. All other access waits during the compaction. Does nothing while a read transaction is
+    /// open.
     ///
     /// redb reuses freed pages, but it returns only those at the end of the file to the file system. So a
-    /// file may stay at its largest size. Even a file without free pages may be twice the size of its rows,
-    /// because pages may be half empty.
+    /// file may stay at its largest size. The threshold is a third because pages may be half empty, so even a
+    /// file without free pages may be twice the size of its rows.
     pub(crate) fn compact_if_wasteful(&self, used: u64) -> Result<()> {
         let file = std::fs::metadata(&self.path).map_err(ConductorError::io("read", &self.path))?;
         let (begun, bytes, volume) = (Instant::now(), file.len(), Volume::of(&self.path)?);
         let matters = bytes >= LARGE || volume.obstacle().is_some();
-        // Count at least half of the file's length, because a compressing file system reports few blocks.
+        // Measure the file by its allocated blocks, but count at least half of its length, because a
+        // compressing file system reports few blocks.
         let taken = (file.blocks() * 512).max(bytes / 2);
         if !matters || taken < 3 * used + LITTLE || volume.free < LITTLE {
             return Ok(());

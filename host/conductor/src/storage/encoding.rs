@@ -1,4 +1,5 @@
-//! The encoding of rows and entries in files: postcard, and JSON for data that others read too.
+//! The encoding of rows and log entries in files: postcard, and JSON for data that are also read outside the
+//! conductor.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -1,9 +1,9 @@
 //! The data format on disk: the marker file of a data directory, and the version numbers that belong to each
 //! data format.
 //!
-//! Four parts have their own version numbers: log entries, snapshots, backups and the protocol. Up to data
-//! format 2, these numbers are independent. From there on, each number rises by one with each data format. So
-//! an older program refuses each newer part through a version check that it already has.
+//! Four things, called parts here, have their own version numbers: log entries, snapshots, backups and the
+//! protocol. Up to data format 2, these numbers are independent. From there on, each number rises by one with
+//! each data format. So an older program refuses each newer part through a version check that it already has.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -13,8 +13,8 @@ use inquisitor_values::DataFormat;
 use crate::error::{ConductorError, Result};
 use crate::storage::blobs::{none_if_missing, sync_dir};
 
-/// The file that marks a data directory. The first start writes it before anything else, so that an
-/// interrupted first start can be repeated.
+/// The name of the file that marks a directory as a data directory. The first start writes this file before
+/// anything else, so that an interrupted first start can be repeated.
 pub(crate) const MARKER: &str = "inquisitor-data";
 /// Prefix of the marker's temporary file, which may stay behind after an interrupted start.
 pub(crate) const MARKER_DRAFT: &str = ".inquisitor-data-";

@@ -1,8 +1,8 @@
 //! File handling for the data directory, independent of what the files contain.
 //!
-//! `database` opens, commits and closes a redb file; `blobs` stores what is too large for the log; `encoding`
-//! encodes rows; `compression` compresses rows; `pieces` streams a thread's output; `volume` reports the free
-//! disk space; `format` marks the directory with its data format.
+//! `database` opens, commits and closes a redb file; `blobs` stores data that are too large for the log;
+//! `encoding` encodes rows; `compression` compresses rows; `pieces` streams a thread's output; `volume`
+//! reports the free disk space; `format` marks the directory with its data format.
 
 pub(crate) mod blobs;
 pub(crate) mod blocking;

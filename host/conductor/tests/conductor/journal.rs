@@ -111,7 +111,8 @@ async fn leases_follow_one_another_and_fence_the_earlier_ones() {
     assert_eq!(refusal(&conductor, lease("q", 0, 0)).await, Refusal::AttemptOutOfOrder { asked: 0, last: 0 });
 
     let lost = leased(&conductor, "q", 0, 1).await;
-    // The same executor gets the same lease again; another one does not.
+    // If the executor repeats its request, it gets the same lease again. Another executor does not get that
+    // lease.
     let size = conductor.checkpoint().await.unwrap().size;
     assert_eq!(leased(&conductor, "q", 0, 1).await, lost);
     assert_eq!(conductor.checkpoint().await.unwrap().size, size);
@@ -306,7 +307,7 @@ async fn concurrent_commands_each_get_their_own_answer() {
     let manifest = manifest(&conductor).await;
     let inquiries: Vec<String> = (0..200).map(|inquiry| format!("q{inquiry}")).collect();
     let each = inquiries.iter().map(|inquiry| async {
-        // Two submissions of each id race: one is done, the other finds that it was done already.
+        // Two submissions with the same id race. One of them gets `Done`, and the other gets `AlreadyDone`.
         let first = conductor.propose(submit(inquiry, &manifest, plan(inquiry, 1)));
         let second = conductor.propose(submit(inquiry, &manifest, plan(inquiry, 1)));
         let (first, second) = futures::join!(first, second);

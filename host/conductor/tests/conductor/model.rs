@@ -234,7 +234,7 @@ async fn compare(draws: Vec<(bool, Draw)>) -> Result<(), TestCaseError> {
         }
         for mut command in commands(&draw, &world, &model) {
             let term = conductor.status().await.unwrap().term;
-            // This record follows the lease of the same `Draw`, so its token has the current term.
+            // In an `Observe`, the record directly follows its lease, so give its token the current term.
             if let (Draw::Observe { .. }, Command::Record { token, .. }) = (&draw, &mut command) {
                 token.term = term;
             }

@@ -100,7 +100,8 @@ async fn the_oldest_round_makes_room_and_the_ledger_says_so() {
     let pruned: Vec<_> =
         gathered.iter().map(|entry| entry.body.get("pruned").and_then(serde_json::Value::as_u64)).collect();
     assert_eq!(pruned, [None, Some(0), Some(1)]);
-    // The record was pruned, so the conductor cannot tell whether this one is a repetition.
+    // The record of round 0 was pruned, so the conductor cannot recognize this command as a repetition, and
+    // refuses it.
     let gone = record_round("q", 0, 0, tokens[0], readings(0.0), true);
     assert_eq!(refusal(&conductor, gone).await, Refusal::StepDone);
 }

@@ -35,8 +35,8 @@ pub(crate) struct Concluder {
     pub(crate) journal: Arc<dyn Journal>,
     pub(crate) executor: Arc<LocalExecutor>,
     pub(crate) destinations: Destinations,
-    /// Slots for computing findings and archiving rounds. That work cannot be interrupted to let other work
-    /// run.
+    /// Limits how many findings are computed, and how many rounds are archived, at the same time. Work that
+    /// holds a slot cannot be interrupted to let other work run.
     pub(crate) slots: Shares,
     pub(crate) clock: Clock,
 }
@@ -59,9 +59,9 @@ impl Concluder {
         self.destinations.artifact_root.as_deref()
     }
 
-    /// Computes the finding from the records, writes the reports, and concludes the inquiry. `history` is the
-    /// driver's copy of the records. If the driver has none, they are read from the journal. Returns the
-    /// reason if the inquiry could not conclude.
+    /// Computes the finding from the records, writes the reports, and concludes the inquiry. `history` may
+    /// hold the caller's in-memory copy of the records. If it does not, they are read from the journal.
+    /// Returns `Some` with the reason if the inquiry could not conclude.
     pub(crate) async fn conclude(
         &self,
         (id, tenant): (&InquiryId, &str),
@@ -102,8 +102,8 @@ impl Concluder {
         };
         let mut history = match history {
             HistoryLocation::Here(mut history) => {
-                // Add rounds that the history lacks. A round may have been committed after its driver stopped
-                // waiting for it.
+                // Add the rounds that the in-memory history lacks. A round may have been committed after the
+                // task that drives the inquiry stopped waiting for it.
                 add_rounds(self.journal.as_ref(), &inquiry, &mut history).await?;
                 history
             }
@@ -119,8 +119,8 @@ impl Concluder {
         };
         let pauses = log.as_ref().map(|log| log.pauses.clone()).unwrap_or_default();
         let occasion = Occasion { now: self.clock.now(), has_ended: true, behind, watch: None, pauses };
-        // Use a subfolder, because the inquiry that takes over after an edit has the same destinations and
-        // must not overwrite these reports.
+        // Write the reports of a watch into a subfolder that is named after the inquiry. The inquiry that
+        // takes over after an edit has the same destinations, and must not overwrite these reports.
         let subfolder = log.as_ref().map(|_| inquiry.id.as_str());
         let checkpoint = self.journal.checkpoint().await?;
         let signer = self.journal.verifier_key();
@@ -131,8 +131,8 @@ impl Concluder {
         let (rendered, reports) = mpsc::channel::<Report>(1);
         let held = (room, guarded.clone());
         let draw = move |stop: &AtomicBool| {
-            // Hold the reservations until the thread ends, even if the caller has stopped waiting, because
-            // the thread uses the memory until then.
+            // Hold the reserved slot and memory until the thread ends, even if the caller has stopped
+            // waiting, because the thread uses the memory until then.
             let _held = held;
             let finding = history.conclude(&plan, occasion, stop)?;
             let input = ReportInput {
@@ -162,9 +162,9 @@ impl Concluder {
         let kept = kept?;
         let Some(finding) = drawn? else { return Ok(Some(Stop::TimedOut)) };
         let finding = finding?;
-        // Deliver the reports before concluding, so that a host that is killed in between delivers them next
-        // time. A failed delivery does not block the finding. The reports are in the journal too, and the
-        // inquiry would otherwise never end.
+        // Deliver the reports before concluding, so that if the host is killed in between, it delivers them
+        // after its restart. A failed delivery does not prevent the conclusion, because the inquiry would
+        // then never end. The reports are still available from the journal.
         let written = tokio::select! {
             biased;
             stop = signals.stopped() => return Ok(Some(stop)),

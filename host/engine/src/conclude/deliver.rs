@@ -54,8 +54,8 @@ impl Destinations {
         }
     }
 
-    /// Writes the reports to every destination, or to a subfolder of each. A failure of one destination does
-    /// not affect the others.
+    /// Writes the reports to every destination, inside `subfolder` if that is given. A failure of one
+    /// destination does not affect the others.
     ///
     /// # Errors
     /// The error of the first destination that cannot be written to. It shows the path as written in the

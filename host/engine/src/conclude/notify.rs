@@ -1,7 +1,7 @@
-//! Puts the verdicts of an inquiry into the queue of notices. The server sends them.
+//! Puts the verdicts of an inquiry into the queue of notices, from which the server sends them.
 //!
-//! A crash never loses a verdict. The final verdict is queued before the inquiry concludes, and the next
-//! driver of a continuous inquiry queues the stored verdict again.
+//! A crash never loses a verdict. The final verdict is queued before the inquiry concludes. When a host
+//! resumes a continuous inquiry, it queues the stored verdict again.
 
 use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::saved::{MAX_SAVED, Saved, VerdictNotice};
@@ -25,8 +25,9 @@ pub(crate) struct Notices<'a> {
 }
 
 impl Notices<'_> {
-    /// Queues a notice if the verdict has changed. `interim` is an interim verdict with its time. `None`
-    /// queues the notice of the inquiry's final verdict.
+    /// Queues a notice for each webhook of the plan. If `interim` holds an interim verdict and its time,
+    /// notices are queued only if the verdict has changed. If `interim` is `None`, they are always queued,
+    /// and announce the inquiry's final verdict.
     pub(crate) async fn queue(&self, interim: Option<(Verdict, Timestamp)>) -> Result<(), EngineError> {
         let (Inquiry { id, plan, bounds, .. }, before, (verdict, at)) =
             (self.inquiry, *self.last.lock(), interim.unzip());

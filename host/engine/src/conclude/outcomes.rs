@@ -5,8 +5,8 @@ use inquisitor_journal::{Inquiry, StepRecord, StepResult, StepState};
 use inquisitor_report::{StepOutcome, StepStatus};
 
 /// Returns how each step ended, for reports and for displays of the inquiry. For a repeated step, the outcome
-/// is that of its last round. Its attempts are counted over all rounds, and its readings over the rounds that
-/// are kept. Its message says how many rounds failed or were missed.
+/// is that of the last round. The step's attempts are counted over all rounds, and its readings over the
+/// rounds that are kept. Its message says how many rounds failed or were missed.
 pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
     let steps = inquiry.plan.steps.iter().enumerate();
     steps

@@ -1,5 +1,5 @@
-//! Computes the finding of a running inquiry on request. The member caches the history that it read for this,
-//! so the next request reads only the new rounds.
+//! Computes the finding of a running inquiry on request. This host caches the history of rounds that it read
+//! for the finding, so the next request reads only the new rounds.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -23,8 +23,8 @@ use crate::history::{History, HistoryLocation, Occasion};
 /// longer: the duration of its computation multiplied by [`REUSE`].
 const FRESH: TimeSpan = TimeSpan::SECOND;
 const REUSE: u64 = 10;
-/// A cache entry is dropped if it was not requested for this long. Prometheus scrapes once a minute by
-/// default.
+/// A cache entry is dropped if it was not requested for this long. The time is longer than Prometheus's
+/// default scrape interval of one minute, so entries survive between scrapes.
 const IDLE: Duration = Duration::from_secs(90);
 
 /// The finding of a running inquiry.

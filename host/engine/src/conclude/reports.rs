@@ -1,5 +1,5 @@
-//! Renders the reports of a finding and stores them. They pass through a channel one at a time, because all reports together may be
-//! larger than the memory of the host.
+//! Renders the reports of a finding and stores them. The rendering thread sends the reports through a channel
+//! one at a time, because all reports together may not fit into the host's memory.
 
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_journal::{BASIS, InlineReports, Journal};
@@ -64,7 +64,8 @@ pub(crate) fn names(plan: &Plan) -> Vec<String> {
     names
 }
 
-/// Renders the artifacts and charts whose names are wanted. Stops early if the receiver is dropped.
+/// Renders the plan's artifacts and charts whose file names satisfy `is_wanted`, and sends them to `to`.
+/// Stops early if the channel's receiver is dropped.
 pub(crate) fn render(
     input: &ReportInput<'_>,
     numbers: &Numbers<'_>,

@@ -1,4 +1,5 @@
-//! Advances the requirements and alarms of a continuous inquiry, and stores its finding when that has changed.
+//! Evaluates the requirements and alarms of a continuous inquiry on its new rounds, and stores the inquiry's
+//! finding when it has changed.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -19,14 +20,14 @@ use crate::history::load::{behind, read_history, readings_memory};
 use crate::history::{History, Occasion, Outlook};
 use crate::signals::Stop;
 
-/// How long a pause is still considered after its end. The limit affects only readings that arrive later than
-/// this.
+/// How long after its end a pause is still taken into account. This matters only for readings that were taken
+/// during the pause and arrive even later than this.
 const PAUSES_MATTER: TimeSpan = TimeSpan::from_days(31);
-/// The time after which a finding is stored again although its decisions and states have not changed. The
-/// fields are a number of intervals, the minimum time and the maximum time.
+/// How long to wait before an unchanged finding is stored again. The wait is the plan's longest interval
+/// multiplied by the first field, clamped between the second field and the third.
 const STORE_AGAIN: (u64, TimeSpan, TimeSpan) = (60, TimeSpan::MINUTE, TimeSpan::from_mins(10));
-/// The maximum time that the first finding after an edit waits for the predecessor's last rounds, and the
-/// polling interval during that wait.
+/// The timeout and the polling interval with which the first finding after an edit of the manifest waits for
+/// the last rounds of the previous inquiry.
 const PREDECESSOR: (TimeSpan, Duration) = (TimeSpan::from_secs(10), Duration::from_millis(50));
 
 /// The result of an update.
@@ -48,8 +49,8 @@ pub(crate) struct Updated {
 
 impl Concluder {
     /// Evaluates the new rounds of the history. If `history` is `None`, it is read from the journal. `last`
-    /// is the finding that this driver stored last. Returns the history, or the reason why the inquiry has to
-    /// end.
+    /// is the latest interim finding that the caller has stored. Returns an [`UpdateOutcome`] with the
+    /// history, or the reason why the inquiry has to end.
     pub(crate) async fn update(
         &self,
         inquiry: &Inquiry,
@@ -63,9 +64,9 @@ impl Concluder {
         let unchanged = |history| Ok(Ok(UpdateOutcome { history, updated: None }));
         let (intervals, least, most) = STORE_AGAIN;
         let fresh = (plan.longest_interval() * intervals).clamp(least, most);
-        // An unchanged finding need not be stored again, but only if the cluster's data format supports
-        // series. Otherwise the cluster may have members of older releases, which can show only stored
-        // findings.
+        // If the last finding was stored recently, an unchanged finding need not be stored again. This
+        // shortcut requires a data format that supports series. With an older format, the cluster may have
+        // members of older releases, which can show only stored findings.
         let recent = last.filter(|last| journal.keeps_series() && Timestamp::now().abs_diff(last.at) < fresh);
         // Check which steps still have unread rows before waiting for a slot and memory. A step may catch up
         // during the wait, and this history would lack the round that read those rows.
@@ -104,16 +105,16 @@ impl Concluder {
         };
         let occasion = self.occasion(inquiry, behind).await?;
         let draw = move |stop: &AtomicBool| {
-            // Hold the reservations until the thread ends, even if the caller has stopped waiting, because
-            // the thread uses the memory until then.
+            // Hold the reserved slot and memory until the thread ends, even if the caller has stopped
+            // waiting, because the thread uses the memory until then.
             let _held = held;
             let finding = history.update(&plan, occasion, stop);
             (history, finding)
         };
         let (mut history, finding) = self.draw(draw, stop.cancelled()).await?;
         let Some(finding) = finding else { return unchanged(Some(history)) };
-        // Commit the alarms before the summary can be stored, because the next driver replays only the
-        // readings that follow the summary.
+        // Commit the alarm transitions before the history's summary can be stored. A host that resumes the
+        // inquiry replays only the readings after the summary, so it would not find these transitions again.
         self.commit_alarms(&inquiry.id, std::mem::take(&mut history.transitions)).await?;
         let outlook = Outlook::of(&finding.requirements, &finding.silent);
         if recent.is_some_and(|last| last.verdict == finding.verdict && last.outlook == outlook) {

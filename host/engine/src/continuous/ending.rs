@@ -1,5 +1,5 @@
-//! Stops driving a continuous inquiry. This module reads the rows that arrived after the last round. It then
-//! runs the final phases, or leaves the inquiry to the next driver.
+//! Stops running a continuous inquiry on this host. This module reads the rows that arrived after the last
+//! round. It then runs the inquiry's final steps, or leaves the inquiry to the host that resumes it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -23,15 +23,16 @@ use crate::signals::{Signals, Stop};
 /// The time limit for the last rounds, which read the remaining pushed rows or messages. No other stop signal
 /// applies to those rounds.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
-/// The time limit for the last rounds if the host must fetch the rows. If the fetch times out, the readings
-/// simply end with an ordinary gap.
+/// The time limit for the last rounds if the host must fetch the rows from their source. If the fetch times
+/// out, the finding treats the missing readings as an ordinary gap.
 const LAST_FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum number of extra rounds that a step runs when the inquiry ends. A step needs several if more
 /// rows are waiting than one round can read.
 const MAX_DRAIN_ROUNDS: usize = 5;
 
-/// Ends a continuous inquiry. Returns `None` if every step has its record and the inquiry can conclude. The
-/// steps at the positions in `passed` have handed their connections to a successor.
+/// Ends a continuous inquiry. Returns `None` if every step has its record and the inquiry can conclude.
+/// `passed` holds the positions of the steps that have handed their connections to the inquiry that takes
+/// over.
 pub(super) async fn end(
     run: &Run<'_>,
     progress: &mut Progress,
@@ -50,8 +51,8 @@ pub(super) async fn end(
     match read {
         Some(Ok(None)) => wind_up(run, progress).await,
         Some(stopped) => stopped,
-        // Produce no finding, because a finding that has not seen all rows could confirm something that they
-        // refute.
+        // The last rounds timed out. Produce no finding, because the unread rows could contradict its
+        // verdict.
         None => Ok(Some(Stop::NoFinding {
             message: format!(
                 "the instruments did not read the last rows within {} s",
@@ -61,8 +62,9 @@ pub(super) async fn end(
     }
 }
 
-/// Returns whether a step's instrument lets messages queue up in its own connection between rounds. This
-/// applies to stored plans with a component of the `mqtt` plugin that connects to the broker itself.
+/// Returns whether messages queue up between rounds in a connection that the step's instrument holds itself.
+/// This is the case for stored plans whose version of the `mqtt` plugin connects to the broker directly,
+/// instead of reading from a source of the host.
 pub(super) fn has_waiting_messages(plan: &Plan, step: &PlannedStep) -> bool {
     let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
     instrument.is_some_and(|instrument| instrument.plugin == "mqtt")
@@ -112,10 +114,12 @@ async fn one_more_round(
     futures::future::try_join_all(rounds).await
 }
 
-/// Records the messages that wait in this host's memory, before another driver takes over.
+/// Runs one more round to record the messages that are waiting in this host's memory, before another host
+/// takes over the inquiry.
 pub(super) async fn hand_over(run: &mut Run<'_>, progress: &Progress) -> Result<(), EngineError> {
     run.executor.sources().leave(&run.inquiry.id, Leaving::ToNextDriver);
-    // Reset the signals, because no attempt would begin while the hand-back signal is set.
+    // Reset the signals first. The signal to hand the inquiry over is still set, and would prevent any
+    // attempt from beginning.
     run.signals = Signals::default();
     let plan = &run.inquiry.plan;
     one_more_round(run, progress, |position| keeps_listening(plan, &plan.steps[position])).await.map(drop)
@@ -164,8 +168,8 @@ async fn read_last_rows(
     // Reload the progress from the journal, because rounds that were in flight may have been leased or
     // recorded.
     *progress = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
-    // Leave out a step that needs the missing result of a step which is never repeated. Such a step has read
-    // nothing so far.
+    // Leave out a step if it depends on a step that has no result and never runs again. Such a blocked step
+    // has read nothing so far.
     let is_blocked = |step| {
         progress.missing_need(step).is_some_and(|need| plan.probe_interval(&plan.steps[need]).is_none())
     };

@@ -20,9 +20,9 @@ use crate::run::{Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
 use crate::series::Archiver;
 use crate::signals::{Stop, past};
 
-/// A ledger entry is written early once this many readings are waiting for one. The ledger is never pruned,
-/// so one entry covers many rounds to save space. The time between two entries stays within
-/// `LEDGER_INTERVAL`.
+/// The number of readings at which the recorded rounds get their ledger entry early. With fewer readings, the
+/// entry is written after the longest time in `LEDGER_INTERVAL`, and otherwise after the shortest. One entry
+/// covers many rounds to save space, because the ledger is never pruned.
 const LEDGER_READINGS: usize = 200;
 const LEDGER_INTERVAL: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::from_secs(1200);
 /// The time that rounds in progress get to finish when the inquiry ends.
@@ -31,8 +31,9 @@ const GRACE: Duration = Duration::from_secs(1);
 /// changes when the next round is due.
 const MAX_SLEEP: Duration = Duration::from_secs(30);
 
-/// Runs round after round until the inquiry is stopped. Later rounds do not wait for the `first_rounds` of
-/// other steps, because an instrument that does not answer must not block the others.
+/// Runs round after round until the inquiry is stopped. A step's later rounds do not wait until the other
+/// steps have finished their first rounds (`first_rounds`), because an instrument that does not answer must
+/// not block the others.
 pub(super) async fn observe(
     run: &Run<'_>,
     progress: &mut Progress,
@@ -44,11 +45,12 @@ pub(super) async fn observe(
     let plan = &run.inquiry.plan;
     let (mut waiting, mut busy): (BTreeMap<usize, Rounds>, BTreeMap<usize, Rounds>) =
         repeated(run).into_iter().partition(|(position, _)| progress.done.contains_key(position));
-    // These steps listen for messages between rounds, but nothing has listened since the previous driver
-    // stopped. So their next round starts at once instead of at its scheduled time.
+    // These steps listen for messages between rounds, but nothing has been listening since the inquiry last
+    // ran. So their next round starts at once instead of at its scheduled time.
     let mut hurried: BTreeSet<usize> =
         waiting.keys().copied().filter(|position| keeps_listening(plan, &plan.steps[*position])).collect();
-    // The previous driver may have recorded rounds that are not in the ledger yet.
+    // The time of the last ledger entry for rounds. Starting with `None` causes an entry at once, because an
+    // earlier run of this inquiry may have recorded rounds that are not in the ledger yet.
     let mut closed = None;
     let mut unclosed = 0;
     let stop = 'observing: loop {
@@ -98,7 +100,8 @@ pub(super) async fn observe(
             hurried.remove(&position);
             if let Some(missing) = progress.missing_need(step) {
                 if plan.probe_interval(&plan.steps[missing]).is_none() {
-                    // The step that this one depends on will never have a result.
+                    // The step that this one depends on has no result and is not repeated, so it will never
+                    // have one.
                     continue;
                 }
                 emit_missed(run, position, so_far.round, round);
@@ -132,7 +135,7 @@ pub(super) async fn observe(
         biased;
         stop = run.signals.stopped() => break stop,
         Some(recorded) = running.next() => {
-            // `None` means that the inquiry was handed back while the step waited for another attempt.
+            // `None` means that this host gave the inquiry up while the step was waiting to retry.
             let Some(mut recorded) = recorded? else { continue };
             let step = &plan.steps[recorded.position];
             if let Some(rounds) = busy.remove(&recorded.position) {

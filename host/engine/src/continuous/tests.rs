@@ -156,7 +156,8 @@ async fn no_round_is_forgotten_before_a_finding_has_seen_it() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
     submit(&journal, ", probeInterval: 1s", "execution: { history: 8 }");
-    // Take all slots, so that the first finding has to wait and takes long.
+    // Take all of the concluder's slots, so that computing the first finding has to wait and is therefore
+    // slow.
     let others = engine
         .driver
         .concluder
@@ -298,7 +299,7 @@ async fn readings_of_all_rounds_enter_the_finding_and_an_instrument_keeps_its_st
     let Some(inquisitor_journal::KeptState::Inline(kept)) = &state.record.as_ref().unwrap().state else {
         panic!("{state:?}")
     };
-    // The bytes hold a marker and a length, then the state, then the checkpoint.
+    // The saved bytes hold a marker and a length, then the instrument's state, then the checkpoint.
     assert_eq!(kept[13], u8::try_from(calls).unwrap(), "one for each round");
     let values: std::collections::BTreeSet<String> =
         finding.estimates[0].course.iter().map(|moment| moment.value.to_string()).collect();

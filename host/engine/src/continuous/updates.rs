@@ -21,8 +21,8 @@ use crate::signals::Stop;
 /// The shortest time between two findings of one inquiry.
 const MIN_UPDATE: Duration = Duration::from_secs(1);
 
-/// The time between two updates is at least the duration of the last update multiplied by this factor. This
-/// prevents a long history from keeping a processor and the log busy.
+/// Limits the share of time that updates take. The next update starts no sooner than this factor times the
+/// duration of the last update. This prevents a long history from keeping a processor and the log busy.
 const UPDATE_SHARE: u32 = 20;
 /// The factor that replaces [`UPDATE_SHARE`] while most updates only check the latest rounds and compute no
 /// finding.
@@ -59,7 +59,7 @@ pub(super) struct Updates<'a> {
     longest_wait: Duration,
     /// The finding that was stored last.
     last: Option<Arc<Updated>>,
-    /// The state in the last finding, by requirement and subject.
+    /// The state that each pair of requirement and subject had in the last finding.
     states: BTreeMap<(String, String), State>,
 }
 

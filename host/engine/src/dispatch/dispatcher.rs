@@ -27,7 +27,8 @@ const BYTES_PER_SLOT: usize = 100 << 10;
 /// The longest wait before an inquiry is driven again after the journal failed.
 const MAX_BACKOFF: Duration = Duration::from_secs(60);
 
-/// If driving an inquiry panics after this many consecutive failures, the inquiry is aborted.
+/// The number of consecutive failures after which a panic aborts the inquiry instead of causing another
+/// retry.
 const MAX_PANICS: u32 = 5;
 
 /// Limits on the number of inquiries that run at the same time.
@@ -71,7 +72,7 @@ struct Shared {
     ending: Shares,
     /// Wakes the dispatch loop when it has work to do.
     changed: Notify,
-    /// Notified whenever the driving of an inquiry ends.
+    /// Notified whenever the dispatcher stops driving an inquiry.
     ended: Notify,
 }
 
@@ -113,7 +114,7 @@ impl Dispatcher {
     }
 
     /// Ends an inquiry whose cancellation was committed. An inquiry that is being driven ends at once. Any
-    /// other goes to the front of the queue.
+    /// other inquiry goes to the front of the queue.
     pub fn cancel(&self, inquiry: &InquiryId) {
         let mut state = self.0.state();
         if state.stage != DispatcherState::Driving {
@@ -139,7 +140,7 @@ impl Dispatcher {
         }
     }
 
-    /// Returns the longest time that any active one-time inquiry has currently gone without progress.
+    /// Returns the longest time since any active one-time inquiry last made progress.
     pub fn longest_stall(&self) -> Duration {
         let state = self.0.state();
         let once = state.active.values().filter(|active| !active.continuous);
@@ -393,7 +394,8 @@ impl Shared {
         }
     }
 
-    /// Records that a drive has ended. If the inquiry is to be retried, `again` holds its number of failures.
+    /// Removes an inquiry from the active ones after its drive has ended. If the inquiry is to be retried,
+    /// `again` holds its number of failures.
     fn remove(&self, inquiry: &InquiryId, number: u64, again: Option<u32>) {
         let mut state = self.state();
         if state.active.get(inquiry).is_none_or(|active| active.number != number) {

@@ -18,7 +18,7 @@ pub(super) struct Waiting {
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     by_tenant: BTreeMap<String, VecDeque<Waiting>>,
-    /// Tenants with waiting inquiries, the next one first.
+    /// The tenants that have waiting inquiries, in the order in which they get their turn.
     turns: VecDeque<String>,
     /// The tenant of each waiting inquiry.
     tenants: HashMap<InquiryId, String>,
@@ -52,7 +52,8 @@ impl Queue {
         line.push_back(waiting);
     }
 
-    /// Removes and returns the next inquiry of the first tenant, in turn order, for which `may` is true.
+    /// Finds the first tenant in turn order for which `may` returns true, and removes and returns that
+    /// tenant's next inquiry.
     pub(super) fn pop(&mut self, may: impl Fn(&str) -> bool) -> Option<Waiting> {
         let turn = self.turns.iter().position(|tenant| may(tenant))?;
         let tenant = self.turns.remove(turn)?;

@@ -13,9 +13,9 @@ use tokio::task::AbortHandle;
 use super::queue::{Queue, Waiting};
 use crate::drive::Drive;
 
-/// The maximum number of waiting inquiries of one queue whose ids are kept in memory. Each tenant has one
-/// queue for inquiries that run once and one for continuous inquiries. The rest of a queue is read from the
-/// journal when half of this capacity is free.
+/// The maximum number of inquiry ids that one queue keeps in memory. Each tenant has one queue for inquiries
+/// that run once and one for continuous inquiries. Further inquiries stay in the journal, and are read from
+/// there when half of this capacity is free.
 pub(super) const MAX_LINE: usize = 5_000;
 
 #[derive(Default)]
@@ -26,8 +26,8 @@ pub(super) struct State {
     pub(super) arrived: VecDeque<(InquiryId, u32)>,
     /// Whether the journal may hold unfinished inquiries, of any tenant, that are not in memory.
     pub(super) reload: bool,
-    /// The queues that overflowed, so that some of their inquiries are only in the journal. Each entry is (is
-    /// continuous, tenant).
+    /// The queues that overflowed, so that some of their inquiries are only in the journal. Each entry names
+    /// a queue as `(is_continuous, tenant)`.
     pub(super) longer: BTreeSet<(bool, String)>,
     pub(super) once: Queue,
     pub(super) continuous: Queue,
@@ -107,7 +107,7 @@ impl State {
     }
 
     /// Adds an inquiry to its tenant's queue. Returns false if the queue is full or has overflowed into the
-    /// journal. A later reload then finds this inquiry after the earlier ones.
+    /// journal. In that case, a later reload finds this inquiry in the journal, after the earlier ones.
     pub(super) fn line_up(&mut self, continuous: bool, waiting: Waiting) -> bool {
         let line = (continuous, waiting.tenant.clone());
         if self.longer.contains(&line) || self.queue(continuous).of(&waiting.tenant) >= MAX_LINE {
@@ -121,8 +121,8 @@ impl State {
     /// Returns whether the journal should be read now for inquiries that are not in memory. If so, clears the
     /// flags that asked for the read.
     pub(super) fn take_refill(&mut self) -> bool {
-        // The cost of the read grows with the number of unfinished inquiries, so wait until half of a queue
-        // is free.
+        // Reading the journal costs more the more unfinished inquiries there are. So wait until an overflowed
+        // queue is half empty.
         let has_room = |(continuous, tenant): &(bool, String)| {
             let queue = if *continuous { &self.continuous } else { &self.once };
             queue.of(tenant) <= MAX_LINE / 2

@@ -43,8 +43,7 @@ impl Drive {
         Self::default()
     }
 
-    /// Returns a `Drive` that follows the manifest: instruments with a probe interval are observed
-    /// continuously.
+    /// Returns a `Drive` that observes instruments continuously if the manifest gives them a probe interval.
     pub fn continuous() -> Self {
         Self { continuous: true, ..Self::default() }
     }
@@ -106,8 +105,8 @@ impl Driver {
         observer.event(&id, Event::Started { steps: inquiry.plan.steps.len(), recorded });
 
         let continuous = drive.continuous && inquiry.plan.is_continuous();
-        // The history is not read until the first finding is computed, because that computation waits for
-        // memory first.
+        // Leave the history in the journal for now. The first finding reads it, after waiting until enough
+        // memory is free.
         let mut progress = Progress::new(&inquiry, HistoryLocation::Stored);
         for (position, step) in &mut inquiry.steps {
             // Drop each step's history, except the last completed record of a step that listens for messages.
@@ -221,8 +220,8 @@ impl Driver {
                         message: inquisitor_values::text::bounded(message),
                     })));
                 }
-                // Only a hand-back is handled here. The steps see any other stop signal too, and decide
-                // whether this kind of inquiry aborts or concludes.
+                // Only a hand-back is handled here. Any other stop signal also reaches the code that runs the
+                // steps, which decides whether this kind of inquiry aborts or concludes.
                 Err(Stop::HandedBack) => return Ok(Some(EarlyEnd::HandedBack)),
                 Err(_) => {}
             }
@@ -252,7 +251,8 @@ fn first_attempt(inquiry: &Inquiry) -> Option<Timestamp> {
     records.map(|record| record.started).min()
 }
 
-/// Drops the state that the executor keeps for an inquiry's next rounds when the drive ends, however it ends.
+/// A guard that drops the state which the executor keeps between an inquiry's rounds. It does so however the
+/// drive ends.
 struct ForgetsAtEnd<'a> {
     executor: &'a LocalExecutor,
     inquiry: &'a InquiryId,
@@ -264,7 +264,7 @@ impl Drop for ForgetsAtEnd<'_> {
     }
 }
 
-/// How the work on an inquiry ends if it does not conclude.
+/// The ways in which driving an inquiry can end without concluding it.
 enum EarlyEnd {
     HandedBack,
     Aborted(Abort),

@@ -26,7 +26,7 @@ pub(super) async fn preflight(
     Ok(())
 }
 
-/// Checks that every instrument opens and calibrates, in a sandbox like that of its steps.
+/// Checks that every instrument opens and calibrates, in the same kind of sandbox that its steps use.
 async fn instruments_open(
     executor: &LocalExecutor,
     inquiry: &Inquiry,

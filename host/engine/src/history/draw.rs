@@ -1,5 +1,5 @@
-//! Computes findings from a history, and advances the history's summary. A finding may take seconds, so do
-//! not compute it on an async thread.
+//! Computes findings from a history, and advances the history's summary of older rounds. Computing a finding
+//! may take seconds, so do not do it on an async thread.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -37,7 +37,8 @@ impl History {
         Some(self.draw(plan, occasion, stop)?.0)
     }
 
-    /// Returns the finding and the summary that would replace the current summary.
+    /// Computes the finding, together with a new summary that the caller may adopt in place of the current
+    /// one.
     fn draw(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<(Finding, Carryover)> {
         let Occasion { now, has_ended, behind, watch, pauses } = occasion;
         self.note_unjudged(plan, &behind);
@@ -65,11 +66,12 @@ impl History {
         let since = self.since?;
         let (finding, mut next) = self.draw(plan, occasion, stop)?;
         self.transitions = std::mem::take(&mut next.transitions);
-        // Replace the summary when the new summary extends it by more than a third of the time that the kept
-        // rounds span. This is rare enough to keep journal writes low, and early enough that every round is
+        // Replace the summary when the new one reaches further by more than a third of the time span of the
+        // kept rounds. If steps have different intervals, the shortest span of any step is used.
+        //
+        // A third is large enough to keep journal writes rare, and small enough that every round is
         // summarized before the history drops it. In a short history, a larger fraction might never be
-        // reached. If steps have different intervals, the step whose kept rounds span the shortest time is
-        // used.
+        // reached.
         let mut oldest: BTreeMap<usize, Timestamp> = BTreeMap::new();
         for ((step, _), observed) in self.rounds.iter().zip(&self.observed) {
             oldest.entry(*step).and_modify(|time| *time = observed.time.min(*time)).or_insert(observed.time);
@@ -78,8 +80,8 @@ impl History {
         let signed =
             |later: Timestamp, earlier: Timestamp| later.as_nanos().saturating_sub(earlier.as_nanos());
         let third = signed(now, oldest.into_values().max().unwrap_or(since)) / 3;
-        // Measure the gain from the end of the current summary. The oldest round is no good reference,
-        // because its time jumps to the present when a silent instrument comes back.
+        // Measure how far the new summary reaches beyond the end of the current summary. The oldest round is
+        // not a good reference, because its time jumps to the present when a silent instrument comes back.
         let more = signed(next.settled().unwrap_or(since), self.memory.settled().unwrap_or(since));
         let is_judged = !plan.requirements.is_empty() || plan.belief.is_some();
         if is_judged && more > third {

@@ -48,7 +48,7 @@ fn reported(plan: &Plan, step: &PlannedStep, record: &StepRecord, number: u32) -
     Reported {
         instrument: step.action.instrument().unwrap_or_default().to_owned(),
         started: record.started,
-        // The rows of a first round may be from any time.
+        // A first round has no previous round, and its rows may be from any time. So it uses the epoch.
         previous: interval
             .filter(|_| number > 0)
             .map_or(Timestamp::EPOCH, |interval| record.started - interval),
@@ -180,7 +180,7 @@ pub(crate) async fn read_rounds(
     add_rounds(journal, inquiry, &mut history).await.map(|()| history)
 }
 
-/// Adds those rounds of a loaded inquiry that the history lacks.
+/// Adds the rounds that the history lacks, taking them from the records in `inquiry`.
 pub(crate) async fn add_rounds(
     journal: &dyn Journal,
     inquiry: &Inquiry,
@@ -212,8 +212,8 @@ pub(crate) async fn added(
     if !counts(&plan.steps[position]) {
         return Ok(Added::Nothing);
     }
-    // Allow four times `MAX_HELD` here, because the rows of a series take less memory between findings than
-    // this estimate. `HistoryLocation::add` counts them more exactly.
+    // Compare with four times `MAX_HELD`, because `memory()` overestimates the memory that the rows of a
+    // series take between findings. `HistoryLocation::add` counts them more exactly.
     if record.result.memory() > 4 * MAX_HELD {
         return Ok(Added::InJournal);
     }

@@ -20,8 +20,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 /// history drop rounds that its summary does not cover yet.
 const MAX_MEMORY: usize = super::MAX_KEPT / 4;
 
-/// A summary of a finding that is used to detect changes. It holds the decision and the state of each
-/// subject, and the names of the silent instruments.
+/// The parts of a finding that are compared to detect a change: the decision and the state of each subject,
+/// and the names of the silent instruments.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Outlook(Vec<(Decision, Option<State>)>, Vec<String>);
 

@@ -11,7 +11,8 @@ use super::reread::Beginning;
 #[derive(Default)]
 pub(super) struct Reported {
     pub(super) instrument: String,
-    /// The time at which the round began. `previous` is the time at which the round before it was due.
+    /// The time at which the round began. The next field, `previous`, is the time at which the preceding
+    /// round was due.
     pub(super) started: Timestamp,
     pub(super) previous: Timestamp,
     pub(super) losses: Vec<Loss>,
@@ -83,7 +84,8 @@ impl StepLosses {
             if !loss.is_recoverable {
                 lost.push(loss);
             } else if loss.what == Part::Page || loss.length() > TimeSpan::ZERO {
-                // A recoverable window of zero length is ignored, because it only marks an orderly handover.
+                // The condition above ignores a recoverable loss of zero length, unless it is a lost page.
+                // Such a loss only marks an orderly handover.
                 self.recoverable = Some((round.instrument.clone(), loss));
                 self.age = 0;
             }

@@ -55,7 +55,7 @@ impl Round {
     }
 }
 
-/// What a recorded round adds to the history of a continuous inquiry.
+/// The data that a recorded round adds to the history of a continuous inquiry.
 pub(crate) enum Added {
     /// The round adds nothing, because the step's readings are not used in the finding.
     Nothing,
@@ -73,7 +73,7 @@ pub(crate) struct History {
     failed: Vec<(usize, u32, String)>,
     /// For each step, the number of its last round plus one.
     next: BTreeMap<usize, u32>,
-    /// Tracks the rounds since the last finding, for as long as they do not require a new finding.
+    /// Evaluates the rounds since the last finding incrementally, until one of them requires a new finding.
     lookout: Option<Lookout>,
     /// For each step that had a broken round (see [`Round::broken_at`]): the time of its first broken round,
     /// and a fingerprint of the file from the round before.
@@ -92,11 +92,11 @@ pub(crate) struct History {
     rereads: Vec<bool>,
     /// The maximum number of rounds that are kept for one step.
     depth: usize,
-    /// The memory, in bytes, that the readings take while a finding is computed (`memory_of_readings`) and
-    /// between findings (`at_rest`).
+    /// The memory, in bytes, that the readings take while a finding is computed. The next field, `at_rest`,
+    /// is the memory that they take between findings.
     memory_of_readings: usize,
     at_rest: usize,
-    /// The value of `at_rest` at the moment when the history was put aside for the next finding.
+    /// The value of `at_rest` when `keep_history` last reserved memory for this history.
     kept_with: usize,
     /// When a continuous inquiry began; `None` if every step runs once.
     since: Option<Timestamp>,
@@ -147,8 +147,8 @@ impl History {
         }
     }
 
-    /// Adopts the summary of an earlier driver if it covers more time than the current one. The losses of
-    /// both summaries are merged in either case.
+    /// Adopts `memory`, the summary from an earlier driver, if it covers more time than the current summary.
+    /// The losses of both summaries are merged in either case.
     fn remember(&mut self, memory: &Carryover) {
         let lost = &self.memory.lost | &memory.lost;
         let mut losses = std::mem::take(&mut self.memory.losses);

@@ -1,4 +1,5 @@
-//! Compares the data that two rounds read from a file, an API or a database.
+//! Compares the data that two rounds read from a file, an API or a database, to detect whether the same data
+//! were read again.
 
 use inquisitor_findings::reading::{Observation, Series};
 use inquisitor_values::Timestamp;
@@ -27,22 +28,22 @@ impl Beginning {
         Self { readings: observation.len(), time, value }
     }
 
-    /// Returns whether `later` was read from the same file that was unreadable at `broken_at`. Returns false
-    /// if that file was replaced by a new one.
+    /// Returns whether `later` was read from the fingerprinted file, which was unreadable at `broken_at`.
+    /// Returns false if that file was replaced by a new one.
     pub(super) fn goes_on_in(&self, later: &Observation, broken_at: Timestamp) -> bool {
         let later = Self::of(later);
         if self.readings == 0 {
             return later.time.is_some_and(|first| first < broken_at);
         }
-        // A file that holds only the current value may repeat that value. So without timestamps, the file
-        // must have grown.
+        // A file that holds only the current value may repeat that value. So if the readings have no
+        // timestamps, the file counts as the same file only if it has grown.
         let least = self.readings + usize::from(self.time.is_none());
         later.readings >= least && (later.time, later.value) == (self.time, self.value)
     }
 }
 
-/// Returns whether rows without timestamps repeat the rows of the previous round. Counting them as new
-/// measurements would narrow the uncertainty interval indefinitely.
+/// Returns whether rows without timestamps repeat the rows of the previous round. If repeated rows counted as
+/// new measurements, the uncertainty interval would keep shrinking without any new data.
 pub(super) fn is_read_again(before: &Observation, now: &Observation) -> bool {
     let is_unmistakable = |series: &Series| {
         let mut seen = std::collections::HashSet::new();

@@ -59,17 +59,17 @@ pub(super) struct Drawing {
 
 /// Which readings the reader of a [`Drawing`] provides.
 pub(super) enum Extent {
-    /// The readings that are in no closed period. Readings outside `open` arrived late, or come from a clock
-    /// that is far ahead.
+    /// The reader provides all readings that are not in a closed period. Readings outside `open` arrived
+    /// late, or come from a clock that is far ahead.
     Period { open: Range<Timestamp> },
-    /// The readings of the span and of its lead-in. For a chart the losses are skipped, because charts do not
-    /// show them and reading them is slow.
+    /// The reader provides the readings of the span and of its lead-in (the readings just before it). For a
+    /// chart the losses are skipped, because charts do not show them and reading them is slow.
     Range { instrument: Option<String>, is_chart: bool },
 }
 
 /// A period or a range with its computed finding.
 pub struct DrawnPeriod {
-    /// The summary of the period, without sizes and without the digests of its reports.
+    /// The summary of the period. Its sizes and the digests of its reports are not filled in.
     pub period: Period,
     /// The finding of the period.
     pub finding: Finding,
@@ -230,8 +230,8 @@ async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcom
     Ok((steps, unread))
 }
 
-/// Reads the lead-in from closed periods, as far as their readings are still stored and fit into memory. Also
-/// returns the periods that were read.
+/// Reads the lead-in (the readings just before the span) from closed periods, as far as their readings are
+/// still stored and fit into memory. Also returns the periods that were read.
 async fn earlier_readings(
     concluder: &Concluder,
     id: &InquiryId,

@@ -18,8 +18,9 @@ pub(crate) struct Judged {
     pub(crate) own: Vec<Observed>,
 }
 
-/// Combines the `newest` plan with the `replaced` plans, and limits the requirements to the span. A
-/// requirement's `until` is inclusive, so it is set to at most one nanosecond before the span's end.
+/// Builds the combined plan that a span is evaluated against, from the `newest` plan and the plans that edits
+/// `replaced`. Its requirements are limited to the span. A requirement's `until` is inclusive, so it is set
+/// to at most one nanosecond before the span's end.
 pub(crate) fn question(newest: &Plan, replaced: &[Replaced], span: &Range<Timestamp>) -> Combined {
     let mut question = Combined::of(newest, replaced);
     let plan = &mut question.plan;
@@ -42,7 +43,8 @@ pub(super) fn lead_from(plan: &Plan, span: &Range<Timestamp>) -> Timestamp {
     span.start - lead_in(plan)
 }
 
-/// Returns the readings of an earlier period, which ends at `until`, that belong to the span's lead-in.
+/// Selects the part of `readings` that belongs to the span's lead-in. `readings` come from an earlier period,
+/// which ends at `until`.
 pub(crate) fn lead_in_of(
     plan: &Plan,
     span: &Range<Timestamp>,
@@ -70,8 +72,8 @@ pub(crate) fn judge(
     Some(Judged { draft: conclude_period(stop, question, &own, &longer, unread)?, own })
 }
 
-/// Returns the readings, labelled with the instrument ids that `question` uses. Late readings from
-/// instruments that are not in `question` are left out.
+/// Converts the archive to observations that have the instrument ids of the combined plan `question`. Late
+/// readings from instruments that are not in that plan are left out.
 pub fn observed(archive: Archive, question: &Combined) -> Vec<Observed> {
     let archive =
         question.renamed.iter().fold(archive, |archive, (id, until, name)| archive.renamed(id, *until, name));

@@ -36,12 +36,13 @@ impl Keeper<'_> {
         if self.inquiry.plan.calendar().is_none() {
             return std::future::pending().await;
         }
-        // After a restart, give the instruments time to read the data that have accumulated before closing a
-        // period.
+        // After a restart, wait before closing a period, so that the instruments can first read the data that
+        // have accumulated.
         let earliest = self.concluder.clock.now() + self.inquiry.plan.longest_interval() * 2;
 
         loop {
-            // A report that cannot be written must not stop the rounds and their alarms.
+            // Errors are only logged, because a report that cannot be written must not stop the rounds and
+            // their alarms.
             let closed = self.close_next(earliest).await;
             let delivered = deliver(self.concluder, &self.inquiry.id).await;
             match closed.and_then(|wait| if wait.is_zero() { Ok(wait) } else { delivered.map(|()| wait) }) {
@@ -108,7 +109,8 @@ impl Keeper<'_> {
         }))
     }
 
-    /// Closes all periods, unless a successor continues them. The last rounds must already be archived.
+    /// Closes all remaining periods when the inquiry ends, unless a successor continues them. The last rounds
+    /// must already be archived.
     pub(crate) async fn finish(&self) -> Result<(), EngineError> {
         if self.inquiry.plan.calendar().is_none() {
             return Ok(());

@@ -1,7 +1,7 @@
 //! Periods: a finding and reports for each day, week or month of a continuous inquiry, or for any range of its series.
 //!
-//! When a period has ended and its readings have settled, its finding is computed from their chunks, like
-//! that of a finished record. `docs/design/inquiries.md` has the reasons.
+//! When a period has ended and its readings have settled, its finding is computed from the stored chunks of
+//! those readings, like that of a finished record. `docs/design/inquiries.md` has the reasons.
 //!
 //! | module | job |
 //! |---|---|

@@ -10,8 +10,8 @@ pub(super) struct Candidate<'a> {
     /// The executor's name, or `None` for this host.
     pub(super) name: Option<&'a str>,
     pub(super) free: usize,
-    /// The number of continuous steps that prefer this executor for all their rounds. The executor is called
-    /// their home.
+    /// The number of continuous steps whose home is this executor. A step's home is the executor that it
+    /// prefers for all its rounds.
     pub(super) homes: usize,
     /// The sequence number of the last attempt that this executor was chosen for. Later choices have greater
     /// numbers.
@@ -31,8 +31,9 @@ pub(crate) enum Affinity {
 }
 
 /// Chooses an executor by the first rule that applies:
-/// 1. A continuous step stays at its home executor. The exception is a worker that is home to at least twice
-///    as many steps as another worker would be after the move.
+/// 1. A continuous step stays at its home executor, unless that home is an overloaded worker. A worker is
+///    overloaded if it is home to at least twice as many steps as another worker would have after taking this
+///    step.
 /// 2. A continuous step goes to the worker that is home to the fewest steps.
 /// 3. Any step goes to the executor with the most free slots. In a tie this host wins, because it needs no
 ///    network. After that, the executor that has waited longest wins.

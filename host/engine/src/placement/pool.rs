@@ -15,8 +15,8 @@ use tokio::time::{Instant, timeout_at};
 use super::choice::{Affinity, Candidate, choose};
 use super::ports::{Attached, Unplaced, host_of};
 
-/// How long an attempt waits for a member that has the serial port it needs. A new leader needs a moment to
-/// hear from the members.
+/// How long an attempt waits for a member with the required serial port to appear. A new leader needs a
+/// moment to hear from the members.
 const PORT_PATIENCE: Duration = Duration::from_secs(3);
 
 /// The executors of other hosts that can run attempts. While the pool is empty, every attempt runs on this
@@ -26,7 +26,7 @@ const PORT_PATIENCE: Duration = Duration::from_secs(3);
 #[derive(Default)]
 pub struct Pool {
     state: Mutex<State>,
-    /// Notified when a slot becomes free or the offers change.
+    /// Notified when a slot becomes free, or when the slots that the executors offer change.
     changed: Notify,
     /// Counts the attempts that wait for a slot. Each waiting attempt holds a clone of this `Arc`.
     waiting: Arc<()>,
@@ -214,8 +214,8 @@ impl Pool {
         Slot { pool: self.clone(), tenant: String::new(), elsewhere, refusal, counted: Counted::Not }
     }
 
-    /// Places an attempt on the host that has the `needed` serial ports, or refuses the attempt if there is
-    /// no such host. `here` is the name of this host, and `own` lists its ports.
+    /// Returns a slot on the host that has the `needed` serial ports, or a slot that refuses the attempt if
+    /// there is no such host. `here` is the name of this host, and `own` lists its ports.
     pub(crate) async fn with_ports(self: &Arc<Self>, needed: &[String], here: &str, own: &[String]) -> Slot {
         let deadline = Instant::now() + PORT_PATIENCE;
         loop {

@@ -45,8 +45,9 @@ impl From<Unplaced> for Failure {
     }
 }
 
-/// Returns the host that has all of these ports, or `None` if no port is needed. An unavailable member does
-/// not make a port name ambiguous, because its device may have been moved.
+/// Returns the host that has all of the `needed` ports, or `None` if no port is needed. If an available and
+/// an unavailable member have a port of the same name, the available member is used, because the device may
+/// have been moved.
 pub(super) fn host_of<'a>(needed: &[String], hosts: &[Attached<'a>]) -> Result<Option<&'a str>, Unplaced> {
     let mut found: Option<(&'a str, &String)> = None;
     for port in needed {

@@ -21,7 +21,7 @@ pub(crate) struct Suspects(Mutex<BTreeMap<usize, Suspect>>);
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Suspect {
-    /// The executor that may have crashed, and until when the step waits for it.
+    /// The executor that may have crashed, and the time until which the step waits for it to restart.
     pub(crate) executor: Option<(String, Instant)>,
     /// The number of hosts that crashed while running the step or did not return.
     pub(crate) crashes: u32,

@@ -197,7 +197,7 @@ async fn what_was_lost_too_often_runs_here() {
     let ended = driven(&engine, Arc::new(Silent)).await;
     assert_eq!(last(&ended, FIRST), ("test", 4));
     let calls: Vec<usize> = remotes.iter().map(|remote| remote.calls()).collect();
-    // The fourth executor got its call from the next step.
+    // The fourth executor's one call belongs to the next step.
     assert_eq!(calls, [1, 1, 1, 1]);
     assert_eq!(last(&ended, 1).0, "test");
 }
@@ -221,7 +221,8 @@ async fn an_attempt_elsewhere_ends_when_the_inquiry_does() {
 
 #[tokio::test(start_paused = true)]
 async fn a_record_that_comes_after_the_lease_was_given_to_another_is_refused() {
-    /// An executor that delivers the late record of the lost executor while its own attempt runs.
+    /// An executor that simulates a late result. While its own attempt runs, it delivers the record of the
+    /// executor that was lost earlier.
     struct Late {
         journal: Arc<MemoryJournal>,
         lost: Arc<Remote>,

@@ -23,8 +23,8 @@ pub(crate) struct Run<'a> {
     pub(crate) pool: &'a Arc<Pool>,
     pub(crate) log_lines: &'a LogLines,
     pub(crate) clock: Clock,
-    /// The inquiry as it was when the drive began, without the histories of its steps. A listening step keeps
-    /// its last completed round.
+    /// The inquiry as it was when the drive began. The histories of its steps are removed, except for the
+    /// last completed round of each step that listens for messages.
     pub(crate) inquiry: &'a Inquiry,
     pub(crate) observer: Arc<dyn Observer>,
     /// Whether the inquiry observes in repeated rounds.

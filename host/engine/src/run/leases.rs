@@ -10,8 +10,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// Round records are proposed to the journal only at multiples of this interval, so that the rounds of all
-/// inquiries can share one commit.
+/// The interval at which round records are proposed to the journal. A record waits for the next multiple of
+/// this interval, so that the rounds of all inquiries can share one commit.
 const TICK: TimeSpan = TimeSpan::from_millis(500);
 
 #[derive(Default)]
@@ -23,8 +23,9 @@ pub(crate) struct Leases {
     freed: Notify,
 }
 
-/// Returns whether the step is a poll, which may run a round before the journal knows of it. A step qualifies
-/// only if losing such a round costs no more than one missed poll.
+/// Returns whether the step is a poll. A poll may run a round under its existing lease, before the journal
+/// knows of that round. A step is a poll only if losing such a round costs no more than one missed
+/// measurement.
 ///
 /// Other steps need a lease for each round. The lease fixes which pushed rows the round reads, and proves
 /// that the host may use a broker's session or an exclusive device.
@@ -55,12 +56,14 @@ impl Leases {
         }
     }
 
-    /// Returns the number of rounds that are only waiting for their tick. These rounds occupy no worker.
+    /// Returns the number of rounds that have finished and are only waiting for the next [`TICK`]. These
+    /// rounds do not count against the plan's `max_workers`.
     pub(crate) fn awaiting_commit(&self) -> usize {
         Arc::strong_count(&self.waiting) - 1
     }
 
-    /// Waits until another round begins to wait for its tick, which frees a worker.
+    /// Waits until another round begins to wait for the next [`TICK`], and so stops counting against the
+    /// plan's `max_workers`.
     pub(crate) async fn freed_worker(&self) {
         self.freed.notified().await;
     }

@@ -1,4 +1,5 @@
-//! Carries losses from one attempt of a round to the next. Findings read only a round's final record.
+//! Carries losses from one attempt of a round to the next. This is needed because findings read only a
+//! round's final record.
 
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_journal::{Inquiry, StepRecord, StepResult};
@@ -41,7 +42,8 @@ impl RoundLosses {
         {
             losses.push(Loss::new(Part::Window, record.started, record.ended, Cause::InstrumentFailed));
         }
-        // A later attempt may report the same loss again, or a longer one.
+        // Drop the earlier losses that this record reports again, whether with the same length or a greater
+        // one.
         losses.retain(|loss| {
             let is_same =
                 |own: &Loss| own.what == loss.what && (own.from == loss.from || own.what == Part::Page);

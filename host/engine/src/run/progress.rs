@@ -16,8 +16,8 @@ pub(crate) struct StepProgress {
     pub(crate) round: u32,
     /// Attempts made, over all rounds.
     pub(crate) attempts: u32,
-    /// The number of the round that was leased last, and the number of failed attempts at it that were not
-    /// final.
+    /// A pair: the number of the round that was leased last, and the number of failed, non-final attempts at
+    /// that round.
     pub(crate) leased: (u32, u32),
     /// Whether an earlier driver leased the round in `leased` and left no final record.
     pub(crate) is_unrecorded: bool,
@@ -74,7 +74,8 @@ impl Progress {
         let mut progress =
             Self { done: BTreeMap::new(), states: LastStates::new(inquiry), steps: BTreeMap::new(), history };
         for (position, state) in &inquiry.steps {
-            // A round that was leased but not recorded is resumed, provided that its time has not passed.
+            // Find the last recorded round. A round that was leased but not recorded does not count, so that
+            // it is resumed if its time has not passed.
             let last = match &state.record {
                 Some(_) => state.round,
                 None => state.round.saturating_sub(1),

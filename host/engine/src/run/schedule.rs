@@ -14,7 +14,7 @@ use super::progress::{Progress, Recorded};
 use crate::error::EngineError;
 use crate::signals::Stop;
 
-/// Why a step is skipped when a step that it needs has no result.
+/// Returns the message for a step that is skipped because its dependency at position `missing` has no result.
 pub(crate) fn skip_reason(steps: &[PlannedStep], missing: usize) -> String {
     format!("it depends on `{}`, which has no result", steps[missing].name)
 }
@@ -24,8 +24,8 @@ pub(crate) type RunningSteps<'a> =
     FuturesUnordered<Pin<Box<dyn Future<Output = Result<Option<Recorded>, EngineError>> + Send + 'a>>>;
 
 impl Run<'_> {
-    /// Runs the first round of the steps that are `wanted` and not done, in the plan's order. Steps that are
-    /// not wanted block nothing. Returns `Some` with the reason if the inquiry must stop.
+    /// Runs the first round of the steps that are `wanted` and not done, in the plan's order. No step waits
+    /// for a step that is not wanted. Returns `Some` with the reason if the inquiry must stop.
     pub(crate) async fn schedule(
         &self,
         progress: &mut Progress,
@@ -115,7 +115,7 @@ pub(crate) fn broken(step: &PlannedStep, record: &StepRecord) -> Option<Stop> {
     }
 }
 
-/// The steps that are ready, and the predecessors that the other steps wait for.
+/// Tracks which steps are ready to start, and how many predecessors each other step still waits for.
 pub(crate) struct ReadySteps {
     /// For each waiting step, the number of its predecessors that are not done.
     waiting: BTreeMap<usize, usize>,

@@ -75,8 +75,8 @@ impl Run<'_> {
         }
     }
 
-    /// Returns a slot at the executor that the step may have crashed, if that executor comes back in time and
-    /// runs steps.
+    /// Returns a slot at the executor that this step is suspected of having crashed, provided that the
+    /// executor comes back in time and runs steps.
     async fn slot_at_suspect(&self, position: usize) -> Option<Slot> {
         let tenant = &self.inquiry.bounds.tenant;
         let (executor, until) = self.suspects.get(position).executor?;

@@ -247,7 +247,7 @@ impl Run<'_> {
         Ok(Attempted { token, executor, outcome })
     }
 
-    /// Returns the tenant and the blobs that an attempt at the step may use.
+    /// Returns the scope of an attempt at the step: its tenant, and the blobs that it may use.
     fn scope(&self, step: &PlannedStep, state: Option<&Digest>) -> Scope {
         let plan = &self.inquiry.plan;
         let plugin = step.action.instrument().and_then(|id| plan.instruments.get(id)).map(|one| &one.digest);
@@ -365,8 +365,8 @@ impl Run<'_> {
         commit(self.journal, "recording a step", command).await.map(|_| ())
     }
 
-    /// Attaches the pending summary to a final record. Only steps whose readings enter the finding get the
-    /// summary, because a history is read from those steps only.
+    /// Attaches the pending summary of dropped rounds to a final record. Only steps whose readings enter the
+    /// finding get the summary, because a history is read from those steps only.
     fn with_summary(&self, position: usize, mut record: StepRecord) -> Box<StepRecord> {
         if counts(&self.inquiry.plan.steps[position]) {
             record.memory = self.memory.lock().take();

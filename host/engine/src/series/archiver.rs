@@ -20,8 +20,8 @@ use crate::history::counts;
 
 /// The number of rounds in the history that are kept free for the final rounds of an inquiry.
 const RESERVE: u32 = MIN_PERIOD_HISTORY / 2;
-/// Chunks are merged when the first chunk is `SEAL_AFTER` (a day) old, when there are `SEAL_CHUNKS` chunks,
-/// or when they hold `SEAL_READINGS` readings.
+/// The thresholds for merging chunks. Chunks are merged when the first chunk is `SEAL_AFTER` old, when there
+/// are `SEAL_CHUNKS` chunks, or when they hold `SEAL_READINGS` readings.
 const SEAL_AFTER: TimeSpan = TimeSpan::DAY;
 const SEAL_CHUNKS: usize = 256;
 const SEAL_READINGS: u64 = 250_000;
@@ -35,8 +35,8 @@ pub(crate) struct Archiver<'a> {
     /// Notified when a backlog reaches half the size of the history.
     is_due: Notify,
     is_hurried: AtomicBool,
-    /// Both are notified after rounds were archived. `has_room` wakes the loop that starts rounds, and
-    /// `has_grown` wakes the loop that closes periods.
+    /// This and `has_grown` are both notified after rounds were archived. `has_room` wakes the loop that
+    /// starts rounds, and `has_grown` wakes the loop that closes periods.
     pub(crate) has_room: Notify,
     pub(crate) has_grown: Notify,
     /// Locked while rounds are archived.
@@ -87,7 +87,7 @@ impl<'a> Archiver<'a> {
         self.inquiry.plan.calendar().is_some() && self.concluder.journal.keeps_series()
     }
 
-    /// Requests that the recorded rounds be archived now, however few they are.
+    /// Requests that the recorded rounds be archived now, even if there are only a few.
     pub(crate) fn hurry(&self) {
         self.is_hurried.store(true, Ordering::Relaxed);
         self.is_due.notify_one();
@@ -235,8 +235,9 @@ impl<'a> Archiver<'a> {
             .map(Some)
     }
 
-    /// Reads from the journal how far each step is archived. A batch from the previous driver may have been
-    /// committed instead of ours.
+    /// Updates the backlogs from the journal, which records how far each step is archived. The journal must
+    /// be read, because it may have committed a batch from the previous driver instead of this driver's
+    /// batch.
     async fn read_backlogs(&self) -> Result<(), EngineError> {
         let archived = self.concluder.journal.lineages()?.lineage(&self.inquiry.id).await?.0.archived;
         for (position, backlog) in self.backlogs.lock().iter_mut() {

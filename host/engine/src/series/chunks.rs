@@ -18,17 +18,19 @@ use crate::history::load::outcome;
 /// The largest chunk, in bytes, that is stored inline. A larger chunk is stored as a blob. Small chunks are
 /// not stored as blobs, because each would waste much of a file system block.
 const MAX_INLINE_BYTES: usize = 32 << 10;
-/// Collecting stops after the round that takes the total above this many readings.
+/// The size limit of a batch, in readings. [`collect`] stops after the round that takes the total above this
+/// limit.
 const READINGS_AT_ONCE: usize = 1_000_000;
 
-/// The readings of rounds that were not archived.
+/// The result of [`collect`]: the readings of rounds that are not archived yet.
 pub(super) struct Collected {
     pub(super) archive: Archive,
     /// Whether all remaining rounds were collected.
     pub(super) is_complete: bool,
 }
 
-/// Collects the rounds after those in `archived`, for one instrument or for all, and advances `archived`.
+/// Collects the rounds that are not archived yet, for one instrument or for all. `archived` holds the last
+/// archived round of each step, and is advanced.
 ///
 /// A file or a database returns the same rows in each round, so only the rows that the previous round lacked
 /// are taken. If the previous round is unknown, the rows after the last closed period are taken. Closing a

@@ -1,4 +1,5 @@
-//! Finds where the next period begins and ends. An edit ends a period only if it changes the calendar.
+//! Finds where the next period begins and ends. An edit of the manifest ends a period only if it changes the
+//! plan's calendar.
 
 use std::sync::Arc;
 
@@ -34,7 +35,7 @@ impl Span {
 
 /// An endless iterator over the periods of a lineage that are not closed yet.
 pub(crate) struct Spans {
-    /// The inquiries with periods that cover the time after the last closed period, oldest first.
+    /// The inquiries that ran after the last closed period and whose plans have periods, oldest first.
     inquiries: Vec<Arc<Inquiry>>,
     /// The name and the end time of the previous period.
     last: Option<(String, Timestamp)>,
@@ -88,9 +89,9 @@ impl Iterator for Spans {
     }
 }
 
-/// Returns the name of a period, which is normally `date`. If `date` is not later than the date of the
-/// previous period `before`, returns that period's date with the next part number. This keeps names unique
-/// even if a change of time zone sets the date back.
+/// Returns the name of a period, which is normally `date`. `before` is the name of the previous period. If
+/// `date` is not later than that period's date, the result is that period's date with the next part number,
+/// such as `.2`. This keeps names unique even if a change of time zone sets the date back.
 fn numbered(date: String, before: Option<&str>) -> String {
     let (earlier, part) = before.map_or(("", ""), |before| before.split_once('.').unwrap_or((before, "1")));
     match part.parse::<u32>() {

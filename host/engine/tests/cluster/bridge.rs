@@ -15,8 +15,8 @@ use inquisitor_journal::{
 use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use tokio::runtime::Handle;
 
-/// Runs `work` on the real-time runtime. It is awaited in a blocking task, because a paused clock does not
-/// advance while a blocking task runs.
+/// Runs `work` on the real-time runtime and returns its result. The wait happens in a blocking task, which
+/// keeps the test's paused clock from advancing in the meantime.
 pub(crate) async fn on<T: Send + 'static>(
     real: &Handle,
     work: impl Future<Output = T> + Send + 'static,

@@ -22,7 +22,8 @@ use crate::bridge::{Bridge, on};
 use crate::seasons::{START, drawn, time_at};
 use crate::support::{open, submit};
 
-/// Simulated sensors. Each answers a few milliseconds late, with one decimal and 1 K of noise.
+/// Simulated sensors. Each answers a few milliseconds late, with a value that has one decimal place and 1 K
+/// of noise.
 struct Sensors;
 
 #[async_trait]

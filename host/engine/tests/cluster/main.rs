@@ -1,4 +1,5 @@
-//! The engine on a real cluster of conductors. The cluster comes from the conductor's own tests.
+//! Tests of the engine on a real cluster of conductors. They share the cluster harness of the conductor's own
+//! tests.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a panic is how a test fails")]
 

@@ -72,8 +72,8 @@ fn minute_of(time: Timestamp) -> i64 {
     (time.as_secs() - START.as_secs()) / 60
 }
 
-/// Returns a logger's reading at this minute, with one decimal. Each logger sees a defrost of 20 minutes a
-/// day, which is shorter than the excursion time that the requirement allows.
+/// Returns a logger's reading at this minute, with one decimal place. Each logger records a 20-minute defrost
+/// cycle once a day, which is shorter than the excursion time that the requirement allows.
 fn value(logger: usize, minute: i64) -> Option<f64> {
     let lasts = |(of, _, first, length): &&(usize, AlarmCause, i64, i64)| {
         *of == logger && (*first..first + length).contains(&(minute % CYCLE))
@@ -115,8 +115,8 @@ pub(crate) fn drawn(seed: u64, occasion: i64, end: i64) -> i64 {
     ((mixed ^ mixed >> 29).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 33) as i64 % end
 }
 
-/// Simulated loggers. An inquiry that an edit created has the hour of its first round as its id, so the
-/// loggers can derive the time from the id and the round.
+/// Simulated loggers. They derive the simulated time from the inquiry's id and the round. This works because
+/// the id of an inquiry that an edit created is the hour of its first round.
 struct Loggers(Plan, Option<u64>);
 
 #[async_trait]

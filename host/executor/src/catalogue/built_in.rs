@@ -20,9 +20,9 @@ impl BuiltIn {
         std::iter::once(self.name).chain(self.aliases.iter().copied())
     }
 
-    /// Returns whether this plugin overrides `file`, a file in a plugin folder. Packages and earlier
-    /// installations keep a copy of each built-in plugin in that folder, named after the plugin. That copy
-    /// may be outdated.
+    /// Returns whether this built-in plugin is used in place of `file`, a file in a plugin folder. Packages
+    /// and earlier installations keep a copy of each built-in plugin in that folder, named after the plugin.
+    /// The built-in plugin wins because that copy may be outdated.
     pub(super) fn replaces(&self, file: &Path) -> bool {
         let replaces = file.file_stem().is_some_and(|stem| stem == self.name);
         if replaces && super::files::read_component(file).is_ok_and(|bytes| bytes != self.bytes) {

@@ -74,9 +74,10 @@ impl Catalogue {
         Self::from(shipped::load(runtime, sources, BuiltIns::Later, |_, _| {}).await)
     }
 
-    /// Loads the named files, then the built-in plugins, then every `*.wasm` file of the folders in order of
-    /// name, except large ones (see [`Catalogue::load_large`]). Never fails: plugins that cannot be loaded
-    /// are listed in [`Catalogue::broken`]. All plugins become visible together, at the end.
+    /// Loads the shipped plugins in this order: the individually named files, the built-in plugins, and the
+    /// `*.wasm` files of the folders by name. Large files in the folders are left for
+    /// [`Catalogue::load_large`]. Never fails: plugins that cannot be loaded are listed in
+    /// [`Catalogue::broken`]. All plugins become visible together, at the end.
     ///
     /// Compiling may take long, so `tell` is called before each plugin with the number loaded so far and the
     /// total.
@@ -150,8 +151,9 @@ impl Catalogue {
         Self::of_all([(plugin, path)])
     }
 
-    /// Creates a catalogue of one plugin, and replaces the plugin's schemas for its own parameters and for a
-    /// step's parameters. This lets an interpreter plugin act as the plugin project whose code it runs.
+    /// Creates a catalogue of one plugin, with two of its schemas replaced: the schema of the instrument's
+    /// parameters, and the schema of a step's parameters. This lets an interpreter plugin stand in for the
+    /// plugin project whose code it runs.
     pub fn standing_in(plugin: Plugin, [parameters, of_step]: [serde_json::Value; 2]) -> Self {
         let mut plugins = Plugins::default();
         let mut installed = Installed::new(plugin, Source::File(PathBuf::new()));
@@ -265,9 +267,9 @@ impl Catalogue {
         broken
     }
 
-    /// Returns the bytes of a shipped component. A file is checked against the digest, because it may have
-    /// been replaced after it was loaded. Returns `None` for other components, because they are already
-    /// stored as blobs.
+    /// Returns the bytes of a component that ships with the host. A file is checked against the digest,
+    /// because it may have been replaced after it was loaded. Returns `None` for other components, because
+    /// they are already stored as blobs.
     ///
     /// # Errors
     /// If the file cannot be read or has changed.

@@ -25,8 +25,8 @@ pub(super) struct Plugins {
     pub(super) broken: Vec<Broken>,
     /// Large components that have not been requested, and so are not loaded yet.
     pub(super) unloaded: Vec<PathBuf>,
-    /// The modification time of each large component (`large`), and the folders in which new large components
-    /// may appear (`folders`).
+    /// The modification time of each large component. The next field, `folders`, lists the folders in which
+    /// new large components may appear.
     pub(super) large: HashMap<PathBuf, SystemTime>,
     pub(super) folders: Vec<PathBuf>,
     /// Built-in plugins that have not been requested, and so are not loaded yet.

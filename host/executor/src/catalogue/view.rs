@@ -18,9 +18,9 @@ use super::plugins::Plugins;
 /// hidden component can still be named by its digest. If a manifest names no version, the newest version wins
 /// regardless of precedence.
 ///
-/// There is one exception. If a plugin ships with the host, a manifest gets an upload for all tenants only by
-/// naming its version or digest. So only the operator decides which component such a plugin's name refers to
-/// when no version is given.
+/// There is one exception. If an upload for all tenants has the name of a plugin that ships with the host, a
+/// manifest gets that upload only by naming its version or digest. So only the operator decides which
+/// component such a plugin's name refers to when no version is given.
 #[derive(Clone)]
 pub struct View {
     plugins: Arc<Plugins>,

@@ -11,10 +11,10 @@ use std::path::Path;
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
-/// The length of every line in bytes. The page size is a multiple of it, so that a crash never leaves a
-/// partly written line.
+/// The length of every line in bytes. The page size is a multiple of this length, so no line crosses a page,
+/// and a crash never leaves a partly written line.
 const LINE: usize = 128;
-/// The age above which a marker is assumed to belong to work that will not run again.
+/// The age after which a marker is considered stale, because its work is assumed never to run again.
 const MAX_AGE: TimeSpan = TimeSpan::from_days(30);
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -1,9 +1,9 @@
-//! Recognizes work that crashes the host, and gives it up after the second crash.
+//! Detects work that crashes the host, and stops running that work after the second crash.
 //!
 //! Work leaves a marker on the disk while it runs. If an earlier process has left that marker, the host
 //! crashed during an earlier run, and the work is a suspect. Other work may have run at the same time, so a
-//! crash proves a suspect guilty only if the suspect ran alone. Suspects therefore run one at a time, taking
-//! turns by tenant.
+//! crash is blamed on a suspect only if no other suspect was running. Suspects therefore run one at a time,
+//! and tenants take turns.
 //!
 //! No suspect waits forever: after two seconds the next suspect starts too. That time doubles after each
 //! crash, so that work which is slow to crash is also identified.
@@ -21,7 +21,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use self::markers::{Marker, Markers};
 
-/// Work is given up after this many crashes.
+/// The number of crashes after which the work is not run again.
 const MAX_CRASHES: u32 = 2;
 /// How long work that is suspected of crashing the host runs alone after the first crash.
 const ALONE: Duration = Duration::from_secs(2);
@@ -34,14 +34,15 @@ pub struct CrashGuard {
     markers: Option<Arc<Mutex<Markers>>>,
     /// A single slot, held by the suspected work while it runs alone.
     alone: Shares,
-    /// Counts the running suspects: each holds a clone.
+    /// Counts the running suspects. Each running suspect holds a clone of this `Arc`.
     suspects: Arc<()>,
 }
 
 /// A guard that marks work as running until it is dropped.
 pub struct Guarded {
     _line: Option<Arc<Line>>,
-    /// For a suspect: the timer task that ends its time to run alone, and its clone of the suspect counter.
+    /// Set only if the work is suspected of crashing the host. Holds the timer task that ends the work's time
+    /// to run alone, and a clone of the suspect counter.
     _suspect: Option<(AbortOnDropHandle<()>, Arc<()>)>,
 }
 

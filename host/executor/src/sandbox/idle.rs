@@ -75,8 +75,8 @@ impl IdleSessions {
         }
     }
 
-    /// Closes the step's session unless it served the immediately preceding attempt. An older session would
-    /// lack the state that a later attempt saved.
+    /// Closes the step's session unless it served the attempt immediately before `attempt`. An older session
+    /// would lack the state that the attempts in between saved.
     pub(super) fn close_if_stale(&self, owner: &Owner, attempt: u32) {
         let mut sessions = self.sessions();
         if sessions.get(owner).is_some_and(|kept| kept.idle.session.attempt().saturating_add(1) != attempt) {

@@ -30,9 +30,9 @@ use crate::secrets::redact_report;
 /// client at a time, so a device that is rarely polled should be free for other clients between rounds.
 pub const LONGEST_IDLE: TimeSpan = TimeSpan::MINUTE;
 
-/// An idle session stays open for this long after its next round is due, or for one interval if that is
-/// longer. Closing sooner would make a busy host reconnect in every round. Waiting longer would block the
-/// device if the step has moved to another host.
+/// The minimum time for which an idle session stays open after its next round is due. If the probe interval
+/// is longer, that interval is used instead. Closing sooner would make a busy host reconnect in every round.
+/// Waiting longer would block the device if the step has moved to another host.
 const MAX_LATENESS: Duration = Duration::from_secs(10);
 
 /// The WebAssembly runtime, and the state that the host keeps between calls.
@@ -111,8 +111,9 @@ impl Sandbox {
         let tenant = &call.attempt.inquiry.bounds.tenant;
         let _files = self.runtime.files().wait(Some(tenant), prepared.request.files_at_most()).await;
         let limits = &prepared.request.limits;
-        // A call that first runs with small limits may have to run a second time. That is harmless if the
-        // call reaches nothing outside the sandbox, or is repeated in every round anyway.
+        // Decide whether the call may be tried with small limits first, in which case it may have to run a
+        // second time. A second run is harmless if the call reaches nothing outside the sandbox, or is
+        // repeated in every round anyway.
         let may_repeat =
             prepared.request.grants.is_empty() || (call.attempt.round > 0 && !call.attempt.step.at_most_once);
         let is_small = self.idle.memory(&owner(call.attempt)).is_some_and(|memory| memory < limits.memory);
@@ -137,7 +138,8 @@ impl Sandbox {
         self.idle.take(&(inquiry.clone(), step.to_owned()));
     }
 
-    /// Gives the idle session of a step to the same step of a successor.
+    /// Transfers a step's idle session from the inquiry `predecessor` to the same step of the inquiry
+    /// `successor`.
     pub(crate) fn pass_on(&self, predecessor: &InquiryId, successor: &InquiryId, step: &str) {
         if let Some(mut idle) = self.idle.take(&(predecessor.clone(), step.to_owned())) {
             idle.session.forget_attempts();
@@ -255,9 +257,11 @@ fn reserved_mib(limits: &Limits) -> usize {
     usize::try_from(bytes >> 20).unwrap_or(usize::MAX)
 }
 
-/// Returns the schedule of rounds if the step keeps its session between rounds. Returns `None` if the step
-/// runs once, or if its interval is longer than [`LONGEST_IDLE`]. Also returns `None` for a step that must
-/// not be repeated, because a call is repeated when a kept connection turns out to be broken.
+/// Returns the schedule of rounds if the step keeps its session open between rounds. Returns `None` if the
+/// step runs once, or if its interval is longer than [`LONGEST_IDLE`].
+///
+/// Also returns `None` for a step that must not be repeated. If a kept connection turns out to be broken, the
+/// call has to run again, which such a step does not allow.
 fn kept_rounds(attempt: &Attempt<'_>) -> Option<Rounds> {
     let interval = attempt.inquiry.plan.probe_interval(attempt.step)?;
     if interval > LONGEST_IDLE || attempt.step.at_most_once {

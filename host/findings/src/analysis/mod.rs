@@ -183,7 +183,7 @@ pub fn known(test: TestKind) -> &'static [&'static str] {
 pub struct NamedValues {
     /// Name of the group.
     pub name: String,
-    /// Its values.
+    /// The values of the group.
     pub values: Vec<f64>,
     /// Whether the values form a time series, in which each value may depend on the previous value.
     pub in_time: bool,
@@ -201,8 +201,8 @@ impl NamedValues {
     }
 }
 
-/// Returns the uncertainty of a mean: s/√n, or more if the values are correlated in time. `of` names the
-/// values if an error is returned.
+/// Returns the uncertainty of a mean: s/√n, or more if the values are correlated in time. `of` identifies the
+/// values in any error that is returned.
 fn standard_error(values: &[f64], in_time: bool, of: TestedValues) -> Result<Uncertainty, TestRefusal> {
     match series::of_mean(values, in_time) {
         Ok(Some(error)) => Ok(error),
@@ -234,7 +234,7 @@ fn two_sided_t(t: f64, degrees_of_freedom: f64) -> Result<f64, TestRefusal> {
     Ok(2.0 * student::tail(t.abs(), checked(degrees_of_freedom)?))
 }
 
-/// Returns the two-sided critical value of Student's t, which |t| exceeds with probability `alpha`.
+/// Returns the two-sided critical value of Student's t: the value that |t| exceeds with probability `alpha`.
 fn critical_t(alpha: f64, degrees_of_freedom: f64) -> Result<f64, TestRefusal> {
     Ok(student::quantile(1.0 - alpha / 2.0, checked(degrees_of_freedom)?))
 }

@@ -1,9 +1,9 @@
 //! Selects the numbers that enter a test.
 //!
 //! The values come from the readings that were not excluded, in the quantity's unit, ordered by step and
-//! position. If both sides of a paired test have at least two timestamps, pairs are formed for each moment
-//! (see the module `groups`) from each side's mean at that moment. Otherwise pairs are formed by position,
-//! and both sides must have the same number of values.
+//! position. If both sides of a paired test have at least two timestamps, each moment gives one pair (the
+//! module `groups` defines moments), which holds the mean of each side at that moment. Otherwise pairs are
+//! formed by position, and both sides must have the same number of values.
 
 use std::collections::BTreeMap;
 
@@ -275,8 +275,8 @@ fn by_moment(table: &Table<'_>, a: &Group, b: &Group) -> (Vec<f64>, Vec<f64>) {
 }
 
 /// Pairs two quantities of one instrument. Each reading of `a` is matched with the nearest reading of `b`
-/// that is at most half of `b`'s interval away. Each reading of `b` is used only once, with the nearest
-/// reading of `a`.
+/// that is at most half of `b`'s interval away. If several readings of `a` match the same reading of `b`,
+/// only the nearest of them is used.
 fn by_time(table: &Table<'_>, a: &Group, b: &Group) -> (Vec<f64>, Vec<f64>) {
     let tolerance = b.interval(table).unwrap_or(TimeSpan::ZERO) / 2;
     let mut nearest: BTreeMap<Row, (TimeSpan, Row)> = BTreeMap::new();

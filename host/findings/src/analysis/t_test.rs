@@ -138,7 +138,7 @@ mod tests {
 
     #[test]
     fn the_sleep_of_ten_patients() {
-        // The figures that R documents for these data.
+        // The expected values are those that the documentation of R gives for these data.
         let paired = paired(&DRUG_1, &DRUG_2, false, 0.0, 0.05).unwrap();
         assert!((figure(&paired, "t") + 4.0621).abs() < 5e-5);
         assert!((figure(&paired, "p_value") - 0.002_833).abs() < 5e-7);

@@ -49,8 +49,8 @@ pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
     })
 }
 
-/// Returns the regions that at least `needed` intervals cover. Single points are returned only if no region
-/// of nonzero width qualifies.
+/// Returns the regions that at least `needed` intervals cover. Regions that are single points are returned
+/// only if no region of nonzero width qualifies.
 fn agreed(intervals: &[(f64, f64)], needed: usize) -> Vec<Region> {
     let all = intervals::regions(intervals);
     let of = |points: bool| -> Vec<Region> {

@@ -14,7 +14,7 @@ pub(super) struct Region {
     pub(super) covered_by: usize,
 }
 
-/// Returns the interval value ± 2u of each input, where u is its standard uncertainty.
+/// Returns an interval for each input: its value ± 2u, where u is its standard uncertainty.
 pub(super) fn of(inputs: &[Input], method: Method) -> Result<Vec<(f64, f64)>, Refusal> {
     if !inputs.iter().any(|input| input.states_accuracy) {
         return Err(Refusal::AccuracyNeeded { method });

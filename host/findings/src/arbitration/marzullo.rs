@@ -39,8 +39,8 @@ pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
     })
 }
 
-/// Returns the smallest interval that holds every point which at least n − f of the closed intervals cover.
-/// The required number is never less than one. Returns `None` if there is no such point.
+/// Returns the smallest interval that contains every point covered by at least n − f of the n closed
+/// intervals. If n − f is less than one, one interval is required. Returns `None` if there is no such point.
 pub fn intersect(intervals: &[(f64, f64)], f: usize) -> Option<(f64, f64)> {
     let needed = intervals.len().saturating_sub(f).max(1);
     let regions = intervals::regions(intervals);

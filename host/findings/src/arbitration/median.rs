@@ -1,6 +1,7 @@
 //! The median of the instruments' values.
 //!
-//! With n ≥ 2f + 1 inputs, the median lies between two honest values, whatever the f others report.
+//! If at most f of n ≥ 2f + 1 inputs are wrong, the median lies between two correct values, whatever the
+//! wrong inputs report.
 //!
 //! The uncertainty is the wider of these two:
 //! - The propagated uncertainty of a mean, widened by √(π/2) because the median is less efficient for normal
@@ -32,11 +33,14 @@ pub fn combine(inputs: &[Input]) -> Result<Combined, Refusal> {
     })
 }
 
-/// Returns the standard uncertainty of a robust centre, from the distances of two or more values to it. The
-/// result is the robust deviation divided by √n. It is widened by `efficiency`, and by 1 + 3/n because the
-/// median of a few deviations is often too small. With fewer than five values no outlier can be recognised,
-/// so their standard deviation divided by √n is used. In simulations with normal values, the resulting 95 %
-/// interval has a coverage of 94 to 97 %.
+/// Returns the standard uncertainty of a robust centre, from the distances of two or more values to that
+/// centre.
+///
+/// With five or more values, the result is the robust deviation divided by √n. It is multiplied by
+/// `efficiency`, and by 1 + 3/n because the median of a few deviations is often too small. With fewer than
+/// five values no outlier can be recognised, so the result is their standard deviation divided by √n.
+///
+/// In simulations with normal values, the resulting 95 % interval has a coverage of 94 to 97 %.
 pub(super) fn robust_scatter(values: &[f64], center: f64, efficiency: f64) -> Uncertainty {
     let n = count(values.len());
     let deviation = if values.len() < 5 {
@@ -47,8 +51,8 @@ pub(super) fn robust_scatter(values: &[f64], center: f64, efficiency: f64) -> Un
     Uncertainty { standard: deviation / n.sqrt(), degrees_of_freedom: n - 1.0 }
 }
 
-/// Returns each input's weight in the median. The middle value, or the middle two, get all the weight.
-/// Instruments with equal values share it.
+/// Returns each input's weight in the median. The middle value, or the middle two values, get all the weight.
+/// If several instruments report a middle value, they share its weight.
 fn shares(inputs: &[Input], sorted: &[f64]) -> Vec<f64> {
     let middle = [sorted[(sorted.len() - 1) / 2], sorted[sorted.len() / 2]];
     let mut weights = vec![0.0; inputs.len()];

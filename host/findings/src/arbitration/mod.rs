@@ -16,7 +16,7 @@
 //! wrong. The median then replaces these methods.
 //!
 //! The results of the median and of Marzullo (n ≥ 2f + 1) and of Brooks–Iyengar (n ≥ 3f + 1) lie within the
-//! range of honest instruments, whatever the others report.
+//! range of the instruments that are not faulty, whatever the faulty ones report.
 //!
 //! # Uncertainty
 //! The uncertainty is at least the propagated uncertainty of the instruments, and at least the uncertainty
@@ -51,8 +51,8 @@ pub struct Input {
     pub uncertainty: Option<Uncertainty>,
     /// Whether `uncertainty` covers systematic errors, and not only the scatter of readings.
     pub states_accuracy: bool,
-    /// The calibration reference and the standard uncertainty of its error. All inputs with the same
-    /// reference share that error.
+    /// An error that this input shares with others, as a pair: the number of a calibration reference, and the
+    /// standard uncertainty of the error. All inputs with the same reference share that error.
     pub shared: Option<(u32, f64)>,
     /// The instrument's confidence in its value, from 0 to 1. Only the weighted mean uses it, and only if
     /// uncertainties are missing.
@@ -132,8 +132,9 @@ pub struct Quorum {
 }
 
 impl Quorum {
-    /// Creates a quorum. If only one instrument is listed, it cannot be outvoted, so `max_faulty` is set to 0
-    /// and its value is used as it is. `too_few` decides whether such a value proves anything.
+    /// Creates a quorum. If only one instrument is listed, no other can outvote it, so `max_faulty` is set to
+    /// 0 and the instrument's value is used as it is. The function `too_few` checks separately whether there
+    /// are enough instruments for a consensus.
     pub fn new(listed: usize, max_faulty: u32) -> Self {
         Self { listed, max_faulty: if listed > 1 { max_faulty } else { 0 } }
     }
@@ -143,8 +144,9 @@ impl Quorum {
         self.listed.saturating_sub(self.max_faulty as usize)
     }
 
-    /// Returns how many of the `left` remaining instruments may still be wrong. If `max_faulty` is 0, no
-    /// fault tolerance was promised, so missing instruments are not an error and the rest are combined.
+    /// Returns how many of the `left` remaining instruments may still be wrong, after the missing instruments
+    /// are counted against `max_faulty`. If `max_faulty` is 0, no fault tolerance was promised, so missing
+    /// instruments are not an error and the rest are combined.
     ///
     /// # Errors
     /// When the method needs more instruments than are listed, or more are missing than may be faulty.
@@ -182,9 +184,9 @@ pub(crate) fn too_few(arbitration: &Arbitration, quantity: &str, listed: usize) 
     })
 }
 
-/// The coverage factor of the intervals that Marzullo and Brooks–Iyengar intersect. For normal errors, value
-/// ± 2u contains the true value with a probability of about 95 %. These methods assume that an honest
-/// instrument's interval always contains it.
+/// The coverage factor of the intervals that the methods of Marzullo and Brooks–Iyengar intersect. For normal
+/// errors, value ± 2u contains the true value with a probability of about 95 %. These methods assume that the
+/// interval of an instrument that is not faulty always contains the true value.
 pub const INTERVAL_COVERAGE: f64 = 2.0;
 
 /// Returns the method's name as it is written in manifests.
@@ -281,7 +283,8 @@ fn with_unknown_accuracy(inputs: &[Input]) -> Vec<Input> {
     inputs.iter().map(filled).collect()
 }
 
-/// Sets aside at most `liars` inconsistent inputs, and combines the largest consistent subset that remains.
+/// Sets aside inputs that disagree with the rest, at most `liars` of them, and combines the largest
+/// consistent subset that remains.
 fn consistent(method: Method, inputs: &[Input], liars: usize) -> Result<Combined, Refusal> {
     let mut honest: Vec<usize> = (0..inputs.len()).collect();
     loop {
@@ -392,7 +395,8 @@ fn shared(inputs: &[Input], weights: &[f64]) -> f64 {
     arithmetic::sum(shared_by_reference(inputs, weights).values().map(|part| part * part)).sqrt()
 }
 
-/// Returns the shared part of the standard uncertainty of Σ wᵢ xᵢ, separately for each reference.
+/// Returns the part of the standard uncertainty of Σ wᵢ xᵢ that comes from shared errors, separately for each
+/// calibration reference.
 pub(crate) fn shared_by_reference(inputs: &[Input], weights: &[f64]) -> BTreeMap<u32, f64> {
     let mut parts = BTreeMap::new();
     for (input, weight) in inputs.iter().zip(weights) {
@@ -404,7 +408,8 @@ pub(crate) fn shared_by_reference(inputs: &[Input], weights: &[f64]) -> BTreeMap
 }
 
 fn alone(input: &Input) -> Result<Combined, Refusal> {
-    // Without a stated accuracy, equal readings say nothing about the uncertainty.
+    // Reject an uncertainty of zero unless the instrument states an accuracy. Readings that are all equal say
+    // nothing about the uncertainty.
     let uncertainty = input
         .uncertainty
         .filter(|u| input.states_accuracy || u.standard > 0.0)

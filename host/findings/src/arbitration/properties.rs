@@ -1,4 +1,4 @@
-//! Properties that every method has for all inputs.
+//! Property tests: rules that every arbitration method must satisfy for all inputs.
 
 use inquisitor_manifest::spec::Method;
 use proptest::prelude::*;

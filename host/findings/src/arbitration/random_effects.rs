@@ -17,8 +17,8 @@ use inquisitor_manifest::spec::Method;
 use super::{Combined, Input, Refusal, equal, heterogeneity, precisions, scattered, weighted};
 use crate::arithmetic::{self, Squared, count};
 
-/// The maximum number of Newton iterations for τ². Each doubles the number of correct digits, so a handful is
-/// enough.
+/// The maximum number of Newton iterations for τ². Each iteration doubles the number of correct digits, so a
+/// handful is enough.
 const MAX_STEPS: usize = 50;
 
 /// Combines two or more inputs by the method of Mandel and Paule.

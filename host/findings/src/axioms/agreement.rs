@@ -1,10 +1,10 @@
 //! Agreement: instruments that measure the same thing at the same moment differ by at most a given distance.
 //!
-//! The module `groups` divides the readings into moments. Each instrument enters a moment with one value, the
-//! mean of its readings in it. The centre is the median or the mean of these values. While some value is
-//! farther from the centre than the axiom allows, the farthest value is excluded (all of them if several are
-//! equally far), and the centre is calculated again from the rest. One faulty instrument thus cannot pull the
-//! centre away from honest instruments and get them excluded, too.
+//! The module `groups` divides the readings into moments (sets of simultaneous readings). Each instrument has
+//! one value in a moment, the mean of its readings in it. The centre is the median or the mean of these
+//! values. While some value is farther from the centre than the axiom allows, the farthest value is excluded
+//! (all of them if several are equally far), and the centre is calculated again from the rest. One faulty
+//! instrument thus cannot pull the centre away from honest instruments and get them excluded, too.
 //!
 //! With three or more instruments, the median follows the majority. Two instruments are equally far from the
 //! centre: if they disagree, there is no way to tell which one is wrong, so both are excluded for that
@@ -111,8 +111,8 @@ mod tests {
 
     #[test]
     fn a_liar_does_not_take_honest_instruments_along() {
-        // If the values were compared only once, with the mean of all four (28.9), every value would be
-        // excluded.
+        // The centre must be recalculated after each exclusion. If the values were compared only once, with
+        // the mean of all four (28.9), every value would be excluded.
         assert_eq!(positions(&[5.0, 5.5, 5.2, 100.0], MEAN), [3]);
         assert_eq!(positions(&[5.0, 5.2, 9.0, 20.0], Demand { within: 2.0, of: Center::Median }), [2, 3]);
     }

@@ -1,4 +1,4 @@
-//! The readings that an axiom about rates or distances compares.
+//! Selects the readings that a rate axiom or an agreement axiom compares with each other.
 
 use super::judged::Judged;
 use crate::finding::EvaluationError;

@@ -181,7 +181,8 @@ impl<'g> Neighbour<'g> {
         Self { name, group, tolerance }
     }
 
-    /// Returns this quantity's reading at the same moment as `row`. The first match of these is used:
+    /// Returns the reading of this neighbouring quantity at the same moment as `row`. The first of these that
+    /// exists is used:
     /// 1. a reading with the same time,
     /// 2. the nearest reading within the tolerance,
     /// 3. the group's only reading, if it comes from the same step as `row`.

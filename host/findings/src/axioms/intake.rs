@@ -132,7 +132,7 @@ pub(super) fn intake<'a>(
 }
 
 /// Returns whether the rows that begin at `first` are a series in which [`intake`] has nothing to exclude,
-/// convert or correct. That is true of most series, and checking it is much faster than processing their
+/// convert or correct. Most series are like that, and this check is much faster than processing their
 /// readings one by one.
 fn is_final(table: &Table<'_>, first: Row, units: &[Option<&str>], calibrations: &Calibrations<'_>) -> bool {
     const BELOW_OVERLOAD: f64 = 1e37;
@@ -144,7 +144,8 @@ fn is_final(table: &Table<'_>, first: Row, units: &[Option<&str>], calibrations:
     units[quantity as usize] == Some(&series.unit)
         && !calibrations.corrects(table.instrument(first), quantity)
         && (0.0..=1.0).contains(&series.confidence)
-        // The table marks a series whose lists have unequal lengths with an infinite uncertainty.
+        // An infinite uncertainty is the table's marker for a malformed series, whose lists have unequal
+        // lengths.
         && !table.raw_uncertainty[first as usize].is_infinite()
         && series.uncertainties.iter().all(|stated| (0.0..=MAX_MAGNITUDE).contains(stated))
         && series.values.iter().all(is_ordinary)

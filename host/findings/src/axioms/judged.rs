@@ -69,8 +69,8 @@ pub(crate) struct Judged {
     excluded: Vec<bool>,
     rulings: Vec<Ruling>,
     rules: Vec<AppliedRule>,
-    /// The position of each rule in `rules`. A plugin chooses its own quantities and units, so there may be
-    /// many rules.
+    /// The position of each rule in `rules`. A map is used because there may be many rules: a plugin chooses
+    /// its own quantities and units, and rules of the host are keyed by them.
     rule_numbers: HashMap<RuleKey, u32>,
     errors: Vec<EvaluationError>,
     /// Axioms and calibrations that could not be applied as written.

@@ -15,7 +15,7 @@
 //! | any other | as `value` | the same instrument's reading of the quantity of that name at the same moment |
 //!
 //! Every number is a double, even if the instrument gave an integer. Arithmetic therefore needs doubles, too:
-//! `value * 2.0`, not `value * 2`. Comparisons take both.
+//! `value * 2.0`, not `value * 2`. Comparisons accept both doubles and integers.
 //!
 //! # Which readings an expression applies to
 //! Some expressions name quantities, and otherwise use only names
@@ -44,8 +44,8 @@ use crate::finding::ExpressionError;
 pub const MAX_EXPRESSION_BYTES: usize = 4 << 10;
 /// The maximum number of opening brackets in an expression, which also bounds their nesting depth.
 pub const MAX_BRACKETS: usize = 64;
-/// The maximum number of characters for operators, field selections and brackets, which also bounds the depth
-/// of the syntax tree.
+/// The maximum number of characters in an expression that are operators, field selections or brackets. This
+/// also bounds the depth of the syntax tree.
 pub const MAX_OPERATORS: usize = 256;
 
 /// The stack size of the thread that parses and evaluates expressions. It is twice the measured need of the
@@ -160,7 +160,7 @@ impl Compiled {
     }
 }
 
-/// A variable resolver that gives a sample value for each of these names, for a trial evaluation.
+/// A variable resolver for the trial evaluation. It gives a sample value for each name in its set.
 struct Sample<'a>(&'a BTreeSet<String>);
 
 impl VariableResolver for Sample<'_> {

@@ -21,14 +21,14 @@ use regex::{Regex, RegexBuilder};
 
 use crate::finding::ExpressionError;
 
-/// Steps that an expression may take for one reading.
+/// The maximum number of steps that evaluating an expression may take for one reading.
 pub const MAX_STEPS: u64 = 20_000;
-/// Longest pattern of `matches`.
+/// The maximum length, in bytes, of a pattern in `matches`.
 pub const MAX_PATTERN_BYTES: usize = 256;
-/// Memory that the automaton of a pattern may take.
+/// The maximum memory, in bytes, of a pattern's compiled automaton.
 const MAX_AUTOMATON_BYTES: usize = 512 << 10;
 
-/// Bytes of text that are read in one step.
+/// The number of bytes of text whose reading costs one step.
 const STEP_BYTES: usize = 16;
 /// The number of byte comparisons in pattern matching that count as one step. A match is assumed to take the
 /// text length times the pattern length in comparisons.
@@ -91,8 +91,8 @@ impl Metered {
         let mut context = Context::with_env(Arc::clone(&ENVIRONMENT));
         context.set_variable_resolver(&names);
         let result = Value::resolve(&self.expression, &context);
-        // `||` and loops continue after an error, so the result may hide an exceeded step limit. Check the
-        // counter directly.
+        // Check the step counter directly. `||` and loops continue after an error, so the result may not show
+        // that the step limit was exceeded.
         if self.steps() > MAX_STEPS { Err(Unevaluated::Steps) } else { result.map_err(Unevaluated::Error) }
     }
 

@@ -12,7 +12,8 @@
 //!
 //! Axioms about a single reading come first, so that an impossible value cannot get its neighbours excluded.
 //! If an axiom cannot be evaluated for a reading (its unit does not convert, or its expression ends in an
-//! error), the reading is excluded with that reason. Leaving it in would claim that the axiom was checked.
+//! error), the reading is excluded with that reason. Keeping the reading would imply that the axiom was
+//! checked.
 
 pub mod agreement;
 pub mod bounds;
@@ -88,8 +89,8 @@ pub(crate) fn judge<'a>(
     judged
 }
 
-/// Returns whether the axiom excludes a reading by comparing it with other readings, and not by its value
-/// alone.
+/// Returns whether the axiom at this position excludes readings by comparing them with other readings, and
+/// not by their value alone. This is true of rate, frozen and agreement axioms.
 pub(crate) fn refutes(plan: &Plan, axiom: Option<usize>) -> bool {
     let axiom = axiom.and_then(|axiom| plan.falsification.axioms.get(axiom));
     matches!(axiom, Some(Axiom::Rate { .. } | Axiom::Frozen { .. } | Axiom::Agreement { .. }))

@@ -1,15 +1,15 @@
 //! Rate of change: readings of one instrument do not change faster than a limit.
 //!
-//! Of two readings that are too far apart, either may be wrong. Comparing neighbours would exclude the good reading
-//! after each spike. Comparing with the first reading would let a bad start exclude everything. The algorithm goes over
-//! an instrument's readings in time order ([`judge_times`]):
+//! If two readings differ by too much, either one may be wrong. Comparing neighbours would exclude the good
+//! reading after each spike. Comparing with the first reading would let a bad start exclude everything. The
+//! algorithm goes over an instrument's readings in time order ([`judge_times`]):
 //!
 //! - The *anchor* is the last reading that was accepted. A reading that is reachable from it within the limit is
 //!   accepted and becomes the anchor; suspects that were waiting are excluded.
 //! - A reading that is not reachable becomes a *suspect*. Suspects form a run while each is reachable from
 //!   the one before; a suspect that is not reachable begins a new run, and the previous run is excluded.
-//! - When [`REANCHOR`] suspects in a row agree with each other, they are not a spike. If fewer readings than
-//!   that support the anchor (a bad start), the supporting readings are excluded and the whole run is
+//! - When [`REANCHOR`] suspects in a row agree with each other, they are not a spike. If the anchor has fewer
+//!   than that many supporting readings (a bad start), those readings are excluded and the whole run is
 //!   accepted. Otherwise both segments are consistent in themselves and only the jump between them is
 //!   impossible: the first reading of the run, which made the jump, is excluded, and the rest is accepted. So
 //!   every jump is detected, and no more readings are excluded than necessary.
@@ -30,7 +30,7 @@ use crate::arithmetic::mean;
 use crate::table::{Row, Table};
 
 /// The number of consecutive, mutually consistent suspect readings that are accepted as a new level of the
-/// signal. A burst of up to four is still treated as a fault.
+/// signal. A shorter run, of up to four readings, is treated as a fault.
 pub const REANCHOR: usize = 5;
 
 /// A limit on change.
@@ -80,7 +80,8 @@ pub(super) fn judge(
     }
 }
 
-/// The readings that share one timestamp, as positions `from..until`.
+/// A group of readings that share one timestamp. They are at the positions `from..until` in the list of
+/// points.
 #[derive(Debug, Clone, Copy)]
 struct Instant {
     from: usize,

@@ -18,8 +18,9 @@ pub(crate) struct Departures {
     more: usize,
 }
 
-/// The time that a running inquiry's summaries (carryovers) cover. The previous summary reaches up to
-/// `known_until`, and the next one up to `settled`. `asserted` is the range of values of the asserted state.
+/// The time span that the summaries (carryovers) of a running inquiry cover. The previous summary reaches up
+/// to `known_until`, and the next one up to `settled`. The struct also carries `asserted`, the range of
+/// values of the asserted state.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Covered {
     pub(crate) known_until: Option<Timestamp>,

@@ -8,7 +8,7 @@
 //!   instruments whose readings have no timestamps may also have been read together.
 //! - Quantities whose instruments share a reference are correlated through that reference (5.2.4).
 //! - An instrument's stated accuracy may describe one error that is common to all its quantities of one kind.
-//!   That error widens a sum, but is not assumed to cancel in a difference.
+//!   That error increases the uncertainty of a sum, but is not assumed to cancel in a difference.
 
 use std::collections::BTreeMap;
 
@@ -157,8 +157,8 @@ fn of_pairs(x: &[f64], y: &[f64]) -> Option<f64> {
     (x.len() >= MIN_PAIRS).then(|| if r.is_finite() { r } else { 0.0 })
 }
 
-/// Returns the correlation of two time series at their common moments, scaled down by the fraction of both
-/// records that these moments make up.
+/// Returns the correlation of two time series at their common moments. It is scaled down by the fraction of
+/// all moments that the two series have in common.
 fn of_courses(x: &[Moment], y: &[Moment]) -> f64 {
     let pairs = x.iter().zip(at_the_moments_of(x, y)).filter_map(|(x, y)| Some((x.value, y?)));
     let (in_x, in_y): (Vec<f64>, Vec<f64>) = pairs.unzip();
@@ -166,8 +166,8 @@ fn of_courses(x: &[Moment], y: &[Moment]) -> f64 {
     of_pairs(&in_x, &in_y).unwrap_or(0.0) * share.min(1.0)
 }
 
-/// Returns the correlation matrix of the quantities. Each entry is the end of its range that widens the
-/// result's uncertainty.
+/// Returns the correlation matrix of the quantities. Each correlation is known only as a range, and the
+/// matrix holds the end of that range which makes the result's uncertainty larger.
 pub(super) fn correlations(used: &[&Measured<'_>], parts: &[f64], of_lasting: bool) -> Vec<Vec<f64>> {
     let of = |i: usize, j: usize| {
         let (least, greatest) = used[i].correlation(used[j], of_lasting);

@@ -24,8 +24,8 @@ const MOST_WORK: usize = 2_000;
 /// The distance, in standard uncertainties, by which the inputs are shifted to test whether the formula is
 /// nonlinear.
 const FAR: f64 = 2.0;
-/// The tolerated error from evaluating the formula only at the means, as a fraction of the change in the
-/// result.
+/// The error that is tolerated when the formula is evaluated only at the means instead of over the whole
+/// course. It is a fraction of the change in the result that shifting the inputs by [`FAR`] causes.
 const STRAIGHT: f64 = 0.02;
 
 /// The results of a formula that is evaluated over the time series of its quantities.
@@ -46,8 +46,9 @@ struct Cell {
 }
 
 impl OverTime {
-    /// Evaluates the formula at the common moments. Returns `None` if the formula has no result at one of
-    /// them. If `is_record` is set, the mean has no uncertainty from scatter.
+    /// Evaluates the formula at the moments that its quantities have in common. Returns `None` if the formula
+    /// has no result at one of them. If `is_record` is set, the scatter of the results adds no uncertainty to
+    /// their mean.
     pub(super) fn of(
         formula: &Formula,
         together: &Together,
@@ -167,8 +168,8 @@ impl<'f> Results<'f> {
         if bends && moving.rest.is_finite() { moving } else { plain }
     }
 
-    /// Returns the result for these values of the quantities. For quantities with a course, the values are
-    /// the means of the courses.
+    /// Returns the formula's result for these values of the quantities. For a quantity with a time series
+    /// (course), the value stands for the mean of that series.
     pub(super) fn at(&mut self, values: &[f64]) -> f64 {
         if self.cells.is_empty() {
             return self.formula.evaluate(values, &mut self.stack) + self.rest;

@@ -148,8 +148,8 @@ impl Formula {
         Ok(())
     }
 
-    /// Evaluates the formula for the values of [`Self::names`]. The result is not finite if it is undefined,
-    /// as for the root of a negative number.
+    /// Evaluates the formula, given one value for each of [`Self::names`]. If the result is undefined, such
+    /// as the root of a negative number, the returned value is not finite.
     pub(crate) fn evaluate(&self, values: &[f64], stack: &mut Vec<f64>) -> f64 {
         stack.clear();
         for operation in &self.operations {
@@ -165,7 +165,7 @@ impl Formula {
                 Operation::Multiply => pop() * pop(),
                 Operation::Least => pop().min(pop()),
                 Operation::Greatest => pop().max(pop()),
-                // The right operand is on top.
+                // The right operand is on top of the stack.
                 Operation::Subtract => {
                     let right = pop();
                     pop() - right

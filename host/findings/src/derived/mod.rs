@@ -183,8 +183,8 @@ fn in_measured(derived: &Derived, known: &[Known<'_>]) -> Result<Converted, NoRe
         };
         formula.evaluate(&used.iter().zip(&scales).map(value).collect::<Vec<_>>(), &mut stack)
     };
-    // A temperature difference has no zero point. Such a result is recognized by staying the same when all
-    // temperatures rise equally.
+    // If the result is a temperature difference, it has no zero point. A difference is recognized because it
+    // stays the same when all input temperatures rise by the same amount.
     let zero = match formula::zero_point(&derived.unit) {
         zero if zero != 0.0 && result(1.0, 1.0) - result(1.0, 0.0) > 0.5 => zero,
         _ => 0.0,
@@ -209,9 +209,9 @@ fn in_measured(derived: &Derived, known: &[Known<'_>]) -> Result<Converted, NoRe
     Ok(Converted { formula, zero, notes })
 }
 
-/// Calculates the result at the estimates of the quantities. If all quantities have a course, the result is
-/// the mean of the results at their common moments, and includes the scatter of those results. For a
-/// nonlinear formula, this differs from the formula applied to the means (GUM 4.1.4, note).
+/// Calculates the formula's result from the estimates of its quantities. If all quantities have a time series
+/// (course), the result is the mean of the results at their common moments, and includes the scatter of those
+/// results. For a nonlinear formula, this differs from the formula applied to the means (GUM 4.1.4, note).
 fn calculate_one(
     Converted { formula, mut notes, .. }: Converted,
     measured: &[Measured<'_>],

@@ -17,7 +17,8 @@ use crate::finding::MonteCarlo;
 const BLOCK: usize = 10_000;
 /// The tolerance to which a result must be stable, as a fraction of its uncertainty.
 const STABLE: f64 = 0.01;
-/// Above these degrees of freedom, Student's t matches the normal distribution to two digits.
+/// The degrees of freedom above which the normal distribution is used in place of Student's t. Above this
+/// number, the two match to two digits.
 const MOST_FREEDOM: f64 = 100.0;
 /// The maximum number of blocks, after which the result is used even if it is not stable. Distributions with
 /// heavy tails never stabilize.
@@ -107,7 +108,8 @@ pub(super) fn propagate(
     Some(MonteCarlo { trials, value, median, standard_uncertainty, interval, agrees })
 }
 
-/// Mean, standard deviation and both ends of the interval.
+/// Returns the mean, the standard deviation, and the lower and upper end of the coverage interval. Sorts
+/// `results` in place.
 fn summary(results: &mut [f64]) -> Option<[f64; 4]> {
     let spread = Spread::of(results)?;
     results.sort_unstable_by(f64::total_cmp);
@@ -134,7 +136,7 @@ fn error(blocks: &[[f64; 4]], figure: usize) -> f64 {
 struct Random(ChaCha8Rng);
 
 impl Random {
-    /// Uniform between −1 and 1.
+    /// Draws a uniformly distributed number between −1 and 1.
     fn uniform(&mut self) -> f64 {
         // The casts are exact, because an `f64` holds 53 significant bits.
         #[allow(clippy::cast_precision_loss)]
@@ -165,7 +167,8 @@ impl Random {
         }
     }
 
-    /// The factor that turns a normal variable into Student's t: √(ν/χ²).
+    /// Draws the random factor √(ν/χ²), which turns a normal variable into a variable with Student's t
+    /// distribution.
     fn widening(&mut self, degrees_of_freedom: f64) -> f64 {
         if degrees_of_freedom > MOST_FREEDOM {
             return 1.0;

@@ -9,8 +9,8 @@ use std::f64::consts::TAU;
 use super::fraction;
 use super::gamma::{ln_ratio, stirling_rest};
 
-/// The value of the function at one point. It is kept as logarithms, which do not underflow during the search
-/// for a quantile.
+/// The value of the incomplete beta function at one point. The fields are logarithms, so that they do not
+/// underflow during the search for a quantile.
 pub(super) struct Incomplete {
     /// ln Iₓ(a, b).
     pub(super) ln_value: f64,

@@ -4,7 +4,8 @@
 /// its mean, which needs 20,000 terms for ten million degrees of freedom.
 pub(super) const MAX_TERMS: u32 = 200_000;
 
-/// b₀ + a₁/(b₁ + a₂/(b₂ + …)), where `term(m)` is (aₘ, bₘ). NaN if it does not converge.
+/// Evaluates the continued fraction b₀ + a₁/(b₁ + a₂/(b₂ + …)), where `first` is b₀ and `term(m)` returns
+/// (aₘ, bₘ). Returns NaN if it does not converge.
 pub(super) fn evaluate(first: f64, term: impl Fn(f64) -> (f64, f64)) -> f64 {
     let (mut value, mut numerators, mut denominators) = (first, first, 0.0);
     for m in 1..MAX_TERMS {

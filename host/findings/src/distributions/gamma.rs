@@ -18,7 +18,7 @@ pub(super) fn tails(a: f64, x: f64) -> Tails {
     if x <= 0.0 || a == f64::INFINITY {
         return Tails { lower: 0.0, upper: 1.0 };
     }
-    // xᵃ e⁻ˣ / Γ(a), with the large terms of Stirling's formula cancelled beforehand.
+    // Compute the factor xᵃ e⁻ˣ / Γ(a), with the large terms of Stirling's formula cancelled algebraically.
     let excess = x - a;
     let exponent = a * ln_ratio(x / a, excess / a) - excess - stirling_rest(a);
     let factor = libm::exp(exponent + 0.5 * libm::log(a / TAU));
@@ -33,7 +33,7 @@ pub(super) fn tails(a: f64, x: f64) -> Tails {
     }
 }
 
-/// Σ xᵐ / (a (a + 1) … (a + m)). NaN if it does not converge.
+/// Sums the series Σ xᵐ / (a (a + 1) … (a + m)). Returns NaN if it does not converge.
 fn series(a: f64, x: f64) -> f64 {
     let (mut term, mut sum) = (1.0, 1.0);
     for m in 1..MAX_TERMS {
@@ -54,7 +54,8 @@ pub(super) fn ln_ratio(ratio: f64, excess: f64) -> f64 {
 
 /// ln Γ(z) minus Stirling's approximation, (z − ½) ln z − z + ½ ln 2π.
 pub(super) fn stirling_rest(z: f64) -> f64 {
-    /// B₂ₖ / (2k (2k − 1)) with the Bernoulli numbers B. From z = 10 on, the next term is below 10⁻¹⁶.
+    /// The coefficients of Stirling's series, B₂ₖ / (2k (2k − 1)), where B are the Bernoulli numbers. For z ≥
+    /// 10, the first omitted term is below 10⁻¹⁶.
     const SERIES: [f64; 7] = [
         1.0 / 12.0,
         -1.0 / 360.0,

@@ -10,8 +10,8 @@ mod gamma;
 pub(crate) mod normal;
 pub(crate) mod student;
 
-/// At or above this many degrees of freedom, a distribution equals its limit for infinite degrees of freedom,
-/// to double precision.
+/// The number of degrees of freedom from which they are treated as infinite. From this number on, a
+/// distribution equals its limiting form to double precision.
 const AS_INFINITE: f64 = 1e22;
 
 /// The probability that χ² exceeds `x`.

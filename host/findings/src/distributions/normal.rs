@@ -32,13 +32,14 @@ fn exceeded_with(p: f64) -> f64 {
     if p == 0.5 {
         return 0.0;
     }
-    // Abramowitz and Stegun 26.2.23.
+    // The first guess comes from Abramowitz and Stegun, formula 26.2.23.
     let s = (-2.0 * libm::log(p)).sqrt();
     let mut x = s
         - (2.515_517 + s * (0.802_853 + s * 0.010_328))
             / (1.0 + s * (1.432_788 + s * (0.189_269 + s * 0.001_308)));
     for _ in 0..STEPS {
-        // Near the centre, `tail` loses precision in its distance from one half, so use `erf` instead.
+        // Near the centre, `tail` is close to one half, and subtracting `p` from it loses precision. So use
+        // `erf` there.
         let excess = if p > 0.25 { (0.5 - p) - 0.5 * libm::erf(x * FRAC_1_SQRT_2) } else { tail(x) - p };
         let step = excess / libm::exp(-0.5 * x * x) * TAU.sqrt();
         x += step / (1.0 - 0.5 * x * step);

@@ -35,7 +35,8 @@ pub(crate) fn quantile(probability: f64, degrees_of_freedom: f64) -> f64 {
     }
     let target = libm::log(2.0 * probability.min(1.0 - probability));
     let mut t = first_guess(z.abs(), target, degrees_of_freedom);
-    // The logarithm of the tails is concave in ln t, so Newton's method converges in these coordinates.
+    // The logarithm of the two-sided tail probability is concave in ln t, so Newton's method converges when
+    // it is applied to these logarithms.
     for _ in 0..MAX_STEPS {
         if !t.is_finite() {
             break;
@@ -59,8 +60,8 @@ fn ln_both_tails(t: f64, nu: f64) -> (f64, f64) {
     (at.ln_value, -2.0 * libm::exp(at.ln_factor - at.ln_value))
 }
 
-/// Returns an approximation of the t for which the logarithm of both tails is `target`. `z` is the
-/// corresponding value for the normal distribution.
+/// Returns an approximation of the t for which ln P(|T| > t) equals `target`. `z` is the corresponding value
+/// for the normal distribution.
 fn first_guess(z: f64, target: f64, nu: f64) -> f64 {
     let s = z * z;
     if nu >= 0.5 && s < 2.0 * nu {

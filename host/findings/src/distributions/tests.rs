@@ -97,7 +97,8 @@ fn tails_of_chi_squared() {
 
 #[test]
 fn tails_of_f() {
-    // scipy.stats.f.sf; with infinite degrees of freedom, chi2.sf and chi2.cdf
+    // The expected values come from scipy.stats.f.sf. Those for infinite degrees of freedom come from chi2.sf
+    // and chi2.cdf.
     for (f, above, below, right) in [
         (3.0, 0.5, 0.7, 0.331683379429376),
         (0.2, 4.0, 20.0, 0.9353965414511061),

@@ -64,8 +64,8 @@ impl Estimator<'_, '_> {
             ));
             if let Some(own) = input.uncertainty {
                 let scatter = (own.standard.squared() - stated.squared()).max(0.0).sqrt();
-                // Only the scatter has finite degrees of freedom. Recover them by solving the
-                // Welch–Satterthwaite formula.
+                // Recover the scatter's degrees of freedom by solving the Welch–Satterthwaite formula. This
+                // is possible because the scatter is the only component with finite degrees of freedom.
                 let share = if own.standard > 0.0 { scatter / own.standard } else { 0.0 };
                 let degrees_of_freedom = own.degrees_of_freedom * share.squared().squared();
                 let scatter = Uncertainty { standard: weight * scatter, degrees_of_freedom };

@@ -62,8 +62,8 @@ impl Estimator<'_, '_> {
             .filter(|_| !table.shared.is_empty())
             .map(|reference| (reference, mean(&table.shared).unwrap_or(0.0)));
         Errors {
-            // If one reading has no stated accuracy, the accuracies of the other readings do not apply to it,
-            // so the mean is unknown.
+            // If any reading has no stated accuracy, the mean accuracy is unknown, because the accuracies of
+            // the other readings do not apply to that reading.
             stated: mean(&table.uncertainty).filter(|stated| stated.is_finite()),
             shared,
             confidence: mean(&table.confidence).unwrap_or(0.0).clamp(0.0, 1.0),

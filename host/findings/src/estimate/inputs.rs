@@ -56,8 +56,9 @@ pub(super) fn distances(
     }
     let seen = Vec::from_iter(common.iter().filter(|value| !value.is_nan()));
     let in_time = match series::of_mean(&seen, true) {
-        // For a single instrument without a stated accuracy, only the scatter is known. In a short record,
-        // that scatter may be part of a slow error.
+        // Treat the record as too short if it has few values from a single instrument without a stated
+        // accuracy. Only the scatter is known then, and in a short record that scatter may be part of a
+        // slowly changing error.
         _ if traces.len() == 1 && errors[0].stated.is_none() && seen.len() < series::MIN_SPECTRUM => {
             Err(TooShort)
         }
@@ -70,8 +71,8 @@ pub(super) fn distances(
         degrees_of_freedom: known.degrees_of_freedom / widening.squared(),
     });
     if traces.len() == 1 {
-        // The scatter of a single instrument is the scatter of the course, and must not count twice. Without
-        // a stated accuracy, it is the only uncertainty.
+        // With a single instrument, the instrument's scatter and the scatter of the course are the same, so
+        // count it only once. If the instrument states no accuracy, this scatter is its only uncertainty.
         let own = in_time.ok().filter(|_| errors[0].stated.is_none());
         let rest = if own.is_some() { Ok(Uncertainty::NONE) } else { in_time };
         let own = own.or_else(|| errors[0].stated.is_none().then(|| plain_scatter(&seen)).flatten());
@@ -104,7 +105,8 @@ pub(super) fn distances(
             errors.input(center + mean(&apart).unwrap_or(f64::NAN), scatter)
         })
         .collect();
-    // If most instruments drift and none states an accuracy, their mean may drift unnoticed.
+    // If most instruments drift and none states an accuracy, their common mean may drift too, and nothing
+    // would reveal that drift.
     let is_hidden = 2 * wandering > traces.len() && errors.iter().all(|one| one.stated.is_none());
     match meaning {
         Meaning::Record => (inputs, Ok(Uncertainty::NONE)),

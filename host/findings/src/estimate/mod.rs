@@ -42,9 +42,9 @@ use crate::finding::{BudgetLine, BudgetSource, Estimate, Moment, NoInterval, Ref
 use crate::over_time::{mean_over_time, timed};
 use crate::trace::{self, Aligned, Trace};
 
-/// The maximum number of moments of a course that a finding lists. A longer course is divided into equal
-/// parts, and only the extremes of each part are kept. The limit exists because a chart shows fewer points,
-/// and findings are kept forever.
+/// The maximum number of moments that a finding lists from an estimate's time series (its course). A longer
+/// course is divided into equal parts, and only the extremes of each part are kept. The limit exists because
+/// a chart shows fewer points, and findings are kept forever.
 pub const MAX_COURSE: usize = 10_000;
 
 /// An estimate together with intermediate results, such as its full time series before thinning.
@@ -95,7 +95,8 @@ impl Estimator<'_, '_> {
             if meaning == Meaning::Constant { trace::rounding_of_means(self.table, &traces) } else { 0.0 };
         let aligned = Aligned::of(&traces);
         let mut course = self.course(&aligned, &traces, &errors, quorum);
-        // There is no course if each instrument was read only once, or if common moments do not link the instruments.
+        // Treat the readings as a time series (a course) only if there are enough moments, some instrument
+        // was read more than once, and common moments link all instruments to each other.
         let is_course = course.len() >= MIN_COURSE
             && traces.iter().any(|trace| trace.between_readings.is_some())
             && aligned.is_connected();
@@ -126,9 +127,10 @@ impl Estimator<'_, '_> {
         if no_interval.is_none() && in_time.is_err() {
             no_interval = Some(NoInterval::RecordTooShort);
         }
-        // Never let the interval become narrower than the instruments alone give. Two instruments may agree
-        // by chance, so their single degree of freedom must keep the interval wide, even if the course is
-        // well known. The Welch–Satterthwaite formula alone would let the better known component dominate.
+        // Adding the uncertainty of the course must never make the interval narrower than that of the
+        // instruments alone. The Welch–Satterthwaite formula could do that, because it lets the better known
+        // component dominate. But two instruments may agree by chance, so their single degree of freedom must
+        // keep the interval wide, even if the course is well known.
         let with_course = |in_time| combined.uncertainty.and(in_time).wider(combined.uncertainty);
         let uncertainty = match (in_time, no_interval) {
             (Ok(in_time), None) => Some(with_course(in_time)),
@@ -153,8 +155,9 @@ impl Estimator<'_, '_> {
             && !(least.map_or(f64::NAN, |least| least.1)..=greatest.map_or(f64::NAN, |greatest| greatest.1))
                 .contains(&combined.value)
         {
-            // Use the mean of the course instead. An instrument that is outvoted at every moment would shift
-            // the mean of all instruments, and there is no interval here to cover that shift.
+            // The combined value lies outside the range of the observed values, so use the mean of the course
+            // instead. An instrument that is outvoted at every moment can shift the mean of all instruments
+            // like this, and there is no interval here to cover that shift.
             let (times, values): (Vec<Timestamp>, Vec<f64>) = course.points().unzip();
             let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(TimeSpan::ZERO);
             combined.value = mean_over_time(timed(&times, &values), max_gap);

@@ -49,8 +49,8 @@ impl Estimator<'_, '_> {
     ) -> impl Iterator<Item = Option<Moment>> {
         let scatters = traces.iter().zip(&aligned.values).zip(errors).map(|((trace, values), errors)| {
             if trace.between_readings.is_none() && trace.points().len() > 1 {
-                // These are repeated readings of one moment. Their mean is used, so its standard error is the
-                // scatter.
+                // These are repeated readings at one moment. Their mean is used as the value, so the scatter
+                // is the standard error of that mean.
                 let values: Vec<f64> = trace.points().iter().map(|point| point.value).collect();
                 series::of_mean(&values, false).ok().flatten()
             } else if errors.stated.is_some() {

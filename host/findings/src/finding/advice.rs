@@ -75,12 +75,14 @@ pub enum Remedy {
         /// The new end.
         until: Timestamp,
     },
-    /// The period has no readings. Move its start to the start of the record.
+    /// Move the start of the period to the start of the record. This is suggested when the period has no
+    /// readings.
     BeginWithRecord {
         /// The new start.
         from: Timestamp,
     },
-    /// The period has no readings. Move its end to the end of the record.
+    /// Move the end of the period to the end of the record. This is suggested when the period has no
+    /// readings.
     EndWithRecord {
         /// The new end.
         until: Timestamp,

@@ -34,9 +34,9 @@ pub struct BeliefFinding {
 pub struct Departure {
     /// The state.
     pub state: String,
-    /// First moment, nanoseconds since the Unix epoch.
+    /// The time of the interval's first moment, in nanoseconds since the Unix epoch.
     pub from: Timestamp,
-    /// Last moment.
+    /// The time of the interval's last moment.
     pub until: Timestamp,
     /// The largest probability of the state in the interval.
     pub probability: f64,
@@ -110,7 +110,7 @@ pub enum Withheld {
     Lost {
         /// The id of one of the instruments that lost data.
         instrument: String,
-        /// That instrument's first loss of data that is more than the belief tolerates.
+        /// The first of that instrument's losses that exceeds the belief's `max_loss`.
         lost: LostData,
         /// The `max_loss` that would tolerate all losses, or `None` if no value would.
         max_loss: Option<TimeSpan>,
@@ -147,8 +147,8 @@ pub enum Withheld {
 pub struct DissentingReading {
     /// Id of the instrument.
     pub instrument: String,
-    /// Its time.
+    /// The time of the reading.
     pub time: Timestamp,
-    /// Its value.
+    /// The value of the reading.
     pub value: f64,
 }

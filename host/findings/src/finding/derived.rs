@@ -91,8 +91,8 @@ pub enum NoResult {
     InputWithoutInterval {
         /// Name of that quantity.
         quantity: String,
-        /// The reason why the quantity has no uncertainty. `None` in the case where the quantity's only
-        /// uncertainty is scatter and the result would therefore have no uncertainty at all.
+        /// The reason why the quantity has no uncertainty. It is `None` if the quantity's only uncertainty is
+        /// scatter, so that the result would have no uncertainty at all.
         cause: Option<NoInterval>,
     },
     /// The quantities of the formula were read at different times.
@@ -131,7 +131,7 @@ pub enum DerivedNote {
     AbsoluteTemperatures {
         /// Name of the derived quantity.
         quantity: String,
-        /// The result if degrees were taken as plain numbers.
+        /// The result that the formula would give if temperatures were taken as plain numbers of degrees.
         plain_value: f64,
         /// UCUM code of that result.
         unit: String,

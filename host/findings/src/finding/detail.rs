@@ -7,8 +7,9 @@ use serde_json::Value;
 /// Deserializes a detail or a list of details. Returns the empty default if a detail has a code that this
 /// program does not know.
 ///
-/// An unknown code can occur in a finding that a newer version wrote. Each sentence has the same information
-/// as its detail, so the finding is then displayed like a finding that was stored without details.
+/// An unknown code can occur in a finding that a newer version wrote. No information is lost, because each
+/// sentence says the same as its detail. The finding is then displayed like a finding that was stored without
+/// details.
 ///
 /// # Errors
 /// If the input is not well-formed.

@@ -34,7 +34,7 @@ pub struct Estimate {
     pub degrees_of_freedom: Option<f64>,
     /// Coverage factor of the expanded uncertainty, for a level of confidence of 95 %.
     pub coverage_factor: Option<f64>,
-    /// `coverage_factor · standard_uncertainty`.
+    /// The expanded uncertainty, which is `coverage_factor · standard_uncertainty`.
     pub expanded_uncertainty: Option<f64>,
     /// The lower and upper end of the interval that the arbitration method itself computes. Only the Marzullo
     /// and Brooks–Iyengar methods compute one.
@@ -77,7 +77,7 @@ pub struct Estimate {
 /// A value at a moment.
 #[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
 pub struct Spot {
-    /// Nanoseconds since the Unix epoch.
+    /// The time of the value, in nanoseconds since the Unix epoch.
     pub time: Timestamp,
     /// The value.
     pub value: f64,
@@ -86,7 +86,7 @@ pub struct Spot {
 /// The estimate at one moment.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Moment {
-    /// Nanoseconds since the Unix epoch.
+    /// The time of the moment, in nanoseconds since the Unix epoch.
     pub time: Timestamp,
     /// The estimate.
     pub value: f64,
@@ -115,9 +115,9 @@ pub struct Contribution {
     pub instrument: String,
     /// The instrument's own value.
     pub value: f64,
-    /// Its standard uncertainty; `None` if it is unknown.
+    /// The standard uncertainty of the instrument's value, or `None` if it is unknown.
     pub standard_uncertainty: Option<f64>,
-    /// Its expanded uncertainty, 95 %.
+    /// The expanded uncertainty of the instrument's value, at a confidence level of 95 %.
     #[serde(default)]
     pub expanded_uncertainty: Option<f64>,
     /// Whether the instrument states an accuracy. If not, its uncertainty covers only scatter.
@@ -161,7 +161,7 @@ pub struct Heterogeneity {
     /// The content of `tau_squared_by`, in machine-readable form.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub tau_squared_by_detail: Option<TauSquaredBy>,
-    /// Birge ratio, √(Q / ν).
+    /// The Birge ratio √(Q / ν), where ν is `degrees_of_freedom`.
     pub birge_ratio: f64,
 }
 

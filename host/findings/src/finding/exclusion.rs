@@ -20,7 +20,8 @@ pub struct Exclusion {
     pub instrument: String,
     /// Name of the step.
     pub step: String,
-    /// Position of the reading in the step's observation: readings first, then the rows of each series.
+    /// The position of the reading in the step's observation. Single readings are counted first, then the
+    /// rows of each series.
     pub index: usize,
     /// Name of the quantity.
     pub quantity: String,
@@ -28,7 +29,7 @@ pub struct Exclusion {
     pub value: Option<f64>,
     /// UCUM code of the reading's unit.
     pub unit: String,
-    /// Nanoseconds since the Unix epoch.
+    /// The time of the reading, in nanoseconds since the Unix epoch.
     pub time: Timestamp,
     /// The position of the axiom in the manifest, from 0. `None` for a built-in rule of the host, such as
     /// `minimum_confidence`.

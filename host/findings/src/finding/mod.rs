@@ -41,8 +41,8 @@ pub use self::unjudged::*;
 
 /// The answer to an inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-// `legacy::findings` implements serde's traits by wrapping the derived functions, so that every deserialized
-// finding has details.
+// `remote = "Self"` makes serde derive plain functions instead of its traits. `legacy::findings` implements
+// the traits by wrapping those functions, so that every deserialized finding has details.
 #[serde(remote = "Self")]
 pub struct Finding {
     /// The overall result of the inquiry.
@@ -182,7 +182,7 @@ pub struct InstrumentSummary {
     pub instrument: String,
     /// The number of readings that the instrument gave.
     pub readings: usize,
-    /// The number of these readings that were excluded.
+    /// The number of the instrument's readings that were excluded.
     pub excluded: usize,
     /// The instrument's last numeric reading of each quantity. The quantities are in the order of their first
     /// readings.
@@ -213,7 +213,7 @@ pub struct Categorical {
     pub instrument: String,
     /// Name of the quantity.
     pub quantity: String,
-    /// How many readings.
+    /// The number of non-numeric readings.
     pub readings: usize,
     /// Up to ten of the most frequent values, each as text with its count. The most frequent value comes
     /// first.

@@ -124,7 +124,7 @@ pub enum Reason {
     MomentsWithoutEstimate {
         /// Position in `estimates`.
         estimate: usize,
-        /// The number of these moments.
+        /// The number of moments that are missing from the course.
         moments: usize,
     },
     /// The result of a derived quantity, or why it has none.
@@ -148,7 +148,7 @@ pub enum Reason {
     Excluded {
         /// The number of readings that the rule excluded.
         readings: usize,
-        /// The number of all readings.
+        /// The total number of readings, excluded or not.
         total: usize,
         /// Position of the axiom in the manifest, from 0; `None` for a rule of the host.
         axiom: Option<usize>,
@@ -233,6 +233,6 @@ pub enum ReasonKind {
     RequiredEstimate,
     /// A reason that only states how many readings a rule excluded.
     ExclusionCount,
-    /// Anything else.
+    /// Any other topic.
     Other,
 }

@@ -74,7 +74,7 @@ pub enum Remark {
     },
     /// The instruments' records leave a gap: a time between them that none of them covers.
     Uncovered {
-        /// The start of the longest such gap.
+        /// The start of the longest gap that no record covers.
         from: Timestamp,
         /// The end of that gap.
         until: Timestamp,
@@ -94,7 +94,7 @@ pub enum Remark {
         instrument: String,
         /// Name of the quantity.
         quantity: String,
-        /// The time of the first equal reading.
+        /// The time of the first reading in the run of equal values.
         from: Timestamp,
         /// How long the value stayed the same.
         duration: TimeSpan,
@@ -121,9 +121,9 @@ pub enum Remark {
     AcceptedGap {
         /// Id of the instrument.
         instrument: String,
-        /// The start of the longest such gap.
+        /// The start of the instrument's longest accepted gap.
         from: Timestamp,
-        /// Its length.
+        /// The length of that gap.
         duration: TimeSpan,
         /// The instrument's usual interval between readings.
         interval: TimeSpan,
@@ -157,9 +157,9 @@ pub enum Remark {
     StrayReadings {
         /// The number of readings that could not be judged.
         readings: usize,
-        /// The time of the first such reading.
+        /// The time of the first reading that could not be judged.
         from: Timestamp,
-        /// The time of the last such reading.
+        /// The time of the last reading that could not be judged.
         until: Timestamp,
     },
     /// The period begins at the time when a manifest was replaced.
@@ -184,7 +184,7 @@ pub enum Remark {
     },
     /// The period ends early, because another inquiry took over.
     TakenOver {
-        /// Id of that inquiry.
+        /// The id of the inquiry that took over.
         successor: String,
     },
     /// A remark from a stored finding that has only the sentence and no typed detail. This variant is never
@@ -199,7 +199,7 @@ pub enum Remark {
 /// The start or the end of a record that is shorter than its requirement's period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordEnd {
-    /// Nanoseconds since the Unix epoch.
+    /// The time at which the record starts or ends, in nanoseconds since the Unix epoch.
     pub at: Timestamp,
     /// The time by which the record starts late or ends early, in nanoseconds.
     pub missing: TimeSpan,
@@ -217,11 +217,11 @@ pub enum Editor {
         /// Its name, if that is known.
         name: Option<String>,
     },
-    /// The manifest is declared in a file, which changed.
+    /// The edit came from a change to the file in which the manifest is declared.
     File {
         /// Name of the file.
         file: String,
     },
-    /// A user of the host.
+    /// A local user of the host made the edit.
     LocalUser,
 }

@@ -13,7 +13,7 @@ use super::subject_reason::SubjectReason;
 /// all drug products.
 pub const ACTIVATION_ENERGY: f64 = 83.144;
 
-/// Whether a requirement was met.
+/// The result for one requirement: whether it was met, and the figures that led to this decision.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RequirementFinding {
     /// The requirement's id in the manifest.
@@ -56,7 +56,7 @@ pub struct RequirementFinding {
     /// The longest loss of data that is tolerated, in nanoseconds. It is 0 if data were lost and the manifest tolerates no loss.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_loss: Option<TimeSpan>,
-    /// The records that were judged.
+    /// The records that were judged. A record is one instrument's readings of one quantity.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub records: Vec<RecordFinding>,
     /// How the instruments are combined, or `None` if they are not combined.
@@ -98,8 +98,8 @@ pub struct Permitted {
     /// `up_to` of the allowance that covers the next lower range of values.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub above: Option<f64>,
-    /// The greatest value that the allowance covers. If `above` is set and this is not, there is no upper
-    /// bound.
+    /// The greatest value that the allowance covers. If `above` is set and this is `None`, the allowance has
+    /// no upper bound.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub up_to: Option<f64>,
     /// The value below which time counts against the allowance. It is the counterpart of `above` for the
@@ -109,14 +109,14 @@ pub struct Permitted {
     /// The lowest value that the allowance covers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub down_to: Option<f64>,
-    /// Longest duration of each excursion.
+    /// The longest permitted duration of each excursion.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub per_excursion: Option<TimeSpan>,
-    /// Longest duration of all excursions together.
+    /// The longest permitted duration of all excursions together.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_total: Option<TimeSpan>,
-    /// A duration for which the manifest does not specify whether it applies to each excursion or to their
-    /// total.
+    /// A permitted duration that the manifest gives with `for`. Such a duration does not specify whether it
+    /// applies to each excursion or to their total.
     #[serde(rename = "for", skip_serializing_if = "Option::is_none")]
     pub either: Option<TimeSpan>,
     /// The highest permitted mean kinetic temperature, and the time window over which it is calculated.
@@ -124,7 +124,7 @@ pub struct Permitted {
     pub mean_kinetic_temperature: Option<(f64, TimeSpan)>,
 }
 
-/// One instrument's readings of one quantity.
+/// A description of one record that was judged. A record is one instrument's readings of one quantity.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RecordFinding {
     /// Id of the instrument.
@@ -162,7 +162,8 @@ pub enum Decision {
     /// The requirement was met.
     #[serde(rename = "conforms")]
     Conforms,
-    /// Neither answer can be given within the allowed risk, or part of the period has no usable readings.
+    /// Neither conformity nor nonconformity can be shown within the allowed risk, or part of the period has
+    /// no usable readings.
     #[default]
     #[serde(rename = "undecided")]
     Undecided,
@@ -188,9 +189,9 @@ impl Decision {
 pub struct SubjectFinding {
     /// Id of the instrument, `consensus`, or the name of a derived quantity.
     pub subject: String,
-    /// The answer.
+    /// The decision on whether this subject met the requirement.
     pub decision: Decision,
-    /// The subject's current state, while the inquiry is running. The answer does not depend on it.
+    /// The subject's current state, while the inquiry is running. `decision` does not depend on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub present: Option<Present>,
     /// Reasons for the answer. May be empty if the requirement was met.
@@ -204,9 +205,9 @@ pub struct SubjectFinding {
     /// End of the subject's own period, if its record ends early.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Timestamp>,
-    /// The probability that the value always stayed within the limits, or within the widest permitted
-    /// excursion, during the time that readings cover. `None` if there are no usable readings or the accuracy
-    /// is unknown.
+    /// The probability that the value never left the limits during the time that readings cover. If
+    /// excursions are permitted, the range of the widest one is used as the limits. `None` if there are no
+    /// usable readings or the accuracy is unknown.
     pub probability: Option<f64>,
     /// The width of the guard band, which is the margin around each limit that accounts for the measurement
     /// uncertainty.
@@ -261,7 +262,8 @@ pub struct SubjectFinding {
     /// The part of `out_of_range` above `max`. The rest is below `min`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_above: Option<TimeSpan>,
-    /// The means over the period.
+    /// The time-weighted mean over the period, and the mean kinetic temperature if the quantity is a
+    /// temperature.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mean: Option<Mean>,
     /// For each allowance that has a duration, how much of that duration was used.
@@ -277,7 +279,8 @@ fn lacks_reasons(reasons: &[SubjectReason]) -> bool {
     reasons.iter().all(|reason| matches!(reason, SubjectReason::Sentence { .. }))
 }
 
-/// The means of a record. Each value is weighted by the time around it.
+/// The arithmetic mean and the mean kinetic temperature of a record. Each value is weighted by the time
+/// around it.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Mean {
     /// The time-weighted mean.
@@ -295,9 +298,9 @@ pub struct Mean {
     pub since: Option<Timestamp>,
 }
 
-/// The time that counts against an allowance, in nanoseconds. Each pair is a lower and an upper bound. The
-/// lower bound is the time in which the value exceeded the limit by more than the guard band. The upper bound
-/// also includes the time in which the value was within the guard band.
+/// The time that counts against an allowance, in nanoseconds. Each duration is a pair of a lower and an upper
+/// bound. The lower bound is the time in which the value exceeded the limit by more than the guard band. The
+/// upper bound also includes the time in which the value was within the guard band.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AllowanceUse {
     /// Position in [`RequirementFinding::allowances`], from 0.
@@ -315,7 +318,7 @@ pub const MAX_STRETCHES: usize = 100;
 /// A lowest or highest value, with its time and uncertainty.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Extreme {
-    /// Nanoseconds since the Unix epoch.
+    /// The time of the value, in nanoseconds since the Unix epoch.
     pub time: Timestamp,
     /// The value.
     pub value: f64,
@@ -328,7 +331,7 @@ pub struct Extreme {
 pub struct Gap {
     /// The start of the gap, in nanoseconds since the Unix epoch.
     pub from: Timestamp,
-    /// End, nanoseconds since the Unix epoch.
+    /// The end of the gap, in nanoseconds since the Unix epoch.
     pub until: Timestamp,
 }
 
@@ -337,7 +340,7 @@ pub struct Gap {
 pub struct Excursion {
     /// The start of the excursion, in nanoseconds since the Unix epoch.
     pub from: Timestamp,
-    /// End, nanoseconds since the Unix epoch.
+    /// The end of the excursion, in nanoseconds since the Unix epoch.
     pub until: Timestamp,
     /// The value farthest beyond the limit.
     pub extreme: f64,

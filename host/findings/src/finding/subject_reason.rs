@@ -18,8 +18,8 @@ use crate::units::UnitError;
 #[serde(tag = "code", rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum SubjectReason {
-    /// A reading is beyond the limit by more than the guard band. It is also that far beyond the range of
-    /// every allowance.
+    /// A reading is beyond the limit by more than the guard band. It also exceeds the range of every
+    /// allowance by more than the guard band.
     BeyondLimit {
         /// The readings beyond the limit.
         exceedance: Exceedance,
@@ -113,8 +113,8 @@ pub enum SubjectReason {
     /// Part of the period is not covered by usable readings. The subject's `unassessed` and `gaps` give the
     /// details.
     Unseen {
-        /// The longest gap between readings that still counts as covered. Set only if the subject has a
-        /// single record.
+        /// The longest gap between readings that still counts as covered. Set only if the subject is based on
+        /// a single instrument's record.
         max_gap: Option<TimeSpan>,
         /// The rule that excluded the most readings.
         excluded_by: Option<ExcludedBy>,
@@ -126,8 +126,8 @@ pub enum SubjectReason {
         /// The extent of the overload. Set only if the subject is a single instrument with a finished record.
         overload: Option<Overload>,
     },
-    /// Some readings of a formula's inputs were excluded, but may be correct. The subject's `contradicting`
-    /// counts these readings.
+    /// The subject is a formula, and some readings of its inputs were excluded although they may be correct.
+    /// The subject's `contradicting` counts these readings.
     ExcludedInputs {
         /// The rule that excluded the most readings.
         excluded_by: Option<ExcludedBy>,
@@ -201,7 +201,7 @@ pub enum SubjectReason {
     },
     /// A consensus has too few instruments for `max_faulty`.
     TooFewInstruments(TooFewInstruments),
-    /// The instrument reads the same data as another one.
+    /// The instrument reads the same data as another instrument.
     SameData {
         /// Id of the other instrument.
         original: String,
@@ -316,7 +316,7 @@ pub enum NoReadingCause {
 /// The rule that excluded the most readings of a subject.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ExcludedBy {
-    /// The axiom; `None` for a rule of the host.
+    /// The axiom, or `None` if one of the host's built-in rules excluded the readings.
     pub axiom: Option<NumberedAxiom>,
     /// The number of readings that the rule excluded.
     pub readings: u64,

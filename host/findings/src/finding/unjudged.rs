@@ -1,5 +1,5 @@
-//! Data that were not judged, whether they were dropped or are still available. Such data matter because they
-//! might refute a result that the judged data confirm.
+//! Data that were not judged, either because they were dropped or because they could not be used. They matter
+//! because they might show a violation that the judged data do not show.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};

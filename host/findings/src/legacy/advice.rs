@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use crate::explanation::{Explanation, Piece};
 
-/// Parameters for which advice must include a value. The name alone would not help a user of
-/// `inquisitor check`.
+/// The parameters for which advice must include a value, because the parameter's name alone would not help a
+/// user of `inquisitor check`.
 const NEEDS_VALUE: [&str; 4] = ["null_values", "timestamp_format", "types", "where"];
 
 /// Parses a stored sentence into an explanation with typed advice. The result displays as the same sentence.
@@ -123,8 +123,8 @@ fn bound_axiom(value: &str) -> Option<Setting> {
 struct StoredAssumptions {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     assumptions: Vec<String>,
-    /// The pieces of each sentence. Present only if at least one sentence has advice. If a later version
-    /// wrote pieces that this version cannot read, the plain sentences are used.
+    /// Each sentence of `assumptions`, split into its typed pieces. Present only if at least one sentence has
+    /// advice. If a later version wrote pieces that this version cannot read, the plain sentences are used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     assumptions_details: Option<Value>,
 }

@@ -18,14 +18,14 @@ const MAX_SILENCE_SENTENCES: usize = 21;
 
 impl Serialize for Finding {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        // This calls the derived function, not the trait.
+        // This is not recursive. It calls the inherent function that `#[serde(remote = "Self")]` derives.
         Self::serialize(self, serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Finding {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        // This calls the derived function, not the trait.
+        // This is not recursive. It calls the inherent function that `#[serde(remote = "Self")]` derives.
         let mut finding = Self::deserialize(deserializer)?;
         add_missing_details(&mut finding);
         Ok(finding)

@@ -1,4 +1,4 @@
-//! Writes and parses the sentences under which the causes of losses are stored.
+//! Writes and parses the stored sentence that describes the cause of a loss.
 //!
 //! A record or a marker stores a cause in two fields: `why` holds a sentence, and `why_detail` holds the
 //! typed cause. Earlier releases read and write only `why`.
@@ -18,8 +18,8 @@ use crate::loss::paging::PagingProblem;
 /// The start of the sentence for messages that the broker keeps. When an earlier release takes over an
 /// inquiry, it parses the broker's expiry time from the text after this prefix.
 const KEPT: &str = "the broker keeps the messages";
-/// The skip reason of a stopped inquiry. Earlier releases check for exactly this text, and then do not
-/// archive the skipped round as failed.
+/// The stored reason for a step that was skipped because its inquiry was stopped. Earlier releases check for
+/// exactly this text, so that they do not archive the skipped round as failed.
 const INQUIRY_STOPPED: &str = "the inquiry was stopped before it ended";
 /// The prefix of the error message of a failed source.
 pub const SOURCE_FAILED: &str = "substrate: ";
@@ -58,7 +58,7 @@ pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Cause, 
     Ok(why_detail.unwrap_or_else(|| parse(why)))
 }
 
-/// The sentence as it is stored: short, and without control characters.
+/// Returns the sentence for a cause in its stored form: shortened, and without control characters.
 pub fn stored_sentence(cause: &Cause) -> String {
     escape(&sentence(cause), MAX_WHY)
 }

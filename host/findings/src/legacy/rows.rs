@@ -210,7 +210,8 @@ fn take_until<'a>(rest: &mut &'a str, end: &str) -> Option<&'a str> {
     Some(before)
 }
 
-/// Removes a quoted text and the `end` that must follow it.
+/// Removes a quoted text and the following `end` from the start of `rest`, and returns the text without its
+/// quotes.
 fn take_excerpt(rest: &mut &str, end: &str) -> Option<Excerpt> {
     let mut letters = rest.strip_prefix('"')?.chars();
     let mut text = String::new();

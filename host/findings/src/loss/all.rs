@@ -9,11 +9,11 @@ use super::one::{Loss, MAX_LOSSES, Part};
 
 /// The most losses that a finding lists.
 const MAX_LISTED: usize = 100;
-/// The number of unreadable rows at the start of an instrument's losses that are never merged into a summary.
-/// They keep their own entries because their text shows how the problem began.
+/// The number of an instrument's earliest unreadable rows that are never merged into a summary. They keep
+/// their own entries because their text shows how the problem began.
 const FIRST_ROWS: usize = 3;
-/// If a row's possible time range reaches back to 1970 and is longer than this, the row's time counts as
-/// unknown.
+/// The threshold for [`LostData::is_open`]. A lost row's time counts as unknown if its possible range starts
+/// at or before the Unix epoch and is longer than this.
 const YEAR: TimeSpan = TimeSpan::from_days(365);
 
 /// A loss as a finding lists it.
@@ -94,7 +94,7 @@ impl Span {
         LostData { longest: self.longest, ..LostData::from(&self.loss) }
     }
 
-    /// The loss as a finding lists it.
+    /// Converts this span to the [`Loss`] that a finding lists.
     pub(crate) fn to_loss(&self) -> Loss {
         Loss { longest: self.longest, ..self.loss.clone() }
     }
@@ -221,9 +221,9 @@ impl Losses {
     }
 }
 
-/// Adds the `new` losses of rows to `known`, and merges those that `known` already has. Such repeats occur
-/// because a source that is read again reports the same rows again, perhaps with other line numbers. The new
-/// losses must be distinct from each other.
+/// Adds the `new` losses of rows to `known`. A new loss that is already in `known` is merged with its entry.
+/// Such repeats occur when a source is read again and reports the same rows, perhaps with other line numbers.
+/// The new losses must be distinct from each other.
 fn add_rows(known: &mut Vec<Span>, new: Vec<Span>) {
     let mut added = Vec::new();
     for span in new {

@@ -47,8 +47,8 @@ pub enum Cause {
     InstrumentFailed,
     /// The host did not have enough memory for all the messages that arrived between two rounds.
     NoRoom,
-    /// The number of stored messages that the broker delivered reached the size of its queue, so the broker
-    /// may have dropped other messages.
+    /// The broker delivered as many stored messages as its queue can hold, so it may have dropped further
+    /// messages.
     QueueFull,
     /// More messages came at once than the broker's queue holds.
     Burst {
@@ -62,7 +62,7 @@ pub enum Cause {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         expiry: Option<TimeSpan>,
     },
-    /// The time without a listener was longer than the broker keeps messages.
+    /// No host was listening for so long that messages could expire at the broker.
     Expired {
         /// The time in nanoseconds after which messages expire at the broker.
         expiry: TimeSpan,

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 use super::cause::Cause;
 use crate::legacy;
 
-/// The maximum number of losses that are kept in one record, and for one instrument. The limit applies
-/// separately to losses of rows and to other losses.
+/// The maximum number of losses that are kept in one step's record, and also the maximum for one instrument.
+/// Losses of rows and other losses are counted separately.
 pub const MAX_LOSSES: usize = 16;
 
 /// Data that a source or an instrument could not read.
@@ -41,7 +41,7 @@ pub enum Part {
     /// The remainder of a response that was received in part, such as a page of an API or the last rows of a
     /// query.
     Page,
-    /// The messages of a time during which no listener was connected.
+    /// The messages that were sent while no listener was connected.
     Window,
     /// One cell, row or message.
     Message,
@@ -50,12 +50,12 @@ pub enum Part {
 }
 
 impl Loss {
-    /// Creates a loss for data from this span of time that will never be read.
+    /// Creates an unrecoverable loss of the data between `from` and `until`.
     pub fn new(what: Part, from: Timestamp, until: Timestamp, cause: Cause) -> Self {
         Self { what, from, until: until.max(from), cause, is_recoverable: false, count: None, longest: None }
     }
 
-    /// The length of the span in nanoseconds.
+    /// Returns the length of the loss's time range.
     pub fn length(&self) -> TimeSpan {
         self.from.abs_diff(self.until)
     }
@@ -71,9 +71,10 @@ impl Loss {
     }
 
     /// Appends the loss to a list. If the loss continues the last entry of its kind (rows, or other data), or
-    /// the list is full, that entry is extended instead. An entry that summarizes several rows records their
-    /// number and the length of the longest loss. So `max_loss` tolerates the summary if it tolerates each
-    /// row.
+    /// the list is full, that entry is extended instead.
+    ///
+    /// An entry that summarizes several rows records their number and the length of the longest loss. Keeping
+    /// that length lets `max_loss` tolerate the summary whenever it would tolerate each row alone.
     pub fn append_to(self, losses: &mut Vec<Self>) {
         let is_alike = |other: &Self| other.is_of_rows() == self.is_of_rows();
         let is_full = losses.iter().filter(|other| is_alike(other)).count() >= MAX_LOSSES;
@@ -99,7 +100,8 @@ impl Loss {
             && (!self.is_of_rows() || legacy::losses::is_same(&self.cause, &other.cause))
     }
 
-    /// Whether two records report the same loss, although different versions may have written them.
+    /// Whether two losses are the same, even if different versions of the host stored their causes in
+    /// different forms.
     pub fn is_same_as(&self, other: &Self) -> bool {
         legacy::losses::is_same(&self.cause, &other.cause)
             && *self == Self { cause: self.cause.clone(), ..other.clone() }

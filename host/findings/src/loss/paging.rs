@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The maximum number of JSON members that [`PagingProblem::NoNext`] suggests.
+/// The maximum number of similarly named JSON members that [`PagingProblem::NoNext`] lists.
 pub const MAX_SIMILAR: usize = 5;
 
 /// Why the host may not have read all pages of a response.

@@ -159,20 +159,20 @@ pub enum RowFault {
         /// What is wrong with the start.
         problem: CellProblem,
     },
-    /// The reader refused the message, or the rest of it.
+    /// The decoder rejected the whole message, or the remaining part of it.
     Refused {
-        /// The reader's error.
+        /// The decoder's error.
         message: String,
     },
 }
 
-/// Whether a comma is the decimal mark in a file whose delimiter is the comma.
+/// Whether a comma-separated file also uses the comma as its decimal mark.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DecimalComma {
     /// Nothing suggests a decimal comma.
     No,
-    /// The row has fields that look like the halves of a number.
+    /// The row has fields that look like the two parts of a number that was split at its decimal comma.
     Maybe,
     /// The file's other rows show that the comma is the decimal mark.
     Yes,
@@ -199,7 +199,7 @@ pub enum CellProblem {
     OtherUnit {
         /// The unit of the cell.
         unit: Excerpt,
-        /// The unit of other rows.
+        /// The unit of the column's other cells.
         usual: Excerpt,
     },
     /// The column has no unit of its own, and this cell's unit measures a different quantity than the first
@@ -207,7 +207,7 @@ pub enum CellProblem {
     SecondQuantity {
         /// The unit of the cell.
         unit: Excerpt,
-        /// The unit of other rows.
+        /// The unit of the column's other cells.
         usual: Excerpt,
     },
     /// The cell has a unit, but the first rows have none.
@@ -223,14 +223,15 @@ pub enum CellProblem {
     },
     /// The time has no UTC offset, and no time zone is specified.
     NoOffset,
-    /// The clocks skipped this time when they were put forward.
+    /// This local time does not exist, because the clocks were put forward, as at the start of daylight
+    /// saving time.
     SkippedTime {
-        /// The zone of the clocks.
+        /// The time zone.
         zone: String,
     },
-    /// The clocks showed this time twice when they were put back.
+    /// This local time is ambiguous, because the clocks were put back, as at the end of daylight saving time.
     RepeatedTime {
-        /// The zone of the clocks.
+        /// The time zone.
         zone: String,
     },
     /// The time is a plain number, and nothing specifies its unit or epoch.
@@ -249,7 +250,7 @@ pub enum CellProblem {
     NoDateOrder,
 }
 
-/// What is wrong with a point of line protocol.
+/// What is wrong with a point in InfluxDB line protocol.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::VariantNames)]
 #[serde(tag = "code", rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]

@@ -15,8 +15,8 @@ use super::subject::Judged;
 use crate::finding::{Decision, Remedy};
 use crate::loss::Span;
 
-/// The maximum number of distinct texts in unreadable cells that are suggested as placeholders. More than
-/// this are unlikely to be a logger's codes for a missing reading.
+/// The maximum number of distinct cell texts that are suggested for `null_values`. If the unreadable cells
+/// have more distinct texts, these are unlikely to be a logger's codes for a missing reading.
 const MAX_PLACEHOLDERS: usize = 5;
 
 /// Returns the remedies for all undecided subjects together. If the subjects need different values for one
@@ -121,7 +121,8 @@ impl Remedies<'_, '_, '_> {
         }
     }
 
-    /// Suggests the widest accuracy at which the extremes of a single instrument would give a decision.
+    /// Suggests the loosest accuracy that would let a single instrument's lowest and highest readings be
+    /// decided.
     fn accuracy(&mut self, judged: &Judged<'_, '_, '_>) {
         let extremes = || [judged.tally.least, judged.tally.greatest].into_iter().flatten();
         let beyond = |level: fn(&super::limits::SideLimits) -> f64| {
@@ -281,7 +282,8 @@ fn rounded_down(value: f64) -> f64 {
     libm::fma((value / step).ceil(), step, -step)
 }
 
-/// Rounds a duration up to a whole number of a unit that suits its size.
+/// Rounds a duration up to whole days, hours, minutes, seconds or milliseconds. Uses the largest unit that
+/// fits into the duration at least three times.
 fn rounded_up(span: TimeSpan) -> TimeSpan {
     let units = [TimeSpan::DAY, TimeSpan::HOUR, TimeSpan::MINUTE, TimeSpan::SECOND, TimeSpan::MILLISECOND];
     let unit = units.into_iter().find(|unit| span >= 3 * *unit).unwrap_or(TimeSpan::NANOSECOND);

@@ -34,13 +34,14 @@ pub struct Clock {
 /// finding passes it on to the next.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Carryover {
-    /// The end of the time that the summaries cover, or `None` for a new inquiry.
+    /// The time up to which the summaries cover the readings, or `None` for a new inquiry.
     pub(super) settled: Option<Timestamp>,
-    /// For each instrument, the start time of its latest call that was judged. A reading counts as late if a
-    /// later call returns it and its time is already covered by the summaries.
+    /// For each instrument, the start time of the latest call to it whose readings were judged. This is used
+    /// to detect late readings. A reading is late if a later call returns it and the summaries already cover
+    /// its time.
     #[serde(default)]
     pub(super) called: BTreeMap<String, Timestamp>,
-    /// The start time of the first call that returned an observation.
+    /// The start time of the first call to an instrument that returned an observation.
     #[serde(default)]
     first_call: Option<Timestamp>,
     /// The summary of each subject's values over time, keyed by requirement and then by subject.
@@ -60,8 +61,8 @@ pub struct Carryover {
     /// The times at which the belief was in a state other than the asserted one.
     #[serde(default)]
     pub(crate) departures: Departures,
-    /// The time up to which the belief decided on the asserted state, and the lowest probability that this
-    /// state had until then.
+    /// The time up to which the belief has confirmed the asserted state, and the lowest probability of that
+    /// state until then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) held: Option<(Timestamp, f64)>,
     /// The instruments that were outvoted during the time that `held` covers.
@@ -70,18 +71,19 @@ pub struct Carryover {
     /// Instruments with data that reached the host and were dropped before they were judged.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub lost: BTreeSet<String>,
-    /// The data that will never be read.
+    /// The losses whose data can never be recovered.
     #[serde(default, skip_serializing_if = "Losses::is_empty")]
     pub losses: Losses,
     /// For each instrument whose clock is ahead of the host's clock, the difference between the clocks.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub clocks_ahead: BTreeMap<String, TimeSpan>,
     /// A second carryover that exists only while an instrument's clock is ahead. It uses the arrival times of
-    /// that instrument's readings as their timestamps. Alarms and states come from this second carryover.
+    /// that instrument's readings as their timestamps. Alarms and the subjects' current states are computed
+    /// from this second carryover.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) at_arrival: Option<Box<Self>>,
-    /// If the manifest was edited during the record, the time in which each requirement applied to each
-    /// instrument.
+    /// The time ranges in which each requirement applied to each instrument. Needed only if the manifest was
+    /// edited during the time that is judged.
     #[serde(skip)]
     pub(crate) stints: Stints,
     /// The losses whose data a later round may still read. This field is set again for each finding.
@@ -117,8 +119,8 @@ impl Carryover {
     }
 
     /// Returns the carryover for the inquiry that takes over after an edit. `before` is the old plan, and
-    /// `after` is the new one. A subject's summary is kept if its instruments read in the same way under both
-    /// plans.
+    /// `after` is the new plan. A subject's summary is kept if the edit did not change how the subject's
+    /// instruments take their readings.
     #[must_use]
     pub fn handed_over(&self, before: &Plan, after: &Plan) -> Self {
         let mut next =
@@ -163,9 +165,9 @@ impl Carryover {
         next
     }
 
-    /// Passes summaries on between the parts of an edited requirement. Edits split a requirement into
-    /// consecutive parts, which `plan` lists newest first. `judged` is the result of one part, and `used`
-    /// holds that part's summaries, from which the next part continues.
+    /// Passes the summaries of one part of an edited requirement on to the next part. Edits split a
+    /// requirement into consecutive parts, which `plan` lists newest first. `judged` is the result of the
+    /// finished part, and `used` holds its summaries.
     pub(crate) fn take_part(&mut self, plan: &Plan, judged: &RequirementFinding, used: &Self) {
         let mut parts = plan
             .requirements
@@ -253,8 +255,8 @@ impl Carryover {
         self.witnesses.get(quantity).into_iter().flatten().map(String::as_str)
     }
 
-    /// Returns why some data of an instrument were not judged, or `None` if there is no such reason. Such
-    /// data might refute a result that the other data confirm.
+    /// Returns why some data of an instrument were not judged, or `None` if none of its data were dropped or
+    /// are waiting to be read. Unjudged data might show a violation that the other data do not show.
     pub(crate) fn unjudged(&self, instrument: &str) -> Option<Unjudged> {
         if self.lost.contains(instrument) {
             Some(Unjudged::Dropped { instrument: instrument.to_owned() })

@@ -1,4 +1,5 @@
-//! Combines several records into one course: the consensus of instruments, or a formula over quantities.
+//! Combines several instruments' records into one course, which is a series of values over time. The course
+//! is either the consensus of the instruments or the result of a formula.
 //!
 //! The course has a value at each time at which one of the records has a reading. The other records are
 //! linearly interpolated at that time.
@@ -32,8 +33,9 @@ impl<'r, 't, 'a> Group<'r, 't, 'a> {
     }
 }
 
-/// Adds the course of a formula over the groups to the tallies. Without a formula, there is one group, and
-/// the course is its consensus. `each` is called with every value of the course.
+/// Evaluates `formula` over time with one input from each group, and adds the resulting values to `tallies`.
+/// Without a formula, there is one group, and the values are its consensus. `each` is called with every
+/// value.
 pub(super) fn follow(
     groups: &[Group<'_, '_, '_>],
     formula: Option<&Formula>,
@@ -90,14 +92,14 @@ pub(super) fn follow(
     }
 }
 
-/// A position in a record, between the last moment and the next.
+/// A position in a record, between the last reading that was consumed and the remaining readings.
 struct Cursor<'r, 't, 'a> {
     record: &'r Record<'t, 'a>,
     last: Option<Value>,
     rest: Points<'r>,
 }
 
-/// What one record contributes to a moment.
+/// One instrument's contribution to the combined value at one time.
 struct Part<'a> {
     id: &'a str,
     reference: Option<u32>,

@@ -22,9 +22,9 @@ pub(super) enum Cause {
         side: usize,
         sample: Sample,
     },
-    /// Excursions lasted longer than permitted. If `is_certain`, they did so even when counting only the time
-    /// beyond the limit by more than the guard band. Otherwise they did so only when the time within the
-    /// guard band is counted too.
+    /// Excursions lasted longer than permitted. If `is_certain` is set, this holds even for the time in which
+    /// the value exceeded the limit by more than the guard band. Otherwise it holds only if the time within
+    /// the guard band is counted too.
     TooLong {
         used: AllowanceUse,
         permitted: TimeSpan,
@@ -57,7 +57,7 @@ pub(super) enum Cause {
     Contradicted,
     /// An input of a formula has two different rows for this moment.
     Ambiguous(Timestamp),
-    /// Some data were not judged, whether they were dropped or are still available.
+    /// Some data were not judged, either because they were dropped or because they could not be used.
     Unjudged(Unjudged),
     /// A loss of data that `max_loss` does not tolerate.
     Lost(Span),
@@ -104,7 +104,7 @@ pub(super) fn causes(limits: &Limits, tally: &Tally) -> Vec<Cause> {
     let is_contradicted = tally.dissenters.values().any(|one| !one.is_outvoted);
     let facts = [
         (is_contradicted, Cause::Contradicted),
-        // An overload is the reason for the gap that it leaves, so it is listed before the gap.
+        // An overload leaves a gap in the record. List the overload first, because it explains the gap.
         (tally.has_overload, Cause::Excluded),
         (tally.samples == 0 && !is_contradicted, Cause::NoReading),
         (tally.samples > 0 && tally.unassessed > TimeSpan::ZERO, Cause::Unseen),
@@ -138,7 +138,7 @@ pub(super) fn faults(tally: &Tally) -> Vec<Cause> {
 /// together, so the guard band of their mean applies. A failure is not certain if the record has gaps,
 /// because the missing time may have been cold.
 fn mean_too_warm(limits: &Limits, tally: &Tally) -> Option<Cause> {
-    /// The relative amount by which rounding errors may have increased the sums.
+    /// A relative tolerance for rounding errors, which may have made the sums slightly too large.
     const ROUNDING: f64 = 1e-9;
     let (max, [_, uncertainty, activity]) = limits.max_mkt.zip(tally.sums.means())?;
     let is_above =

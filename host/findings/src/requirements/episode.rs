@@ -1,5 +1,6 @@
-//! An episode is an excursion as alarms see it. It ends only when the value is far enough back within the
-//! limit to close an alarm. So neither a brief return within the limit nor a gap restarts an alarm's delay.
+//! Tracks episodes. An episode is an excursion as alarms count it: it ends only when the value is far enough
+//! back within the limit to close an alarm. So neither a brief return within the limit nor a gap restarts an
+//! alarm's delay.
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -16,8 +17,9 @@ pub(super) struct Episode {
 }
 
 impl Episode {
-    /// Returns the episode that is in progress after a sample, if any. `previous` is the preceding sample, if
-    /// the course can be interpolated from it to this one.
+    /// Returns the episode that is in progress after `sample`, if any. `before` is the episode that was in
+    /// progress before it. `previous` is the preceding sample, and is set only if values can be interpolated
+    /// between the two samples.
     pub(super) fn after(
         before: Option<Self>,
         limits: &Limits,

@@ -33,10 +33,11 @@ pub(crate) struct Evidence<'t, 'a> {
 }
 
 impl Evidence<'_, '_> {
-    /// Returns the cause of an unknown value if more than `tolerated` instruments have one. Only the
-    /// instruments that `is_witness` selects are counted. A value is unknown if a step failed, or if a
-    /// reading is not a number in the quantity's unit. In a running inquiry, a failed step counts as a gap
-    /// instead.
+    /// Returns why a value of `quantity` is unknown, if more than `tolerated` instruments have an unknown
+    /// value. Only the instruments that `is_witness` selects are counted.
+    ///
+    /// A value is unknown if a step failed, or if a reading is not a number in the quantity's unit. In a
+    /// running inquiry, a failed step counts as a gap instead.
     pub(crate) fn unknown_value(
         &self,
         carryover: &Carryover,
@@ -63,8 +64,8 @@ impl Evidence<'_, '_> {
         })
     }
 
-    /// Returns the settled time: readings before it can never be excluded by an axiom later. Returns `None`
-    /// if the inquiry is not running.
+    /// Returns the time before which readings are final, because no axiom can exclude them later. Returns
+    /// `None` if the inquiry is not running.
     fn settled(&self) -> Option<Timestamp> {
         let clock = self.clock?;
         Some((clock.now - self.plan.settling()).max(clock.since))

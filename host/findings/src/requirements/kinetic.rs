@@ -28,7 +28,8 @@ struct Bucket {
     number: i64,
     /// The seconds of the bucket that are covered by readings.
     seconds: f64,
-    /// The kinetic activity integrated over the bucket, in activity times seconds.
+    /// The kinetic activity integrated over the bucket (activity × seconds), for the better, measured and
+    /// worse variants of the values.
     sums: [f64; 3],
 }
 

@@ -19,16 +19,17 @@ pub(super) struct Limits {
     pub(super) max_mkt: Option<f64>,
     /// The range of values that raise no warning.
     pub(super) calm: RangeInclusive<f64>,
-    /// The upper and the lower side, if they have a limit.
+    /// The limits of the upper and the lower side. A side without a limit has no entry.
     pub(super) sides: Vec<SideLimits>,
     /// The allowances, in the manifest's order.
     pub(super) allowances: Vec<Permitted>,
     pub(super) kinetic: Vec<KineticLimit>,
     /// Converts from the quantity's unit to kelvin. `None` if the quantity is not a temperature.
     kelvin: Option<Converter>,
-    /// The risk that the guard band is chosen for, or `None` if the decision rule is simple acceptance.
+    /// The accepted risk of a wrong decision, which determines the guard band. `None` if the decision rule is
+    /// simple acceptance.
     pub(super) risk: Option<f64>,
-    /// The guard band in standard uncertainties.
+    /// The width of the guard band, as a multiple of the standard uncertainty.
     pub(super) guard: f64,
     /// How far a value must be back within a limit to close an alarm, if the requirement sets this.
     pub(super) hysteresis: Option<f64>,
@@ -104,8 +105,8 @@ impl Limits {
         // Unit conversion may move a limit slightly inwards, so the limits are widened by the rounding error.
         // That error is larger on scales with an offset.
         let zero = kelvin.as_ref().map_or(0.0, |kelvin| kelvin.value(0.0)).abs();
-        // Temperature differences are also written in kelvin, and only the quantity's name distinguishes them
-        // from temperatures.
+        // A unit of kelvin can mean a temperature or a temperature difference. Only the quantity's name tells
+        // the two apart.
         let is_temperature = !is_derived && (zero > 0.0 || asked.quantity.contains("temp"));
         let needs_kelvin = asked.max_mkt.is_some() || asked.allow.iter().any(|one| one.kinetic.is_some());
         let mut limits = Self {
@@ -191,8 +192,8 @@ impl Limits {
 }
 
 /// Returns how far before the start of a period the evaluation begins, so that excursions and windows that
-/// cross the start are measured in full. The result is twice the longest such duration in the plan, but at
-/// least one day. It is 0 for a plan without periods.
+/// cross the start are measured in full. The result is twice the plan's longest allowance duration, window or
+/// settling time, but at least one day. It is 0 for a plan without periods.
 pub fn lead_in(plan: &Plan) -> TimeSpan {
     let allowances = plan.requirements.iter().flat_map(|asked| &asked.allow);
     let durations =
@@ -213,7 +214,8 @@ impl SideLimits {
         if self.is_upper { a.max(b) } else { a.min(b) }
     }
 
-    /// Creates the limits of one side. Also stores in each allowance the value beyond which it counts time.
+    /// Creates the limits of one side. Also stores in each allowance its threshold: time spent beyond this
+    /// value counts against the allowance.
     fn new(is_upper: bool, limit: f64, zero: f64, allowances: &mut [Permitted]) -> Self {
         let sign = if is_upper { 1.0 } else { -1.0 };
         let lenient = |level: f64| level + 16.0 * f64::EPSILON * level.abs().max(zero);
@@ -225,8 +227,8 @@ impl SideLimits {
         bounds.sort_by(|a, b| a.0.total_cmp(&b.0));
         let mut spells = Vec::new();
         let mut level = sign * limit;
-        // The allowances form steps outwards from the limit. Each one limits the time spent beyond the bound
-        // of the previous step.
+        // The allowances form nested bands outside the limit. Each allowance limits the time spent beyond the
+        // outer bound of the previous band, or beyond the limit itself for the first band.
         for equal in bounds.chunk_by(|a, b| a.0 == b.0) {
             for (_, position) in equal {
                 let one = &mut allowances[*position];

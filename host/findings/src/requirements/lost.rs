@@ -11,24 +11,28 @@ use super::tally::Tally;
 use crate::finding::{Decision, Gap};
 use crate::loss::{Losses, Span};
 
-/// Returns the losses of an instrument that the requirement does not tolerate. A loss is ignored as outside
-/// the period only if the requirement's own `from` or `until` excludes it. If the requirement leaves an end
-/// open, that end is derived from the readings, and data lost there would otherwise shorten the period
-/// unnoticed.
+/// Returns the losses of an instrument that the requirement does not tolerate.
+///
+/// Only the requirement's own `from` and `until` can exclude a loss by its time. If the requirement omits one
+/// of them, that end of the period is derived from the readings. Filtering by a derived end would hide data
+/// that were lost at the start or end of the record.
 pub(super) fn counting<'l>(losses: &'l Losses, asked: &Requirement, id: &str) -> Vec<&'l Span> {
     let from = asked.from.unwrap_or(Timestamp::MIN);
     let until = asked.until.unwrap_or(Timestamp::MAX);
     losses.beyond(id, asked.max_loss).filter(|span| span.loss.touches(from, until)).collect()
 }
 
-/// Returns whether a loss lies between two moments and so turns that time into a gap. An unreadable row does
-/// not count. It is treated like a missing reading, because a gap could split a long excursion into short
-/// parts that an allowance covers.
+/// Returns whether data were lost between the readings at `after` and `before`, which turns that time into a
+/// gap.
+///
+/// An unreadable row does not count, and is treated like a missing reading. If it caused a gap, the gap could
+/// split a long excursion into short parts that an allowance covers.
 pub(super) fn is_between(lost: &[&Span], after: Timestamp, before: Timestamp) -> bool {
     lost.iter().any(|span| !span.loss.is_of_rows() && after < span.loss.until && span.loss.from < before)
 }
 
-/// Adds the longest loss to `causes`, as the first of the causes that leave the subject undecided.
+/// Adds the longest loss to `causes`. It is inserted after the causes that make the subject fail, and before
+/// those that leave it undecided.
 pub(super) fn add_cause(causes: &mut Vec<Cause>, lost: &[&Span], tally: &Tally, max_gap: TimeSpan) {
     let Some(longest) = lost.iter().max_by_key(|span| span.longest()) else { return };
     if tally.gaps.listed().all(|gap| gap.from.abs_diff(gap.until) <= max_gap) {

@@ -1,4 +1,4 @@
-//! Requirements: did a quantity stay within its limits, all the time?
+//! Decides requirements: whether a quantity stayed within its limits for the whole period.
 //!
 //! A decision depends only on the readings and on numbers that the finding states. Nothing is estimated from the shape of a
 //! record. `docs/reference/decision-rule.md` has the rule, and reports print it with a requirement's numbers.
@@ -15,8 +15,8 @@
 //! | `carryover`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
 //! # Running inquiries
-//! [`Carryover`] holds a summary of each course up to the *settled* time. Before that time, no axiom can
-//! exclude a reading any more. Later readings are judged anew each time.
+//! [`Carryover`] holds a summary of each course (a subject's values over time) up to the *settled* time.
+//! Before that time, no axiom can exclude a reading any more. Later readings are judged anew each time.
 
 mod advice;
 mod alarms;

@@ -1,17 +1,17 @@
-//! A fast path for readings that change no extreme and no state, which are nearly all readings of a long
-//! record.
+//! A fast path for readings that change no extreme and no state. Nearly all readings of a long record are of
+//! this kind.
 //!
-//! A reading is quiet if it lies well inside all limits. A later reading whose value lies between those of
-//! quiet readings is quiet too, and is not an extreme. Such a reading changes only the sums of a summary,
-//! with bit-for-bit the same result as [`Tallies::push`].
+//! A reading is quiet if it lies well inside all limits. If a later reading's value lies between the values
+//! of two quiet readings, it is quiet too, and cannot be a new extreme. For such a reading, the fast path
+//! updates only the sums of the summary. The result is bit for bit the same as with [`Tallies::push`].
 
 use super::record::{Record, Value};
 use super::tally::Tallies;
 use crate::finding::State;
 use crate::points::Points;
 
-/// The least and the greatest value among the latest quiet readings, and the bits of the two uncertainties
-/// (own and shared) that all of these readings have.
+/// The range of values (least and greatest) of the latest quiet readings, and their own and shared
+/// uncertainty as raw bits. All of these readings have the same two uncertainties.
 #[derive(Default)]
 pub(super) struct Quiet(Option<([f64; 2], [u64; 2])>);
 
@@ -20,8 +20,8 @@ fn uncertainty(value: &Value) -> [u64; 2] {
 }
 
 impl Quiet {
-    /// Takes note of `last`, the most recent reading that was added to `tallies`. Then adds readings from
-    /// `next` for as long as the fast path applies. Returns the remaining readings.
+    /// Updates the quiet range with `last`, the most recent reading that was added to `tallies`. Then adds
+    /// readings from `next` for as long as the fast path applies. Returns the remaining readings.
     pub(super) fn pass<'p>(
         &mut self,
         tallies: &mut Tallies<'_>,

@@ -17,7 +17,7 @@ use crate::finding::{
 use crate::loss::{Span, unreadable};
 use crate::reading::is_overload;
 
-/// The most dissenting instruments that a reason names.
+/// The maximum number of instruments that a reason lists as contradicting the consensus.
 const MAX_DISSENTERS: usize = 3;
 
 /// The inputs for building the reasons of one subject.
@@ -88,7 +88,8 @@ impl SubjectReasons<'_, '_, '_> {
                 let counted = if is_total { Counted::InTotal } else { Counted::PerExcursion };
                 let (least, most) = if is_total { used.total } else { used.longest };
                 if is_certain {
-                    // An excursion may have gone on during a gap.
+                    // The duration is not exact if the record has a gap, because an excursion may have
+                    // continued during it.
                     let is_exact = least == most && tally.gaps.listed().next().is_none();
                     SubjectReason::TooLong { counted, permitted, lasted: least, is_exact }
                 } else {

@@ -33,7 +33,8 @@ pub(super) struct Record<'t, 'a> {
     pub(super) kind: Kind,
     /// Whether each reading stays valid until the next one, because the sensor reports only changes.
     pub(super) holds: bool,
-    /// The calibration reference, whose error this instrument shares with other instruments.
+    /// The calibration reference, if any. Instruments that were calibrated against the same reference share
+    /// its error.
     pub(super) reference: Option<u32>,
 }
 
@@ -52,7 +53,7 @@ pub(super) enum Kind {
 pub(super) struct Value {
     pub(super) time: Timestamp,
     pub(super) value: f64,
-    /// The least and the greatest of the readings.
+    /// The least and the greatest of the readings that `value` is the mean of.
     pub(super) extremes: [f64; 2],
     /// The instrument's own standard uncertainty; NaN if none is stated.
     pub(super) own: f64,
@@ -67,8 +68,8 @@ impl Value {
         Sample { time: self.time, value: self.value, uncertainty: uncertainty.max(0.0) }
     }
 
-    /// Returns the least or else the greatest of the readings if it lies on the opposite side of a limit from
-    /// `value`. Returns `None` if neither does. See [`Limits::separates`].
+    /// Returns the lowest or the highest reading of this moment, if a limit separates it from `value`. The
+    /// lowest reading is checked first. See [`Limits::separates`].
     pub(super) fn against(&self, limits: &Limits, value: f64) -> Option<Sample> {
         let readings = self.extremes.map(|value| Sample { value, ..self.sample() });
         readings.into_iter().find(|reading| limits.separates(reading, value))
@@ -81,8 +82,8 @@ pub(super) struct Excluded {
     pub(super) row: Row,
     pub(super) time: Timestamp,
     pub(super) value: f64,
-    /// Whether the reading may be a real value and not a sensor fault. If so, the subject cannot be decided
-    /// to conform.
+    /// Whether the reading may be a real value and not a sensor fault. If so, the decision on the subject
+    /// cannot be "conforms".
     pub(super) may_be_true: bool,
 }
 
@@ -92,7 +93,7 @@ impl<'t, 'a> Record<'t, 'a> {
         let Evidence { plan, table, judged, clock, .. } = *evidence;
         let Some(quantity) = table.quantity_named(quantity) else { return Vec::new() };
         let traces = traces(table, judged, quantity);
-        // An instrument that was read once has no interval of its own.
+        // The fallback for an instrument that was read only once, and so has no sampling interval of its own.
         let shortest = traces.iter().filter_map(|trace| trace.sampling_interval).min();
         let record = |trace: Trace<'t>| {
             let id = table.instruments[trace.instrument as usize];
@@ -218,8 +219,8 @@ impl<'t, 'a> Record<'t, 'a> {
     }
 
     /// For a sensor that reports only changes, returns the last reading before `time`, with its timestamp set
-    /// to `time`. Returns `None` for other sensors, and unless `time` lies between two readings and outside
-    /// any gap.
+    /// to `time`. Returns `None` for other sensors. Also returns `None` if `time` is in a gap or is not
+    /// strictly between two readings.
     pub(super) fn held_at(&self, time: Timestamp) -> Option<Points<'_>> {
         let (before, after) = self.points().split_at_time(time);
         let last = before.split_at(before.len().checked_sub(1)?).1;

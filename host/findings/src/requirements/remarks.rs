@@ -10,7 +10,7 @@ use crate::finding::{MAX_OF_ONE_KIND, RecordEnd, Remark, RequirementFinding};
 use crate::points::Point;
 use crate::units::Converter;
 
-/// The minimum number of equal readings that is suspicious. Fewer are common by chance.
+/// The minimum number of equal readings that counts as suspicious. Shorter runs often occur by chance.
 const MIN_EQUAL: usize = 20;
 /// Numbers that many loggers write for a broken or missing probe. -196.6 °F is -127 °C.
 pub const ERROR_CODES: [f64; 6] = [-99.9, -127.0, -196.6, -999.0, -999.9, -9999.0];
@@ -50,8 +50,8 @@ pub(super) fn is_same(one: &Remark, other: &Remark) -> bool {
     one == other || (figures(one).is_some() && figures(one) == figures(other))
 }
 
-/// Returns a remark about the readings outside the range from `from` to `until`, so that the reader does not
-/// overlook them.
+/// Returns a remark about the readings that lie outside the requirement's `from` and `until`, so that the
+/// reader does not overlook them.
 fn outside(requirement: usize, asked: &Requirement, records: &[&Record<'_, '_>]) -> Option<Remark> {
     if asked.from.is_none() && asked.until.is_none() {
         return None;
@@ -144,8 +144,9 @@ fn copies(records: &[&Record<'_, '_>]) -> impl Iterator<Item = Remark> {
     })
 }
 
-/// Returns a remark if a temperature and a temperature difference may have been confused. This happens if the
-/// limits are in °C or °F and the readings in kelvin are too cold to be temperatures, or the other way round.
+/// Returns a remark if a temperature and a temperature difference may have been confused. One case is limits
+/// in °C or °F with readings in kelvin that are too low to be real temperatures. The other is the reverse,
+/// with the limits in kelvin.
 fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<Remark> {
     const DEEP_COLD: f64 = 273.15 / 2.0;
     let written = asked.unit.as_deref()?;
@@ -174,7 +175,7 @@ fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
     })
 }
 
-/// Returns a remark about the longest interval between the records that no record covers.
+/// Returns a remark about the longest time between the subjects' records that none of them covers.
 fn uncovered(asked: &RequirementFinding) -> Option<Remark> {
     let own =
         asked.subjects.iter().map(|one| (one.from.unwrap_or(asked.from), one.until.unwrap_or(asked.until)));

@@ -77,8 +77,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let mut tallies = self.begin(id, &records);
         let mut excluded = Vec::new();
         if let Some(record) = record {
-            // Give the summary only permanent losses. A summary cannot undo a gap if a loss is later
-            // recovered.
+            // Pass only permanent losses to the summary. A recoverable loss may be recovered later, and the
+            // summary could not undo the gap.
             let for_good = lost::counting(&self.carryover.losses, self.asked, id);
             let period = tallies.followed();
             let held = |time| record.held_at(time).filter(|_| self.evidence.clock.is_none());
@@ -185,7 +185,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     }
 
     /// Judges a derived quantity. `inputs` has the instruments and the records of each quantity in the
-    /// formula. The returned course holds the extremes of `stretches` equal time intervals.
+    /// formula. To thin the returned `course`, the time is split into `stretches` equal intervals, and only
+    /// the extremes of each are kept.
     pub(super) fn derived(
         &mut self,
         name: &str,
@@ -290,9 +291,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         tallies
     }
 
-    /// Calls `judge` for each instrument, and returns the results in the order of `ids`. Edits of the
-    /// manifest split an instrument into consecutive parts. These are judged in time order, because each part
-    /// continues from the previous one.
+    /// Calls `judge` for each instrument, and returns the results in the order of `ids`. After an edit of the
+    /// manifest, one instrument may appear as several consecutive parts. The calls are made in time order,
+    /// because each part continues from the previous part.
     pub(super) fn each<T>(&mut self, ids: &[&str], mut judge: impl FnMut(&mut Self, &str) -> T) -> Vec<T> {
         let mut order = Vec::from_iter(0..ids.len());
         let stints = self.carryover.stints.get(&self.asked.id);
@@ -354,8 +355,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         if let Some(cause) = self.carryover.unjudged(id) {
             return Some(cause);
         }
-        // A running inquiry skips this check for a clock that is ahead. It examines the values of the
-        // future-dated readings instead.
+        // Only a finished record is rejected because its clock is ahead. A running inquiry examines the
+        // values of the future-dated readings instead.
         if self.evidence.clock.is_none()
             && let Some(ahead) = self.carryover.clocks_ahead.get(id)
         {

@@ -2,7 +2,7 @@
 //!
 //! A sample is weighted by half of the interval on each side. A sample at the edge of a gap or of the record
 //! is weighted by the whole interval on its other side. For equal intervals, the mean is therefore the plain
-//! average. A sample that holds until the next one is weighted by the interval after it.
+//! average. If the sensor reports only changes, a sample is weighted by the interval after it.
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};

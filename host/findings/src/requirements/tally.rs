@@ -46,14 +46,15 @@ pub(super) struct Tallies<'l> {
     pub(super) kept: Tally,
     /// The summary up to the end of the period.
     pub(super) all: Tally,
-    /// The time from which samples are processed. If that is before the period, excursions and windows
-    /// continue across the period's start.
+    /// The time from which samples are processed. It may be before the period, so that excursions and moving
+    /// windows that cross the period's start are measured in full.
     pub(super) lead_from: Timestamp,
     /// The summary of the time before the period.
     pub(super) lead: Option<Box<Tally>>,
-    /// Whether the period follows another one, so that a gap across its start is measured at its full length.
+    /// Whether the period directly follows another period. If so, a gap across its start is measured at its
+    /// full length.
     pub(super) is_joined: bool,
-    /// Whether each sample holds until the next one.
+    /// Whether each sample stays valid until the next one, because the sensor reports only changes.
     pub(super) holds: bool,
     /// The samples for alarms, if the inquiry has alarms.
     pub(super) recent: Option<Recent>,
@@ -85,7 +86,8 @@ struct Moment<'s> {
     states_accuracy: bool,
     /// Whether the previous sample's value held until this sample.
     follows_held: bool,
-    /// The longest time that an extreme is assumed to have lasted if there is no earlier sample.
+    /// If there is no earlier sample, the longest time that the moment's extreme reading is assumed to have
+    /// lasted.
     max_gap: TimeSpan,
 }
 
@@ -159,7 +161,8 @@ impl Tallies<'_> {
         self.lead = before.origin.map(|_| Box::new(before.clone()));
     }
 
-    /// Returns the period extended back to include its lead-in.
+    /// Returns the period with its start moved back to `lead_from`. Samples are processed over this whole
+    /// range.
     pub(super) fn followed(&self) -> Period {
         Period { from: self.lead_from, ..self.period }
     }
@@ -198,7 +201,7 @@ pub(super) struct Tally {
     /// The least and the greatest reading at the moment of `last`, if that moment had several readings.
     #[serde(skip_serializing_if = "Option::is_none")]
     spread: Option<[f64; 2]>,
-    /// The state at `until`.
+    /// The subject's state (ok, warning or alarm) at the time `until`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) present: Option<Present>,
     pub(super) samples: u64,
@@ -231,8 +234,8 @@ pub(super) struct Tally {
     pub(super) kinetic: Vec<Kinetic>,
     /// The instruments with a reading that contradicted the combined value at its moment.
     pub(super) dissenters: Dissenters,
-    /// An empty placeholder. It is written only because cluster members that support no data format later
-    /// than 3 require this field.
+    /// An unused field that is always empty. It is written only because cluster members that support only
+    /// data format 3 or earlier require it.
     #[serde(skip_deserializing)]
     roughness: Empty,
 }
@@ -310,8 +313,9 @@ impl Tally {
             next.go_on_from(self.clone(), true);
             next.present = self.present;
         }
-        // Decide whether the course continues from the last sample. Interpolation from that sample happens
-        // only if the summary ends exactly at it, so moving `until` by one nanosecond prevents it.
+        // Decide whether the course continues from the last sample. The next sample is interpolated from that
+        // sample only if the summary ends exactly at its time. So to break the course, move `until` forward
+        // by one nanosecond.
         if is_unchanged || next.sides.iter().any(|side| side.open.is_some()) {
             next.origin = Some(last.time);
         } else {

@@ -1,6 +1,6 @@
 //! Handles readings that a running inquiry cannot add to its summary, because they arrived after their time
-//! was judged or are dated in the future. If such a reading may lie beyond the limits, the requirement cannot
-//! be decided to conform.
+//! was judged or are dated in the future. If such a reading may lie beyond the limits, the decision on the
+//! requirement cannot be "conforms".
 
 use std::collections::BTreeMap;
 
@@ -92,8 +92,11 @@ impl Judging<'_, '_> {
     }
 
     /// Returns how far in the future a reading may be dated and still be judged before its round is dropped
-    /// from the history. The result is at most an eighth of the history's duration. Up to half of the history
-    /// passes before a reading can no longer be excluded, and the summary may lag behind by another third.
+    /// from the history.
+    ///
+    /// The result is at most an eighth of the history's duration, because the rest is already needed. Up to
+    /// half of that duration passes before axioms can no longer exclude a reading, and the summary may lag
+    /// behind by another third.
     pub(super) fn slack(&self) -> TimeSpan {
         let planned = self.plan.instruments.get(self.record.id);
         let interval = planned.and_then(|planned| planned.probe_interval).unwrap_or(TimeSpan::MAX);

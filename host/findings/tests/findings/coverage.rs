@@ -10,8 +10,8 @@ use crate::common::{normal, of_series, plan, temperatures};
 
 const TRIALS: u64 = 500;
 const TRUTH: f64 = 20.0;
-/// For cases in which most records get no interval: the maximum fraction of all records that may get an
-/// interval that misses the true value.
+/// The maximum fraction of all trials whose interval may miss the true value. It applies to cases in which
+/// most trials get no interval.
 const MOST_MISSED: f64 = 0.06;
 /// The standard uncertainty in kelvin that each instrument states for its systematic error.
 const STATED: f64 = 0.1;
@@ -23,8 +23,8 @@ enum Trouble {
     None,
     /// The instruments differ, and state no accuracy.
     Differences,
-    /// The instruments' real errors are twice as large as they state. This cannot be detected from two
-    /// instruments that happen to agree.
+    /// The instruments' real errors are twice as large as they state. With only two instruments, this cannot
+    /// be detected if they happen to agree.
     FalseStatements,
     /// All instruments were calibrated against the same reference, and share its error.
     SharedReference,
@@ -73,8 +73,8 @@ fn covers(plan: &Plan, ids: &[&str], readings: usize, trouble: Trouble, seed: u6
             let differ = matches!(trouble, Trouble::Differences | Trouble::FalseStatements);
             let difference = if differ { 2.0 * STATED * draw() } else { 0.0 };
             let own = difference + STATED * draw();
-            // Give a single instrument without a stated accuracy no systematic error, because no method could
-            // detect that error.
+            // If there is only one instrument and it states no accuracy, give it no systematic error, because
+            // no method could detect that error.
             let error = TRUTH + shared + if states_nothing && ids.len() == 1 { 0.0 } else { own };
             let memory =
                 if matches!(trouble, Trouble::Memory | Trouble::MemoryAlone) { 0.9_f64 } else { 0.0 };
@@ -92,7 +92,7 @@ fn covers(plan: &Plan, ids: &[&str], readings: usize, trouble: Trouble, seed: u6
     estimate.expanded_uncertainty.map(|expanded| (estimate.value - TRUTH).abs() <= expanded)
 }
 
-/// The rows of the table for one kind of trouble.
+/// Returns the rows of the manual's coverage table for one kind of fault.
 fn rows(trouble: Trouble, name: &str, lengths: &[usize]) -> String {
     let ids = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
     let mut rows = String::new();

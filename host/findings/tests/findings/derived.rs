@@ -60,7 +60,7 @@ fn a_gap_in_one_input_does_not_move_a_difference() {
 
 #[test]
 fn a_product_is_that_of_the_moments_at_which_both_were_read() {
-    // The voltage fails in the second half, in which the current was not read.
+    // The voltage drops to zero in the second half of the record, in which the current was not read.
     let courses = vec![
         course("voltage", "V", 0..0, |i| if i < 100 { 230.0 } else { 0.0 }),
         course("current", "A", 100..200, |_| 1.0),

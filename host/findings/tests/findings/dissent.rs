@@ -82,8 +82,8 @@ fn readings_of_one_moment_do_not_average_an_excursion_away() {
 
 #[test]
 fn things_that_were_read_at_one_moment_conform_one_by_one() {
-    // The vials are measured on arrival. Half are too cold and half are too warm, so none is within the
-    // limits.
+    // Each reading is one vial, measured on arrival. Half of the vials are too cold and half are too warm, so
+    // none is within the limits.
     let values: Vec<f64> =
         (0..30).map(|i| if i % 2 == 0 { 0.5 } else { 9.3 } + 0.01 * f64::from(i)).collect();
     let mut vials = temperatures(&values, 0.2);

@@ -1,5 +1,5 @@
-//! Tests with records that prove less than they seem to. The causes are too few instruments, old readings
-//! that were dropped, coarse display resolution and zero confidence.
+//! Tests with records that look fine but are not enough to confirm a requirement. The causes are too few
+//! instruments, old readings that were dropped, coarse display resolution and zero confidence.
 
 use inquisitor_findings::finding::{
     Reason, Rule, Side, SubjectReason, TooFewInstruments, Unjudged, Verdict, Withheld,
@@ -180,9 +180,9 @@ fn a_reading_without_any_confidence_counts_for_nothing() {
     assert_eq!(finding.exclusion_counts[0].rule_detail, Some(Rule::SomeConfidence));
 }
 
-/// Returns how many of 20 records are found to violate 2 to 8 °C. Each record has 864 readings that scatter
-/// around a steady value, followed by the values in `then`. The sensor takes a new measurement at every
-/// `held`-th reading, and shows multiples of `step`.
+/// Simulates 20 records, and returns how many are found to violate 2 to 8 °C. Each record has 864 readings
+/// that scatter around a steady value, followed by the values in `then`. The sensor repeats each measurement
+/// for `held` readings, and rounds it to a multiple of `step`.
 fn falsified((around, scatter, accuracy): (f64, f64, f64), step: f64, held: usize, then: &[f64]) -> usize {
     let record = |seed| {
         let measured = normal(seed).flat_map(|noise| vec![around + scatter * noise; held]);

@@ -353,7 +353,8 @@ fn expressions_see_the_reading_and_its_neighbours() {
         plan.falsification.axioms = vec![expression(text)];
         conclude(&plan, &observed, &[])
     };
-    // An expression that names only a quantity applies to its readings, and not to temperatures of the same moment.
+    // An expression that names only the quantity `humidity` applies to the humidity readings. It does not
+    // exclude the temperatures of the same moment.
     assert_eq!(excluded(&run("humidity >= 0 && humidity <= 100")), [("a", 5, Some(0))]);
     // The first reading of each record has no previous one.
     assert_eq!(excluded(&run("quantity != 'temperature' || value - previous < 5.0")), [("a", 3, Some(0))]);
@@ -379,7 +380,7 @@ fn expressions_see_the_reading_and_its_neighbours() {
         },
     );
 
-    // An error excludes the reading, and is reported.
+    // If evaluating the expression fails, the reading is excluded and the error is reported.
     let finding = run("attributes.channel == 1");
     assert_eq!(finding.instruments[0].excluded, 8);
     let error = Some(EvaluationError::Interpreter { message: "No such key: channel".into() });
@@ -596,7 +597,8 @@ mod properties {
                 })
                 .collect();
             let finding = conclude(&plan, &observed, &[]);
-            // NaN and infinities become null in JSON, and null does not read back as a number.
+            // A JSON round trip shows that the finding has no NaN or infinity. Those would become null, which
+            // does not read back as a number.
             let json = serde_json::to_string(&*finding).unwrap();
             let back: Finding = serde_json::from_str(&json).unwrap();
             prop_assert_eq!(&back, &*finding);

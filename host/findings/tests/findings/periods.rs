@@ -1,4 +1,5 @@
-//! Tests of which measures carry over the start of a period, and which restart with it.
+//! Tests of which running values, such as the duration of an excursion or a gap, continue across the start of
+//! a period, and which restart with it.
 
 use inquisitor_findings::Draft;
 use inquisitor_findings::finding::Verdict;

@@ -426,7 +426,7 @@ fn repeated_readings_of_one_item_are_judged_by_their_mean() {
         decide(asked, &[of_series("a", readings)]).verdict
     };
     for of in [Subject::EachInstrument, Subject::Consensus] {
-        // Their mean is 51.2530 ± 0.0026.
+        // The mean of the readings is 51.2530 ± 0.0026.
         assert_eq!(mass(51.2540, of), Verdict::Inconclusive);
         assert_eq!(mass(51.2560, of), Verdict::Verified);
         assert_eq!(mass(51.2500, of), Verdict::Falsified);
@@ -457,8 +457,8 @@ fn instruments_with_different_intervals_keep_a_complete_summary() {
     }
     for round in 0..400_u64 {
         let now = START + round * 30 * SECOND;
-        // Only the last 60 readings of each instrument are available, so those of the quick instrument cover
-        // ten minutes.
+        // Only the last 60 readings of each instrument are available. For the instrument that is read more
+        // often, they cover ten minutes.
         let kept = |interval: u64| {
             let last = round * 30 / interval;
             let seconds: Vec<u64> = (last.saturating_sub(59)..=last).map(|i| i * interval).collect();

@@ -5,8 +5,8 @@
 //! - If the host has an artifact root, a destination must lie beneath `<root>/<tenant>`, and relative paths start there. An absolute
 //!   path below `<root>` is moved into that folder: for the tenant `default`, `<root>/reports` means `<root>/default/reports`. So
 //!   manifests for a host with one tenant still work, and no tenant writes into the folder of another.
-//! - A granted folder must lie beneath a folder that the operator made grantable, and no symbolic link may lead to it. Policies name
-//!   folders, so a name must mean only that folder.
+//! - A granted folder must lie beneath a folder that the operator made grantable, and no symbolic link may
+//!   lead to it. Policies identify folders by path, so a path must never lead to a different folder.
 //!
 //! Each function opens the file or folder and returns its descriptor. No path is checked first and opened later.
 
@@ -18,11 +18,11 @@ use inquisitor_manifest::spec::FileGrant;
 
 use crate::folder::{Error, Folder, plain};
 
-/// A directory that the guest can see. It is held open, because a user-supplied path could resolve to another
-/// directory later.
+/// A directory that a plugin can access. It is held open, because a user-supplied path could resolve to
+/// another directory later.
 #[derive(Debug, Clone)]
 pub struct FolderGrant {
-    /// The path under which the guest sees the directory.
+    /// The path under which the plugin sees the directory.
     pub path: String,
     /// The directory.
     pub folder: Folder,
@@ -30,7 +30,7 @@ pub struct FolderGrant {
     pub read_only: bool,
 }
 
-/// The party that can permit a denied access, and the option to use.
+/// Who can permit a denied access, and the command-line option that does so.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum AllowedBy {
     /// Nobody can allow this access. The manifest must be changed.
@@ -68,9 +68,12 @@ impl Refusal {
 /// Opens a granted folder beneath one of the `roots` that contains the folder and allows the requested
 /// access.
 ///
-/// Roots are opened by name, because the operator or the user of this machine chose them. For the user's own
-/// inquiries, the roots are the grants themselves. If one grant lies inside another that a plugin may write
-/// to, the inner grant is therefore never reached through a link that the plugin made.
+/// A root is opened by its path, following links, because the operator or the user of this machine chose it.
+/// The rest of the path is opened without following links.
+///
+/// For the local user's own inquiries, the grants themselves are the roots. If one grant lies inside another,
+/// the outer grant serves as the root. So a plugin that may write to the outer folder cannot redirect the
+/// inner grant with a link.
 ///
 /// # Errors
 /// Fails if no root contains the folder, if the path from the root passes through a symbolic link, or if the
@@ -79,7 +82,8 @@ pub fn open_grant(grant: &FileGrant, roots: &[FileGrant]) -> Result<FolderGrant,
     let FileGrant { path, read_only } = grant;
     let below = |root: &FileGrant| Path::new(path).strip_prefix(&root.path).ok().map(Path::to_owned);
     let allowing = roots.iter().filter(|root| *read_only || !root.read_only);
-    // Use the outermost root, because no plugin can write to the folder that contains that root.
+    // Use the outermost root. No plugin can write to its parent folder, so no plugin can have replaced it
+    // with a link.
     let found =
         allowing.filter_map(|root| Some((root, below(root)?))).min_by_key(|(root, _)| root.path.len());
     let Some((root, rest)) = found else {

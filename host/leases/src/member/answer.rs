@@ -101,8 +101,8 @@ impl WorkerService {
             }
             protocol::FORMAT => {
                 let format: DataFormat = decode(body).await?;
-                // A worker may switch the data format only up to format 3. That is enough for readings in
-                // columns, which are the only part of a record that needs a format switch.
+                // A worker may upgrade the cluster's data format only as far as format 3. That format
+                // supports readings in columns, and nothing else in a record needs an upgrade.
                 let store = leased(format <= DataFormat::V3 && worker.holds(|_| true))?;
                 match store.use_format(format).await {
                     Err(JournalError::TooEarly(why)) => encode(&FormatReply::Err(why)),

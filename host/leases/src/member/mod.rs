@@ -20,7 +20,7 @@ pub use roster::ConnectedWorker;
 
 /// The access to a cluster member that [`WorkerService`] needs in order to serve workers.
 pub trait Member: Send + Sync + 'static {
-    /// Returns the store that has the inputs of attempts and takes their results.
+    /// Returns the store from which attempts read their inputs, and to which they write their results.
     fn store(&self) -> &dyn AttemptStore;
 
     /// The executors that the leader chooses from.
@@ -29,14 +29,14 @@ pub trait Member: Send + Sync + 'static {
     /// Returns the status that this member reports to workers.
     fn report(&self) -> MemberReport;
 
-    /// Whether the disk is too full for results.
+    /// Whether the disk is too full to store the results of attempts.
     fn is_full(&self) -> bool;
 
     /// Checks whether a tenant may store `bytes` more bytes. Returns the limit that would be exceeded, if
     /// any.
     fn exceeded_limit(&self, tenant: &str, bytes: u64) -> Option<String>;
 
-    /// Whether the API takes new connections.
+    /// Whether this member's HTTP API accepts new connections that workers tunnel to it.
     fn takes_tunnels(&self) -> bool;
 
     /// Serves the HTTP API on a connection that a worker has tunneled to this member.

@@ -1,4 +1,4 @@
-//! One worker as the leader sees it: an executor, and the leases that it holds.
+//! The leader's view of one worker. It presents the worker as an executor, and tracks the worker's leases.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -19,7 +19,8 @@ use super::Member;
 use crate::protocol::Order;
 use crate::{STEP_LEASE, stream};
 
-/// The number of stored blobs that the leader remembers for each worker. A record refers to at most four.
+/// The maximum number of uploaded blobs that the leader remembers for each worker. One record refers to at
+/// most four blobs, plus those of its recording.
 const MAX_STORED: NonZeroUsize = NonZeroUsize::new(4096).unwrap();
 
 pub(super) struct RemoteWorker {
@@ -47,7 +48,8 @@ struct Lease {
     unclaimed: Option<oneshot::Sender<Claim>>,
 }
 
-/// The stream of an attempt. When the guard is dropped, the worker is told that the attempt is over.
+/// A worker's claim of an attempt: the stream of the attempt's frames, and a guard. Dropping the guard tells
+/// the worker that the attempt is over.
 type Claim = (Body, DropGuard);
 
 impl RemoteWorker {

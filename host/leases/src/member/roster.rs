@@ -59,8 +59,8 @@ impl Roster {
                 if is_silent {
                     self.withdraw(entry);
                 }
-                // A worker that is stopping has ceased to poll, but still needs the inputs of its running
-                // attempts.
+                // Keep a worker that has running attempts. A worker that is shutting down has stopped
+                // polling, but still needs the inputs of those attempts.
                 !is_silent || entry.worker.running() > 0
             });
             self.member

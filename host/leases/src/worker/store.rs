@@ -1,4 +1,5 @@
-//! A worker's access to the leader's store, which has the inputs of attempts and takes their results.
+//! A worker's access to the leader's store, from which attempts read their inputs and to which they write
+//! their results.
 
 use std::time::Duration;
 

@@ -1,13 +1,14 @@
 //! Gives a `stream` source to an instrument whose own parameters name an MQTT broker, so that the host
 //! subscribes on the instrument's behalf.
 //!
-//! A keyword in the plugin's schema turns this on. The plugin's name cannot decide it, because earlier
-//! components of the `mqtt` plugin connect to the broker themselves.
+//! A keyword in the plugin's schema turns this on. Checking the plugin's name would not be enough, because
+//! earlier components of the `mqtt` plugin connect to the broker themselves.
 
 use crate::catalogue::PluginInfo;
 use crate::spec::{Capabilities, OF_INSTRUMENT, Parameters, Substrate};
 
-/// The keyword in the schema of a plugin's parameters. `docs/reference/contract.md` describes it.
+/// The keyword in a plugin's parameter schema with which the plugin asks for a `stream` source.
+/// `docs/reference/contract.md` describes it.
 const KEYWORD: &str = "x-inquisitor-source";
 
 /// Returns the `stream` source for an instrument, if its plugin asks for one. The source is only a marker and

@@ -1,6 +1,8 @@
-//! Derives the `types` of `push` and `stream` sources from the parameters of the instruments that read them.
+//! Derives the columns (the parameter `types`) of `push` and `stream` sources from the parameters of the
+//! instruments that read them.
 //!
-//! Such a source must know its columns before the first row arrives. A declared column is never changed.
+//! Such a source must know its columns before the first row arrives. A column that the manifest declares is
+//! never changed.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -16,12 +18,13 @@ use crate::spec::{Instrument, Manifest, Parameters, Substrate};
 /// The columns that every stream has, even if the manifest does not declare them.
 const OF_EVERY_STREAM: [&str; 2] = ["topic", "received"];
 
-/// The maximum number of loose name comparisons between the columns that instruments name and the columns
+/// The maximum number of fuzzy name comparisons between the columns that instruments name and the columns
 /// that a source declares. A million comparisons take about a second.
 const MAX_COMPARISONS: usize = 1_000_000;
 
 /// The type of a column. If instruments need different types for one column, the variant that is declared
-/// later in this enum wins, because a `where` filter can compare values of any type.
+/// later in this enum wins. `Text` has the lowest priority, because a `where` filter can compare values of
+/// any type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Type {
@@ -31,7 +34,7 @@ enum Type {
     Timestamp,
 }
 
-/// The error that deriving the columns would take too much memory or time.
+/// The error for a manifest whose columns would take too much memory or time to derive.
 pub(super) struct TooManyColumns;
 
 /// Returns the manifest after adding to each source the columns that its instruments name. Identical sources
@@ -121,9 +124,9 @@ fn undeclared(
 
 /// Returns the columns that an instrument of a built-in plugin reads.
 ///
-/// If the source declares columns, this returns only the columns that a `table` instrument names in its
-/// parameters. The other plugins then choose among the declared columns, and so does a `table` without
-/// `time`.
+/// If the source declares columns (`has_declared`), this returns only the columns that a `table` instrument
+/// names in its parameters. Other plugins then choose their columns among the declared ones. A `table`
+/// without the parameter `time` chooses its time column in the same way.
 fn columns_of<'m>(
     instrument: &'m Instrument,
     has_declared: bool,

@@ -55,7 +55,8 @@ impl<'a> Compiler<'a> {
         self.parsed.path_of(rest)
     }
 
-    /// Report a mistake in a field of the body, or in the body itself if the field is missing.
+    /// Reports a mistake at the node `at`. If `at` is `None` because the field is missing, the mistake is
+    /// reported at the manifest's body.
     pub(super) fn complain(
         &mut self,
         at: Option<At<'a>>,

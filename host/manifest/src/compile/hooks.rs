@@ -15,8 +15,8 @@ use crate::spec::{
 };
 use crate::tree::At;
 
-/// The maximum total size of all axiom expressions and formulas of derived quantities. Each is parsed and
-/// tried out, which takes up to a tenth of a second.
+/// The maximum total size of all axiom expressions and formulas of derived quantities. The limit bounds the
+/// time for checking them: each is parsed and evaluated as a trial, which takes up to a tenth of a second.
 const MAX_EXPRESSIONS_BYTES: usize = 64 << 10;
 /// The extra bytes that each regular expression (a call of `matches`) counts towards
 /// [`MAX_EXPRESSIONS_BYTES`], because it is compiled to an automaton.
@@ -65,7 +65,8 @@ impl<'a> Compiler<'a> {
         }
     }
 
-    /// Let the catalogue check an expression, unless all expressions together exceed [`MAX_EXPRESSIONS_BYTES`].
+    /// Runs `check` on an expression, and adds the expression's size to the running total. The check is
+    /// skipped once that total exceeds [`MAX_EXPRESSIONS_BYTES`].
     pub(super) fn judge<T: Default>(
         &mut self,
         text: &str,

@@ -21,7 +21,7 @@ use crate::tree::At;
 pub(super) type Resolved = Vec<Option<Arc<PluginInfo>>>;
 
 impl<'a> Compiler<'a> {
-    /// Resolve every instrument, and check that it gets the memory it needs.
+    /// Resolves the plugin of every instrument, and checks that the memory limit is enough for it.
     pub(super) fn instruments(&mut self) -> Resolved {
         let manifest = self.manifest;
         let declared = self.field(&[Manifest::INSTRUMENTS]);
@@ -266,7 +266,8 @@ fn missing(
     match wanted {
         WantedCapability::Http(wanted) => network("http", "HTTP", wanted, &asked.http, servers(parameters)),
         WantedCapability::Tcp(wanted) => {
-            // A granted serial port matches an address that has its name as the host, with any port number.
+            // An address refers to a granted serial port if its host part is the serial port's name. The port
+            // number is ignored.
             let is_serial = |address: &String| {
                 address.rsplit_once(':').is_some_and(|(host, _)| asked.serial.iter().any(|name| name == host))
             };
@@ -275,7 +276,7 @@ fn missing(
             }
             let mut named = devices(parameters);
             named.retain(|address| !is_serial(address));
-            // The shipped plugins take the name of a port as their `address`.
+            // The built-in plugins take the name of a serial port as their `address`.
             let port = parameters.get("address").and_then(Value::as_str).filter(|text| is_port_name(text));
             match port {
                 Some(port)

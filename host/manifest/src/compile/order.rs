@@ -6,9 +6,10 @@
 //! units. The host's own work (analysis, reports, closing) uses the observations, so its groups come after
 //! all observing units in every protocol.
 //!
-//! Between two groups, not every pair of units needs a dependency. The first units of a group, which wait for
-//! no other unit in it, wait for the last units of the previous group, for which no other unit in that group
-//! waits. All other dependencies between the two groups follow from these by transitivity.
+//! Between two groups, not every pair of units needs a dependency. A group's first units are those that wait
+//! for no other unit in the group. Its last units are those that no other unit in the group waits for. The
+//! first units of each group wait for the last units of the previous group. All other dependencies between
+//! the two groups follow by transitivity.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -47,8 +48,8 @@ pub(super) enum Rank {
 pub(super) struct Arranged {
     /// Units in a topological order. Where that leaves a choice, the manifest's order decides.
     pub(super) units: Vec<usize>,
-    /// For each step of the plan, the earlier steps that it waits for. The steps are the parts of the units,
-    /// in order.
+    /// For each step of the plan, the earlier steps that it waits for. The steps are numbered by expanding
+    /// each unit in `units`, in that order.
     pub(super) after: Vec<Vec<usize>>,
     /// For each step, the subset of `after` that `depends_on` names explicitly.
     pub(super) needs: Vec<Vec<usize>>,
@@ -195,8 +196,8 @@ fn walk(start: usize, within: &[Vec<usize>], done: &[bool]) -> Vec<usize> {
         path.push(unit);
         match within[unit].iter().copied().find(|&before| !done[before]) {
             Some(before) => unit = before,
-            // This should not happen. If no unit is free, every remaining unit waits for another remaining
-            // unit.
+            // This should not happen. The walk starts only when no unit is ready, so every remaining unit
+            // waits for another remaining unit.
             None => break,
         }
     }

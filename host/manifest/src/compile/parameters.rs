@@ -18,14 +18,14 @@ use crate::secret;
 use crate::spec::{Instrument, Manifest, Parameters, Phase, Protocol, Step};
 use crate::tree::At;
 
-/// The budget for checking all parameters of a manifest. The cost is roughly the number of parameter values
-/// times the number of values in their schema. Ten thousand steps with ten parameters each and a schema of a
-/// hundred values use a tenth of the budget.
+/// The work budget for checking all parameters of a manifest. The work is roughly the number of parameter
+/// values times the number of JSON values in their schema. For scale, ten thousand steps with ten parameters
+/// each and a schema of a hundred values use a tenth of the budget.
 const MAX_WORK: usize = 100_000_000;
 
-/// The cost of regex matching relative to schema validation. Running this many states of a regex's automaton
-/// over one byte costs as much as checking one value against one node of the schema. A linear-time regex
-/// engine may have to run all states for each byte.
+/// The factor that converts the cost of regex matching into the units of [`MAX_WORK`]. Running this many
+/// states of a regex's automaton over one byte costs as much as checking one value against one node of the
+/// schema. A linear-time regex engine may have to run all states for each byte.
 const STATES_LIKE_A_NODE: usize = 2;
 
 /// The maximum number of errors reported for one object of parameters. A schema can refuse the same value
@@ -310,7 +310,8 @@ fn collect_units<'v>(
     }
 }
 
-/// Whether an error may be due to a secret whose value is not known yet. The plugin checks that value later.
+/// Whether a validation error should be ignored because it may come from a secret reference, whose value is
+/// not known yet. The plugin checks that value later.
 fn excused(error: &ValidationError<'_>) -> bool {
     let instance = error.instance();
     if let Value::String(text) = instance.as_ref() {
@@ -322,7 +323,8 @@ fn excused(error: &ValidationError<'_>) -> bool {
         return if is_type { secret::is_whole(text) } else { secret::text_has_secret(text) };
     }
     match error.kind() {
-        // These errors about an object or a list do not depend on the texts in it.
+        // These errors concern the structure of an object or a list, so no secret inside it can be their
+        // cause.
         ValidationErrorKind::Required { .. }
         | ValidationErrorKind::Type { .. }
         | ValidationErrorKind::AdditionalProperties { .. }

@@ -271,9 +271,9 @@ impl<'a> Compiler<'a> {
 }
 
 impl Manifest {
-    /// Returns the number of rounds that a continuous inquiry must keep. Requirements use a reading only
-    /// after the last moment at which an axiom could exclude it. The result is twice the number of rounds
-    /// until that moment, because half of the history may be summarized at once.
+    /// Returns the number of rounds that a continuous inquiry must keep in its history. A reading must stay
+    /// there until no axiom can exclude it any more. The result is twice the number of rounds that this
+    /// takes, because half of the history may be summarized at once.
     pub(crate) fn history_needed(&self) -> u64 {
         let intervals = || self.instruments.iter().filter_map(|instrument| instrument.probe_interval);
         let (Some(shortest), Some(longest)) = (intervals().min(), intervals().max()) else { return 0 };

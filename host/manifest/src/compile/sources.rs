@@ -123,8 +123,8 @@ impl Compiler<'_> {
         })
     }
 
-    /// Returns whether the plan can hold one copy of each of these instruments per file. If not, reports an
-    /// error for the last instrument.
+    /// Returns whether the plan has room for the instruments in `files_of`, each copied once for each of its
+    /// files. If not, reports an error at the last of these instruments.
     fn has_room_for(&mut self, files_of: &[(usize, Vec<String>)]) -> bool {
         let Some((last, files)) = files_of.last().filter(|(last, _)| last + 1 == self.members.len()) else {
             return true;

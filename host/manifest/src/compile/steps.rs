@@ -131,8 +131,8 @@ impl<'a> Compiler<'a> {
         for &unit in &arranged.units {
             let source = &sources[unit];
             let (break_on_failure, at_most_once) = match source.step.map(|(_, step)| step) {
-                // Destructure every field, so that a new field cannot be forgotten here. The ignored fields
-                // already determine the planned step's name, action and order.
+                // Destructure every field, so that a new field cannot be forgotten here. The fields that are
+                // ignored here were already used for the planned step's name, action and order.
                 Some(&Step {
                     break_on_failure,
                     at_most_once,

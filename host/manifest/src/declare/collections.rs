@@ -10,8 +10,8 @@ use super::kind::{Declared, DeclaredObject, ValueKind, converted, declared};
 use crate::shape::{Shape, TextRule};
 use crate::tree::At;
 
-/// A map of parameters. The code that consumes the parameters defines their fields. Secret references in them
-/// are resolved.
+/// A map of free-form parameters. The manifest format does not define their fields, which depend on the code
+/// that consumes them. Their values may contain secret references.
 impl Declared for Map<String, Value> {
     fn shape() -> Shape {
         Shape::Parameters
@@ -90,7 +90,8 @@ impl<Item: ValueKind> ValueKind for OneOrMany<Item> {
     }
 }
 
-/// An object of up to `max` fields whose names the author chooses.
+/// Returns the value kind for an object with up to `max` fields whose names the manifest's author chooses.
+/// Each field's value has the kind `value`.
 pub(crate) fn map_of<Item: ValueKind>(value: Item, max: usize) -> MapOf<Item> {
     MapOf { value, max }
 }

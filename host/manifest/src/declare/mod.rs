@@ -75,8 +75,8 @@ mod tests {
         days: u32,
     }
 
-    /// Checks and reads a text. Returns the value, and for each mistake its help text, or its message if it
-    /// has no help.
+    /// Checks and reads `text`. Returns the value and one string for each mistake. That string is the
+    /// mistake's help text, or its message if it has no help.
     fn check_and_read(text: &str) -> (Option<Shift>, Vec<String>) {
         let source = Source::new("shift.yaml", text);
         let mut diagnostics = Diagnostics::default();

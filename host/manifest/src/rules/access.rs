@@ -44,8 +44,8 @@ impl Rules<'_> {
         }
     }
 
-    /// Checks the headers that the host adds. Each must have one line of text, and must not control the
-    /// framing of the request.
+    /// Checks the headers that the host adds to the requests of an HTTP grant. Each value must be one line of
+    /// text, and no header may control the framing of the request.
     fn added_headers(&mut self, grant: At<'_>, path: &Path<'_>) {
         let path = path.field(HttpGrant::HEADERS);
         for header in grant.get(HttpGrant::HEADERS).into_iter().flat_map(At::entries) {

@@ -124,8 +124,8 @@ impl<'m> Rules<'m> {
         }
     }
 
-    /// Returns whether every declared instrument has an id. If one has none, an unknown reference probably
-    /// means that instrument, and is not reported as a second mistake.
+    /// Returns whether every declared instrument has an id. If an instrument lacks its id, a reference to an
+    /// unknown id is probably meant for that instrument, so it is not reported as a second mistake.
     fn instruments_are_named(&self) -> bool {
         self.manifest.instruments.iter().all(|instrument| !instrument.id.is_empty())
     }

@@ -70,8 +70,8 @@ impl Rules<'_> {
         }
     }
 
-    /// Refuses `period: recorded` in a continuous inquiry. Such an inquiry is evaluated from its submission
-    /// on, regardless of what its instruments have recorded.
+    /// Refuses `period: recorded` in a continuous inquiry. The period of such an inquiry starts at its
+    /// submission, regardless of what its instruments have recorded.
     fn recorded_period(&mut self, requirement: At<'_>, path: &Path<'_>) {
         let Some(at) =
             requirement.get(Requirement::PERIOD).filter(|at| Extent::read(*at) == Some(Extent::Recorded))

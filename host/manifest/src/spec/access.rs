@@ -8,19 +8,20 @@ use serde::{Deserialize, Serialize};
 use super::serial::SerialPort;
 use crate::declare::{Declared, TextRule, duration, integer, size};
 
-/// Limits of each call of an instrument; the tenant and the host cap them.
+/// The limits for each call of an instrument. The tenant's and the host's limits cap them.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, Declared)]
 #[serde(default, deny_unknown_fields)]
 pub struct Limits {
-    /// Linear memory, as `64MiB` or in bytes.
+    /// The maximum linear memory, as a size such as `64MiB` or a number of bytes.
     ///
-    /// The value is in bytes.
+    /// The stored value is in bytes.
     #[field(value = size())]
     pub memory: Option<u64>,
-    /// Instructions, roughly; a deterministic budget.
+    /// A deterministic budget, which roughly counts instructions.
     #[field(value = integer(1..=i64::MAX as u64))]
     pub fuel: Option<u64>,
-    /// Wall time, as `10s` or in seconds; 30 s where nothing is said, 10 min at most.
+    /// The wall-clock time limit, as a duration such as `10s` or a number of seconds. The default is 30 s,
+    /// and the maximum is 10 min.
     #[field(value = duration())]
     pub wall: Option<TimeSpan>,
 }
@@ -57,7 +58,7 @@ pub struct Capabilities {
     pub files: Vec<FileGrant>,
 }
 
-/// Headers that control how a request is sent and framed.
+/// Headers that control how a request is sent and framed. A manifest cannot add them to a request.
 const OF_THE_REQUEST: [&str; 10] = [
     "accept-encoding",
     "connection",
@@ -145,18 +146,19 @@ pub struct Trust {
     pub to: String,
     /// The trusted certificates as PEM. If empty, the public certificate authorities are trusted.
     pub certificates: String,
-    /// The host's own certificate and private key, with secret references.
+    /// The client certificate and private key that the host presents to the server. Secret references are not
+    /// resolved yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub identity: Option<String>,
 }
 
-/// A directory of the host, seen under the same path.
+/// A directory of the host, which instruments see under the same path.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Declared)]
 pub struct FileGrant {
     /// Absolute path.
     #[field(value = TextRule::AbsolutePath)]
     pub path: String,
-    /// Whether writing is refused; true.
+    /// Whether the directory is read-only. The default is true.
     #[field(default = true)]
     pub read_only: bool,
 }

@@ -8,13 +8,13 @@ use crate::declare::{Declared, integer, probability};
 /// How readings are combined.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, Declared)]
 pub struct Arbitration {
-    /// The method; mandel_paule.
+    /// The method that combines the readings. The default is `mandel_paule`.
     #[field(default)]
     pub method: Method,
-    /// How many instruments may be silent, excluded or wrong; 0.
+    /// How many instruments may be silent, excluded or wrong. The default is 0.
     #[field(value = integer(0..=MAX_INSTRUMENTS as u32), default)]
     pub max_faulty: u32,
-    /// Readings below it do not count; 0.
+    /// Readings with a lower confidence are excluded. The default is 0.
     #[field(value = probability(), default)]
     pub minimum_confidence: f64,
 }
@@ -25,9 +25,9 @@ pub struct Arbitration {
 pub(crate) struct WrittenArbitration {
     #[field(flatten)]
     arbitration: Arbitration,
-    /// A synonym of the default method.
+    /// Another way to select the default `method`.
     engine: Option<Engine>,
-    /// The finding is committed through the cluster; always so.
+    /// How the finding is committed. The host always uses Raft, so you can omit this field.
     consensus: Option<Consensus>,
 }
 
@@ -62,15 +62,15 @@ impl WrittenArbitration {
 #[serde(rename_all = "snake_case")]
 pub enum Method {
     #[default]
-    /// Random effects after Mandel and Paule, with the interval of Hartung and Knapp.
+    /// The Mandel-Paule random-effects model, with the Hartung-Knapp interval.
     MandelPaule,
-    /// Inverse-variance weights, or confidence where no uncertainty is given.
+    /// The mean, weighted by inverse variance, or by confidence if no uncertainty is given.
     WeightedMean,
     /// Median.
     Median,
     /// Huber's M-estimator.
     Huber,
-    /// Random effects after DerSimonian and Laird.
+    /// The DerSimonian-Laird random-effects model.
     DersimonianLaird,
     /// Marzullo's interval intersection.
     Marzullo,

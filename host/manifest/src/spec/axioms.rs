@@ -24,10 +24,10 @@ pub enum Axiom {
     /// Both bounds are inclusive.
     #[object(name = "bounds-axiom", one_of(min, max))]
     Bounds {
-        /// The quantity it speaks of.
+        /// The quantity that the axiom applies to.
         #[field(value = TextRule::Name)]
         quantity: String,
-        /// UCUM code; the reading's own where none is given.
+        /// The unit, as a UCUM code. The default is the unit of the reading.
         #[field(value = TextRule::Unit)]
         unit: Option<String>,
         /// Smallest value.
@@ -37,42 +37,42 @@ pub enum Axiom {
         #[field(sign)]
         max: Option<f64>,
     },
-    /// Readings of one instrument do not change faster.
+    /// The readings of one instrument do not change faster than a given rate.
     #[object(name = "rate-axiom")]
     Rate {
-        /// The quantity it speaks of.
+        /// The quantity that the axiom applies to.
         #[field(value = TextRule::Name)]
         quantity: String,
-        /// UCUM code; the reading's own where none is given.
+        /// The unit, as a UCUM code. The default is the unit in which the finding reports the quantity.
         #[field(value = TextRule::Unit)]
         unit: Option<String>,
-        /// Largest change.
+        /// The largest change allowed within the time `per`.
         #[field(value = positive(), sign)]
         max_rate: f64,
-        /// In this time.
+        /// The time span that `max_rate` refers to.
         #[field(value = duration())]
         per: TimeSpan,
     },
     /// Instruments agree with each other.
     #[object(name = "agreement-axiom")]
     Agreement {
-        /// The quantity it speaks of.
+        /// The quantity that the axiom applies to.
         #[field(value = TextRule::Name)]
         quantity: String,
-        /// UCUM code; the reading's own where none is given.
+        /// The unit, as a UCUM code. The default is the unit in which the finding reports the quantity.
         #[field(value = TextRule::Unit)]
         unit: Option<String>,
-        /// Largest distance from the centre.
+        /// The largest distance allowed from the centre that `of` selects.
         #[field(value = positive(), sign)]
         agree_within: f64,
-        /// What the centre is; the median.
+        /// How the centre of the instruments' values is calculated. The default is `median`.
         #[field(default = Center::Median)]
         of: Center,
     },
-    /// A sensor whose value does not change is dead.
+    /// The value changes within a given time. Otherwise the sensor counts as dead.
     #[object(name = "frozen-axiom")]
     Frozen {
-        /// The quantity it speaks of.
+        /// The quantity that the axiom applies to.
         #[field(value = TextRule::Name)]
         quantity: String,
         /// The longest time without a change.
@@ -82,7 +82,7 @@ pub enum Axiom {
     /// A CEL expression is true.
     #[object(name = "expression-axiom")]
     Expression {
-        /// The expression, over the reading and its neighbours.
+        /// The expression, which can refer to the reading and its neighbours.
         #[field(value = TextRule::Expression, sign)]
         expression: String,
     },

@@ -40,22 +40,22 @@ fn default_transition_time() -> TimeSpan {
     DEFAULT_TRANSITION_TIME
 }
 
-/// A question of state over time.
+/// A model that gives the probability of the system's state over time.
 #[derive(Declared)]
 #[object(name = "belief")]
 pub(crate) struct WrittenBelief {
-    /// The states; the first is the one that the inquiry asserts.
+    /// The names of the states. The inquiry asserts that the system was in the first state.
     #[field(value = list_of(TextRule::Name, 2..=MAX_STATES), placeholder)]
     states: Vec<String>,
-    /// The quantity, and its range in each state but at most one.
+    /// The quantity to observe, and its range in each state. At most one state may have no range.
     observe: Observe,
     /// Probability of going from one state to another within `per`.
     #[field(value = map_of(map_of(probability(), MAX_STATES), MAX_STATES), default)]
     transition: BTreeMap<String, BTreeMap<String, f64>>,
-    /// The time that `transition` speaks of; 1 h.
+    /// The time span that the probabilities in `transition` refer to. The default is 1 h.
     #[field(value = duration(), default = DEFAULT_TRANSITION_TIME)]
     per: TimeSpan,
-    /// Probability from which a state counts as decided; 0.95.
+    /// The probability at which a state counts as decided. The default is 0.95.
     #[field(value = number_above(0.5, 1.0), default = 0.95)]
     decide_at: f64,
     /// The longest loss of data that is tolerated. By default, any loss prevents VERIFIED.
@@ -63,10 +63,10 @@ pub(crate) struct WrittenBelief {
     max_loss: Option<TimeSpan>,
 }
 
-/// The quantity, and its range by state.
+/// The quantity to observe, and its range in each state.
 #[derive(Declared)]
 pub(crate) struct Observe {
-    /// The quantity it speaks of.
+    /// The quantity that tells the states apart.
     #[field(value = TextRule::Name)]
     quantity: String,
     #[field(rest = StateRange)]
@@ -91,7 +91,7 @@ pub struct StateRange {
     pub min: Option<f64>,
     /// Largest value.
     pub max: Option<f64>,
-    /// UCUM code; the reading's own where none is given.
+    /// The unit, as a UCUM code. The default is the unit of the reading.
     #[field(value = TextRule::Unit)]
     pub unit: Option<String>,
 }

@@ -51,16 +51,17 @@ impl Default for Execution {
 #[derive(Declared)]
 #[object(name = "execution")]
 pub(crate) struct WrittenExecution {
-    /// How many at once.
+    /// How many steps run at once.
     #[field(default)]
     concurrency: Concurrency,
-    /// What of a failed attempt.
+    /// How failed attempts are retried.
     #[field(default)]
     retry_policy: RetryPolicy,
     /// Time limit of the whole inquiry in seconds.
     #[field(value = whole_seconds())]
     timeout: Option<u64>,
-    /// Observations of each step of a continuous inquiry that are kept and weighed; 256, or what `frozen` needs.
+    /// How many observations of each step a continuous inquiry keeps and evaluates. The default is 256, or
+    /// more if a `frozen` axiom needs more.
     #[field(value = integer(1..=MAX_HISTORY))]
     history: Option<u32>,
 }
@@ -68,18 +69,20 @@ pub(crate) struct WrittenExecution {
 /// How many steps run at once.
 #[derive(Default, Declared)]
 pub(crate) struct Concurrency {
-    /// Steps at once; 1 in a sequential protocol, else as many as can be.
+    /// The maximum number of steps that run at once. The default is 1 in a sequential protocol, and otherwise
+    /// as many as possible.
     #[field(value = integer(1..=MAX_WORKERS))]
     pub(crate) max_workers: Option<u32>,
 }
 
-/// What of a failed attempt.
+/// How failed attempts are retried.
 #[derive(Default, Declared)]
 struct RetryPolicy {
-    /// Attempts for a step; 1.
+    /// The maximum number of attempts for a step. The default is 1.
     #[field(value = integer(1..=10))]
     max_attempts: Option<u32>,
-    /// Attempt n + 1 waits backoff_factor · 2^(n-1) seconds; 1.0.
+    /// The factor for the retry delay: attempt n + 1 waits backoff_factor · 2^(n-1) seconds. The default is
+    /// 1.0.
     #[field(value = number(0.1..=10.0))]
     backoff_factor: Option<f64>,
     /// Time limit of one attempt in seconds.
@@ -127,7 +130,7 @@ impl Validation {
 pub enum PreflightCheck {
     /// Every instrument's plugin loads and opens.
     InstrumentAvailability,
-    /// The substrate opens and gives its columns.
+    /// The data source can be opened, and returns its columns.
     SubstrateAccessibility,
     /// The host has capacity for the inquiry now.
     RateLimitCapacity,

@@ -31,13 +31,13 @@ impl WrittenCapabilities {
 /// Access to the network and to serial ports that one instrument gets.
 #[derive(Declared)]
 pub(crate) struct Network {
-    /// Authorities (`host:port`) for outgoing HTTP, with headers that the host adds.
+    /// Addresses (`host:port`) for outgoing HTTP, each with optional headers that the host adds.
     #[field(value = list_of(http_grant(), 0..=MAX_DECLARATIONS), default)]
     http: Vec<HttpGrant>,
-    /// Addresses (`host:port`) for outgoing TCP, with TLS where the host is to speak it.
+    /// Addresses (`host:port`) for outgoing TCP, each with optional TLS that the host handles.
     #[field(value = list_of(tcp_grant(), 0..=MAX_DECLARATIONS), default)]
     tcp: Vec<TcpGrant>,
-    /// Names of serial ports. An instrument connects to such a name as to a host.
+    /// Names of serial ports. An instrument connects to a port by using its name as a host name.
     #[field(value = list(0..=MAX_DECLARATIONS), default)]
     serial: Vec<SerialGrant>,
 }
@@ -72,13 +72,14 @@ impl Network {
     }
 }
 
-/// An authority, with headers that the host adds to each request and no instrument sees.
+/// An address for outgoing HTTP, with headers that the host adds to each request. Instruments never see these
+/// headers.
 #[derive(Default, Declared)]
 pub(crate) struct HttpGrant {
-    /// The authority (`host:port`).
+    /// The address (`host:port`).
     #[field(value = TextRule::Authority)]
     to: String,
-    /// Texts by the names of headers. Secrets are resolved in them.
+    /// The header values by header name. The values may contain secret references.
     #[field(value = headers(), default)]
     headers: BTreeMap<String, String>,
     #[field(flatten)]
@@ -90,18 +91,18 @@ fn http_grant() -> impl ValueKind<Value = HttpGrant> {
     text_or_object(TextRule::Authority, from_authority, "`host:port`, or an object with to and headers")
 }
 
-/// An address, at which the host encrypts for the instrument or lets instruments take turns.
+/// An address for outgoing TCP. The host can handle TLS for it, and make instruments take turns.
 #[derive(Default, Declared)]
 pub(crate) struct TcpGrant {
     /// The address (`host:port`).
     #[field(value = TextRule::Authority)]
     to: String,
-    /// Whether the host speaks TLS there; true where `trust` or `identity` is given.
+    /// Whether the host encrypts the connection with TLS. Setting `trust` or `identity` also turns TLS on.
     #[field(default)]
     tls: bool,
     #[field(flatten)]
     certificates: Certificates,
-    /// Whether the device serves one client at a time, so that steps take turns; false.
+    /// Whether the device serves one client at a time, so that steps must take turns. The default is false.
     #[field(default)]
     exclusive: bool,
 }
@@ -111,13 +112,15 @@ fn tcp_grant() -> impl ValueKind<Value = TcpGrant> {
     text_or_object(TextRule::Authority, from_address, "`host:port`, or an object with to, tls and exclusive")
 }
 
-/// The fields for TLS that both kinds of grant have.
+/// The TLS fields that HTTP grants and TCP grants share.
 #[derive(Default, Declared)]
 pub(crate) struct Certificates {
-    /// The certificate of the server or of its authority, as PEM; then no other counts there.
+    /// The PEM certificate of the server or of its certificate authority. If set, no other certificate is
+    /// trusted for this address.
     #[field(value = TextRule::Any)]
     trust: Option<String>,
-    /// The certificate and private key with which the host proves itself there: a secret (PEM), as `${NAME}`.
+    /// The client certificate and private key (PEM) that the host presents to the server, as a secret
+    /// reference such as `${NAME}`.
     #[field(value = TextRule::Identity)]
     identity: Option<String>,
 }

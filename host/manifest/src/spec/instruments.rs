@@ -20,37 +20,38 @@ const MAX_CALIBRATION_POINTS: usize = 1000;
 /// The maximum number of quantities for which one instrument can have calibrations.
 const MAX_CALIBRATIONS: usize = 64;
 
-/// An instrument to ask.
+/// An instrument that takes readings.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
 pub struct Instrument {
     /// An installed plugin: `name`, `name@version` or `name@sha256:…`.
     #[field(name = "type", value = TextRule::Plugin, placeholder)]
     #[serde(rename = "type")]
     pub kind: String,
-    /// Unique in the manifest; by default the name of its file, or else of its plugin.
+    /// An id that is unique in the manifest. The default is the name of the instrument's source file, or else
+    /// of its plugin.
     ///
     /// `defaults.rs` fills in the default.
     #[field(value = TextRule::Name, default)]
     pub id: String,
-    /// Where the plugin comes from; `internal`.
+    /// Where the plugin comes from. The default is `internal`.
     #[field(value = TextRule::Provider, default = "internal".to_owned(), after = source)]
     pub provider: String,
-    /// Where its data come from, in place of `substrate.source`.
+    /// The instrument's own data source, which it reads instead of `substrate.source`.
     #[field(value = source())]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<Substrate>,
-    /// Parameters of the session, checked by the plugin's schema.
+    /// The parameters that the instrument is opened with. They are checked against the plugin's schema.
     #[field(default)]
     pub parameters: Parameters,
     /// Makes the inquiry continuous: the instrument is observed at this interval until the inquiry is stopped.
     #[field(name = "probeInterval", value = duration_at_least(MIN_PROBE_INTERVAL))]
     pub probe_interval: Option<TimeSpan>,
-    /// What its calibration certificate says; a list where it measures several quantities.
+    /// The data from the instrument's calibration certificate. Use a list if it measures several quantities.
     #[field(name = "calibration", value = one_or_many(declared(), MAX_CALIBRATIONS), default)]
     pub calibrations: Vec<Calibration>,
-    /// What it may reach, and no other instrument by this.
+    /// Access that only this instrument gets.
     ///
-    /// It never has files.
+    /// It never includes files.
     #[field(value = converted(Network::into_capabilities), default)]
     pub capabilities: Capabilities,
 }
@@ -60,10 +61,12 @@ pub struct Instrument {
 /// Figures are in `unit`.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, Declared)]
 pub struct Calibration {
-    /// The quantity; every one of the instrument where none is named.
+    /// The quantity that the calibration applies to. By default, it applies to all quantities of the
+    /// instrument.
     #[field(value = TextRule::Name)]
     pub quantity: Option<String>,
-    /// UCUM code of the points, the drift and the resolution; the reading's own where none is given.
+    /// The unit of the points, the drift and the resolution, as a UCUM code. The default is the unit of the
+    /// reading.
     #[field(value = TextRule::Unit)]
     pub unit: Option<String>,
     /// Number of the certificate.
@@ -72,30 +75,30 @@ pub struct Calibration {
     /// Serial number of the instrument.
     #[field(value = TextRule::Name)]
     pub serial: Option<String>,
-    /// When it was calibrated.
+    /// The date of the calibration.
     #[field(value = date())]
     pub date: Option<Timestamp>,
     /// When the next calibration is due.
     #[field(value = date())]
     pub due: Option<Timestamp>,
-    /// Corrections by reading.
+    /// The certificate's corrections, each for one displayed value.
     ///
-    /// In ascending order.
+    /// They are sorted by `at`, in ascending order.
     #[field(value = list(0..=MAX_CALIBRATION_POINTS).map(ascending), default)]
     pub points: Vec<CalibrationPoint>,
-    /// What is added to every reading, beside the corrections of `points`.
+    /// A constant that is added to every reading, in addition to the corrections from `points`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub offset: Option<f64>,
-    /// How far the error may move since the calibration, as `0.05/a` for 0.05 a year.
+    /// How fast the error may change after the calibration, such as `0.05/a` for 0.05 a year.
     ///
-    /// The value is the change in a year.
+    /// The stored value is the change per year.
     #[field(name = "drift", value = drift())]
     pub drift_per_year: Option<f64>,
-    /// The step of the display, if the stated accuracy does not include it.
+    /// The resolution of the display, if the stated accuracy does not include it.
     #[field(value = positive())]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resolution: Option<f64>,
-    /// The reference it was calibrated against; instruments that name the same one share its error.
+    /// The reference standard of the calibration. Instruments that name the same standard share its error.
     #[field(value = TextRule::Name)]
     pub shared: Option<String>,
 }
@@ -110,7 +113,7 @@ pub struct CalibrationPoint {
     /// Expanded uncertainty of the correction.
     #[field(name = "U", value = not_negative())]
     pub expanded_uncertainty: f64,
-    /// Coverage factor of `U`; 2.
+    /// The coverage factor of `U`. The default is 2.
     #[field(name = "k", value = positive(), default = 2.0)]
     pub coverage_factor: f64,
 }

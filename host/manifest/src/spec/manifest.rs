@@ -31,32 +31,32 @@ pub struct Manifest {
     /// Version of the schema, `1.0` or `1.0.0`.
     #[field(value = TextRule::Version, default = "1.0.0".to_owned())]
     pub version: String,
-    /// Identifier, unique among a tenant's manifests; by default made from the digest of the text.
+    /// An id that is unique among the tenant's manifests. The default is derived from the digest of the text.
     ///
     /// `defaults.rs` fills in the default.
     #[field(value = TextRule::Name, default)]
     pub id: String,
-    /// Name for people; by default the id, or else the ids of the instruments.
+    /// The display name. The default is the id, or else the ids of the instruments.
     ///
     /// `defaults.rs` fills in the default.
     #[field(value = TextRule::Name, default)]
     pub name: String,
-    /// The tenant that asks; the key's own where none is named.
+    /// The tenant that owns the inquiry. The default is the tenant of the key that submits it.
     #[field(value = TextRule::Name)]
     pub tenant: Option<String>,
-    /// The type of inquiry, which a tenant's policy allows or not, as `COMPLIANCE`.
+    /// The type of inquiry, such as `COMPLIANCE`. A tenant's policy can restrict the types.
     #[field(value = TextRule::Name)]
     pub kind: Option<String>,
     /// Author, time, description, tags.
     #[field(default)]
     pub metadata: Metadata,
-    /// What to do, in which order; by default each instrument is observed once.
+    /// The steps to run, and their order. By default, each instrument is observed once.
     #[field(default = Protocol::observe_once())]
     pub protocol: Protocol,
     /// Where the data come from, unless an instrument has its own `source`.
     #[field(value = converted(WrittenSubstrate::into_source))]
     pub substrate: Option<Substrate>,
-    /// The instruments to ask.
+    /// The instruments that take the readings.
     #[field(value = list(1..=MAX_INSTRUMENTS), placeholder)]
     pub instruments: Vec<Instrument>,
     /// Concurrency, retries, time limits.
@@ -71,13 +71,13 @@ pub struct Manifest {
     /// How readings are combined.
     #[field(value = converted(WrittenArbitration::into_arbitration), default)]
     pub arbitration: Arbitration,
-    /// What must hold of the quantities: the question that the verdict answers.
+    /// The limits that the quantities must stay within. The verdict says whether they did.
     #[field(value = list(0..=MAX_REQUIREMENTS), default)]
     pub requirements: Vec<Requirement>,
     /// Quantities that are calculated from others, with their uncertainty.
     #[field(value = list(0..=MAX_REQUIREMENTS), default)]
     pub derived: Vec<Derived>,
-    /// A question of state over time.
+    /// A model that gives the probability of the system's state over time.
     #[field(value = converted(WrittenBelief::into_belief))]
     pub belief: Option<Belief>,
     /// Statistical tests and charts.
@@ -86,7 +86,7 @@ pub struct Manifest {
     /// Artifacts to write.
     #[field(default)]
     pub reporting: Reporting,
-    /// Who is told of the verdict.
+    /// The addresses that are notified of the verdict.
     #[field(value = list(0..=MAX_NOTICES), default)]
     pub notify: Vec<Notice>,
     /// Alarms and periods, if the manifest asks for either.
@@ -115,7 +115,7 @@ impl Manifest {
     }
 }
 
-/// Who made the manifest and what for.
+/// The author and the purpose of the manifest.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, Declared)]
 pub struct Metadata {
     /// Author.
@@ -132,7 +132,7 @@ pub struct Metadata {
     /// Tags for search.
     #[field(value = list_of(TextRule::Name, 0..=MAX_TAGS), default)]
     pub tags: Vec<String>,
-    /// Labels of the Kubernetes spelling.
+    /// The labels of a manifest in the Kubernetes form.
     #[field(skip)]
     pub labels: BTreeMap<String, String>,
 }

@@ -33,11 +33,11 @@ pub struct Monitoring {
 /// The fields of the body that are about alarms and periods.
 #[derive(Declared)]
 pub(crate) struct WrittenMonitoring {
-    /// Turns alarms on, and says where their notices go.
+    /// Turns alarms on, and sets where their notices are sent.
     alarms: Option<Alarms>,
     /// Gives a continuous inquiry a finding and reports for each day, week or month.
     period: Option<PeriodLength>,
-    /// The time zone of the periods, as `Europe/Berlin`.
+    /// The time zone of the periods, such as `Europe/Berlin`.
     #[field(value = TextRule::TimeZone)]
     time_zone: Option<String>,
 }
@@ -45,10 +45,10 @@ pub(crate) struct WrittenMonitoring {
 /// The notices that alarms send.
 #[derive(Default, Declared)]
 pub(crate) struct Alarms {
-    /// Who gets the notices.
+    /// The receivers of the notices.
     #[field(value = list_of(converted(WrittenRoute::into_route), 0..=MAX_RECEIVERS), default)]
     notify: Vec<Route>,
-    /// The time between two reminders of an alarm that nobody has acknowledged; 1 h.
+    /// The time between two reminders of an alarm that nobody has acknowledged. The default is 1 h.
     #[field(value = duration_at_least(MIN_REMIND))]
     remind: Option<TimeSpan>,
 }
@@ -67,13 +67,13 @@ impl From<WrittenMonitoring> for Monitoring {
 #[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize, Declared)]
 #[object(name = "alarm")]
 pub struct AlarmRule {
-    /// How long an excursion or a silence lasts before its alarm opens; by default the `per_excursion` of an allowance,
-    /// or none.
+    /// How long an excursion or a silence must last before its alarm opens. The default is the
+    /// `per_excursion` of an allowance, or else no delay.
     #[field(value = duration_at_least(TimeSpan::ZERO))]
     pub delay: Option<TimeSpan>,
-    /// How far a value must be back within the limit to close the alarm; by default the guard band.
+    /// How far a value must be back within the limit to close the alarm. The default is the guard band.
     ///
-    /// In the requirement's unit.
+    /// The value is in the requirement's unit.
     #[field(value = not_negative())]
     pub hysteresis: Option<f64>,
 }

@@ -7,14 +7,14 @@ use crate::declare::{
     Declared, Others, TextRule, ValueKind, Words, converted, list, list_of, text_or_object,
 };
 
-/// The order of work.
+/// The phases and steps to run, and their order.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
 pub struct Protocol {
     /// How phases and steps are ordered.
     #[field(name = "type", placeholder = ProtocolKind::Hybrid)]
     #[serde(rename = "type")]
     pub kind: ProtocolKind,
-    /// Phases: plain names, or names with steps.
+    /// The phases. Each is a plain name, or an object with a name and steps.
     #[field(value = list_of(phase(), 1..=MAX_STEPS), placeholder)]
     pub phases: Vec<Phase>,
 }
@@ -49,9 +49,9 @@ pub struct Phase {
     /// The phase's name.
     #[field(value = TextRule::Name, placeholder)]
     pub name: String,
-    /// Its steps.
+    /// The steps of the phase.
     ///
-    /// `None` for a phase given as a plain name; then the name says what the phase does.
+    /// `None` for a phase that is given as a plain name. The name then determines what the phase does.
     #[field(value = list(1..=MAX_STEPS).map(Some), placeholder = Some(Vec::new()))]
     pub steps: Option<Vec<Step>>,
 }
@@ -79,7 +79,7 @@ const STEP_KINDS: Words = Words {
 /// A step of a phase.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
 pub struct Step {
-    /// Unique in the manifest.
+    /// The step's name, which is unique in the manifest.
     #[field(value = TextRule::Name, placeholder)]
     pub name: String,
     /// What the step is for.
@@ -88,16 +88,16 @@ pub struct Step {
     #[field(name = "type", value = STEP_KINDS, placeholder = "measurement".to_owned())]
     #[serde(rename = "type")]
     pub kind: String,
-    /// Id of the instrument; without it every declared one.
+    /// The id of the instrument to use. By default, the step runs on every instrument.
     #[field(value = TextRule::Name)]
     pub instrument: Option<String>,
     /// Parameters of the step, checked by the plugin's schema.
     #[field(default)]
     pub parameters: Parameters,
-    /// Names of steps that must be done before.
+    /// The names of the steps that must finish before this step starts.
     #[field(value = list_of(TextRule::Name, 0..=MAX_STEPS), default)]
     pub depends_on: Vec<String>,
-    /// Whether the failure of this step ends the inquiry; false.
+    /// Whether a failure of this step ends the inquiry. The default is false.
     #[field(default)]
     pub break_on_failure: bool,
     /// Whether the step says `repeatable: false`.

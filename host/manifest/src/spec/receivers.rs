@@ -33,10 +33,10 @@ pub struct Route {
 #[derive(Declared)]
 #[object(name = "receiver")]
 pub(crate) struct WrittenRoute {
-    /// The name of a receiver that the tenant keeps, in place of all fields but `after`.
+    /// The name of a receiver that the tenant has saved. It replaces all other fields except `after`.
     #[field(value = TextRule::Name)]
     receiver: Option<String>,
-    /// Tells this receiver only of alarms that nobody has acknowledged after this time.
+    /// If set, the receiver is notified only of alarms that are still unacknowledged after this time.
     #[field(value = duration_at_least(TimeSpan::ZERO))]
     after: Option<TimeSpan>,
     #[field(flatten)]
@@ -95,7 +95,7 @@ impl Route {
 )]
 #[serde(default, deny_unknown_fields)]
 pub struct Receiver {
-    /// The service.
+    /// The service that delivers the notices.
     #[field(name = "type", default, about = "The service; webhook.")]
     #[serde(rename = "type")]
     pub kind: ReceiverKind,
@@ -109,7 +109,7 @@ pub struct Receiver {
     /// The signing key of a webhook, the token for Alertmanager or ntfy, or the integration key for PagerDuty.
     #[field(value = TextRule::Key)]
     pub secret: Option<String>,
-    /// The name for logging in.
+    /// The user name for logging in to the service.
     #[field(value = TextRule::Key)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
@@ -136,7 +136,7 @@ pub struct Receiver {
     #[field(value = headers(), default)]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
-    /// The certificates to trust as the server's, in PEM.
+    /// The certificates to trust for the server, in PEM format.
     #[field(value = TextRule::Any)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificates: Option<String>,
@@ -149,7 +149,7 @@ pub struct Receiver {
 #[words(what = "type of receiver")]
 #[serde(rename_all = "snake_case")]
 pub enum ReceiverKind {
-    /// Standard Webhooks, or any body from a template.
+    /// A webhook in the Standard Webhooks format, or with a custom body from a template.
     #[default]
     Webhook,
     /// Version 2 of Alertmanager's API.
@@ -164,7 +164,8 @@ pub enum ReceiverKind {
     Ntfy,
     /// Version 2 of PagerDuty's Events API.
     Pagerduty,
-    /// An address that is requested every minute, so that it notices when the host has died. Only a tenant can keep one.
+    /// A URL that the host requests every minute, so that a monitoring service can detect when the host is
+    /// down. It must be a saved receiver of a tenant.
     #[word(refused)]
     Heartbeat,
 }

@@ -22,9 +22,9 @@ pub struct Analysis {
 pub struct StatisticalTest {
     /// Which test.
     pub test: TestKind,
-    /// Ids of the instruments to compare; all.
+    /// The ids of the instruments to compare. The default is all instruments.
     ///
-    /// Empty means all that have readings.
+    /// An empty list means all instruments that have readings.
     #[field(value = list_of(TextRule::Name, 0..=MAX_INSTRUMENTS), default)]
     pub groups: Vec<String>,
     /// Parameters of the test, such as `quantity` and `alpha`.
@@ -82,10 +82,10 @@ pub enum ChartKind {
 /// Artifacts to write.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, Declared)]
 pub struct Reporting {
-    /// What to write.
+    /// The reports to write.
     #[field(value = list(0..=MAX_DECLARATIONS), default)]
     pub artifacts: Vec<Artifact>,
-    /// Where to, beside the artifact store.
+    /// Where to write the reports, in addition to the artifact store.
     #[field(value = list(0..=MAX_DECLARATIONS), default)]
     pub destinations: Vec<Destination>,
 }
@@ -97,7 +97,7 @@ pub struct Artifact {
     #[field(name = "type")]
     #[serde(rename = "type")]
     pub kind: ArtifactKind,
-    /// In which format; markdown.
+    /// The format of the report. The default is `markdown`.
     #[field(default = ArtifactFormat::Markdown)]
     pub format: ArtifactFormat,
     /// Parameters of the report, such as `title`.
@@ -110,9 +110,9 @@ pub struct Artifact {
 #[words(what = "artifact type")]
 #[serde(rename_all = "snake_case")]
 pub enum ArtifactKind {
-    /// One page for those who decide.
+    /// A one-page summary for decision makers.
     ExecutiveSummary,
-    /// Everything.
+    /// A report of everything in the finding.
     DetailedReport,
     /// What `inquisitor run` prints.
     ConsoleSummary,
@@ -127,7 +127,7 @@ pub enum ArtifactKind {
 pub enum ArtifactFormat {
     /// CommonMark.
     Markdown,
-    /// A page of HTML that needs nothing else.
+    /// A self-contained HTML page.
     Html,
     /// JSON.
     Json,
@@ -150,13 +150,14 @@ pub enum Destination {
         #[field(default)]
         parameters: Parameters,
     },
-    /// An object store that speaks S3.
+    /// An S3-compatible object store.
     #[object(name = "s3-destination")]
     S3 {
-        /// `s3://bucket/folder` for Amazon's, or the address of a folder, as `https://minio.example.com/bucket/folder`.
+        /// `s3://bucket/folder` for Amazon S3, or the URL of a folder in another store, such as
+        /// `https://minio.example.com/bucket/folder`.
         #[field(value = TextRule::Store)]
         path: String,
-        /// `region`, `access_key`, `secret_key` and `session_token`.
+        /// The store's `region`, and the credentials `access_key`, `secret_key` and `session_token`.
         #[field(default)]
         parameters: Parameters,
     },

@@ -13,55 +13,57 @@ use crate::declare::{
 /// inquiry keeps a summary that covers its entire run.
 pub(super) const MAX_REQUIREMENTS: usize = 64;
 
-/// What must hold of a quantity over a period.
+/// The limits that a quantity must stay within over a period.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
 #[object(one_of(min, max, max_mkt))]
 pub struct Requirement {
-    /// Unique in the manifest; by default the name of the quantity.
+    /// An id that is unique in the manifest. The default is the name of the quantity.
     ///
     /// `defaults.rs` fills in the default.
     #[field(value = TextRule::Name, default)]
     pub id: String,
-    /// The quantity it speaks of.
+    /// The quantity that the requirement applies to.
     #[field(value = TextRule::Name)]
     pub quantity: String,
-    /// UCUM code; the reading's own where none is given.
+    /// The unit of the limits, as a UCUM code. The default is the unit of the readings.
     #[field(value = TextRule::Unit)]
     pub unit: Option<String>,
     /// Smallest value that conforms.
     pub min: Option<f64>,
     /// Largest value that conforms.
     pub max: Option<f64>,
-    /// Largest mean kinetic temperature of the whole period that conforms.
+    /// The upper limit for the mean kinetic temperature of the whole period.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_mkt: Option<f64>,
-    /// Inner limits for the present state of a continuous inquiry.
+    /// Inner limits, beyond which the present state of a continuous inquiry is `warning`.
     ///
-    /// No verdict depends on them, so older members may ignore them.
+    /// No verdict depends on these limits, so cluster members that run an older release may ignore them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<WarningLimits>,
-    /// When its alarms open and close.
+    /// When the requirement's alarms open and close.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub alarm: Option<AlarmRule>,
-    /// `each_instrument`: they stand at different places. `consensus`: they measure the same.
+    /// Use `each_instrument` if the instruments are in different places, or `consensus` if they measure the
+    /// same thing.
     ///
     /// `None` only if a single instrument measures the quantity.
     pub of: Option<Subject>,
-    /// Ids of the instruments; all that measure the quantity.
+    /// The ids of the instruments to check. The default is all instruments that measure the quantity.
     #[field(value = list_of(TextRule::Name, 0..=MAX_INSTRUMENTS), default)]
     pub instruments: Vec<String>,
-    /// Beginning of the period; the first reading.
+    /// The start of the period. The default is the time of the first reading.
     #[field(value = date())]
     pub from: Option<Timestamp>,
-    /// End of the period; the last reading, or now.
+    /// The end of the period. The default is the time of the last reading, or now.
     #[field(value = date())]
     pub until: Option<Timestamp>,
-    /// The period where `from` or `until` is missing. `whole`: from the first reading of any instrument to the last.
-    /// `recorded`: each instrument is judged over its own record.
+    /// How the period is chosen if `from` or `until` is missing. `whole` spans the readings of all
+    /// instruments, and `recorded` judges each instrument from its own first reading to its own last.
     #[field(default)]
     #[serde(default, skip_serializing_if = "Extent::is_whole")]
     pub period: Extent,
-    /// Longest time between two readings that counts as seen; three times each instrument's usual interval.
+    /// The longest time between two readings that does not count as a gap. The default is three times each
+    /// instrument's usual interval.
     #[field(value = duration())]
     pub max_gap: Option<TimeSpan>,
     /// The longest loss of data that is tolerated. By default, any loss prevents VERIFIED.
@@ -88,7 +90,7 @@ pub struct WarningLimits {
     pub max: Option<f64>,
 }
 
-/// The period of a requirement that states no `from` or `until`.
+/// How the period is chosen for a requirement that lacks `from` or `until`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, Declared)]
 #[words(what = "period")]
 #[serde(rename_all = "snake_case")]
@@ -96,7 +98,8 @@ pub enum Extent {
     /// From the first reading of any instrument to the last. Every instrument must cover all of it.
     #[default]
     Whole,
-    /// Each instrument's own record. For a consensus, the time that all records have in common.
+    /// From each instrument's own first reading to its own last. For a consensus, the time during which all
+    /// instruments were recording.
     Recorded,
 }
 
@@ -112,9 +115,9 @@ impl Extent {
 #[words(what = "subject of a requirement")]
 #[serde(rename_all = "snake_case")]
 pub enum Subject {
-    /// Every single instrument: they stand at different places.
+    /// Each instrument separately, for instruments that are in different places.
     EachInstrument,
-    /// The consensus of the instruments: they measure the same.
+    /// The consensus of the instruments, for instruments that measure the same thing.
     Consensus,
 }
 
@@ -128,7 +131,8 @@ pub struct Allowance {
     pub up_to: Option<f64>,
     /// Smallest value during the excursion.
     pub down_to: Option<f64>,
-    /// A duration that decides only if `per_excursion` and `in_total` would give the same answer.
+    /// A time limit that is read both as `per_excursion` and as `in_total`. It decides only if both give the
+    /// same result.
     #[field(name = "for", value = duration(), after = in_total)]
     pub longest: Option<TimeSpan>,
     /// Longest duration of each excursion, such as an alarm delay or a defrost.
@@ -139,19 +143,19 @@ pub struct Allowance {
     #[field(value = duration())]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_total: Option<TimeSpan>,
-    /// Bound of the mean kinetic temperature.
+    /// An upper limit for the mean kinetic temperature.
     #[field(name = "mean_kinetic_temperature")]
     pub kinetic: Option<KineticBound>,
 }
 
-/// A bound of the mean kinetic temperature.
+/// An upper limit for the mean kinetic temperature over a moving window.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, Declared)]
 pub struct KineticBound {
     /// Largest mean kinetic temperature.
     ///
     /// In the requirement's unit.
     pub max: f64,
-    /// Over every period of this length; at least 1 h.
+    /// The length of the moving window. The minimum is 1 h.
     #[field(value = duration_at_least(MIN_KINETIC_WINDOW))]
     pub window: TimeSpan,
 }
@@ -180,10 +184,10 @@ pub const DEFAULT_RISK: f64 = 0.05;
 /// How measurement uncertainty enters the decision (JCGM 106).
 #[derive(Declared)]
 pub(crate) struct Decision {
-    /// The rule; guard_band.
+    /// The decision rule. The default is `guard_band`.
     #[field(default = DecisionRuleName::GuardBand)]
     rule: DecisionRuleName,
-    /// Largest probability of a false statement, for the guard band; 0.05.
+    /// The highest acceptable probability of a wrong decision under `guard_band`. The default is 0.05.
     #[field(value = number_above(0.0, 0.5), default = DEFAULT_RISK)]
     risk: f64,
 }
@@ -208,13 +212,13 @@ impl Decision {
 /// A quantity that is calculated from others.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Declared)]
 pub struct Derived {
-    /// Its name.
+    /// The name of the derived quantity.
     #[field(value = TextRule::Name)]
     pub quantity: String,
     /// UCUM code of the result.
     #[field(value = TextRule::Unit)]
     pub unit: String,
-    /// Formula over the names of other quantities, as `mass / volume`.
+    /// A formula that uses the names of other quantities, such as `mass / volume`.
     #[field(value = TextRule::Expression)]
     pub expression: String,
 }

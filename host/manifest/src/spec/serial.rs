@@ -33,16 +33,16 @@ pub struct SerialPort {
     /// The name that instruments connect to.
     #[field(value = TextRule::PortName)]
     pub name: String,
-    /// The path of the device, as `/dev/ttyUSB0`.
+    /// The path of the device, such as `/dev/ttyUSB0`.
     #[field(value = TextRule::Device)]
     pub device: String,
-    /// The speed; 9600.
+    /// The speed in baud. The default is 9600.
     #[field(value = integer(MIN_BAUD..=MAX_BAUD), default = DEFAULT_BAUD)]
     pub baud: u32,
-    /// Data bits, parity and stop bits; `8N1`.
+    /// The data bits, parity and stop bits. The default is `8N1`.
     #[field(default)]
     pub format: CharacterFormat,
-    /// The flow control; `none`.
+    /// The flow control. The default is `none`.
     #[field(default)]
     pub flow_control: FlowControl,
 }
@@ -76,10 +76,10 @@ pub enum FlowControl {
     /// No flow control.
     #[default]
     None,
-    /// By the wires RTS and CTS.
+    /// Hardware flow control with the RTS and CTS wires.
     #[word(name = "rtscts")]
     RtsCts,
-    /// By the characters XON and XOFF, which the data must not contain.
+    /// Software flow control with the XON and XOFF characters, which the data must not contain.
     #[word(name = "xonxoff")]
     XonXoff,
 }

@@ -11,7 +11,7 @@ use crate::declare::{Declared, Others, TextRule, ValueKind, Words, list_of, one_
 #[tagged(what = "source type", about = "The type of source.")]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Substrate {
-    /// A seeded generator.
+    /// A generator of synthetic data, which uses a seed.
     #[object(name = "synthetic-source")]
     Synthetic {
         /// Name of the generator.
@@ -26,46 +26,48 @@ pub enum Substrate {
     File {
         /// Path as written; relative paths are relative to the manifest's folder.
         path: String,
-        /// Format, delimiter, header, types.
+        /// How to parse the file: its format, delimiter, header and column types.
         parameters: Parameters,
     },
-    /// Rows that an HTTP API answers with. The host asks it anew for each step.
+    /// Rows from an HTTP API. The host requests them again for each step.
     #[object(name = "api-source")]
     Api {
         /// Address of the first page.
         #[field(value = TextRule::Url)]
         url: String,
-        /// `headers` of the request; `rows` and `next`: where an answer has its rows and the address of the next page;
-        /// types.
+        /// The request's `headers`, the location of the `rows` and of the `next` page's address in a
+        /// response, and the column types.
         #[field(default)]
         parameters: Parameters,
     },
-    /// Rows of a query that a PostgreSQL server answers. The host asks it anew for each step.
+    /// Rows from a query to a PostgreSQL, MySQL or MariaDB server. The host runs the query again for each
+    /// step.
     #[object(name = "database-source")]
     Database {
-        /// Address of the server and name of the database, as `postgres://db.example.com/plant` or
+        /// The server's address and the database's name, such as `postgres://db.example.com/plant` or
         /// `mysql://db.example.com/plant`.
         #[field(value = TextRule::Database)]
         url: String,
-        /// `query`, its `values`, `user` and `password`; `tls`; types.
+        /// The `query` and the `values` of its placeholders, `user`, `password`, `tls` and the column types.
         #[field(placeholder)]
         parameters: Parameters,
     },
-    /// Messages that a broker of MQTT or NATS passes on. The host listens anew for each step.
+    /// Messages from an MQTT or NATS broker. The host listens again for each step.
     #[object(name = "stream-source")]
     Stream {
-        /// Address of the broker: `mqtts://broker.example.com`, or `tls://` for NATS; `mqtt://` and `nats://` are
-        /// without encryption.
+        /// The broker's address, such as `mqtts://broker.example.com`, or a `tls://` address for NATS.
+        /// `mqtt://` and `nats://` are unencrypted.
         #[field(value = TextRule::Broker)]
         url: String,
-        /// `topics`; `window` and `rows`: how long to listen; `user` and `password`; types.
+        /// The `topics`, how long to listen (`window` and `rows`), `user`, `password` and the column types.
         #[field(placeholder)]
         parameters: Parameters,
     },
     /// Rows that are sent to the inquiry while it runs.
     #[object(name = "push-source")]
     Push {
-        /// `types` of the columns, by default those that the instruments name; `units`.
+        /// The `types` and `units` of the columns. By default, the columns are those that the instruments
+        /// name.
         #[field(default)]
         parameters: Parameters,
     },
@@ -78,15 +80,15 @@ pub enum Substrate {
         sha256: String,
         /// The blob that holds the content.
         blob: Digest,
-        /// Format, delimiter, header, types.
+        /// How to parse the file: its format, delimiter, header and column types.
         parameters: Parameters,
     },
-    /// Several files that are read one after another as one record.
+    /// Several files that are read one after another, as one sequence of rows.
     #[object(skip)]
     Files {
         /// The files, in the manifest's order.
         files: Vec<NamedFile>,
-        /// Format, delimiter, header, types. They apply to each file.
+        /// How to parse each file: its format, delimiter, header and column types.
         parameters: Parameters,
     },
 }
@@ -94,11 +96,11 @@ pub enum Substrate {
 /// A file of the host.
 #[derive(Declared)]
 pub(crate) struct FileSource {
-    /// Path, absolute or relative to the manifest's folder. A list of files is one record. A pattern such as
-    /// `logger-*.csv` makes one instrument for each file.
+    /// The path, absolute or relative to the manifest's folder. A list of files is read as one sequence of
+    /// rows, and a pattern such as `logger-*.csv` creates one instrument for each file.
     #[field(value = paths())]
     path: Vec<NamedFile>,
-    /// Format, delimiter, header, types.
+    /// How to parse the file: its format, delimiter, header and column types.
     #[field(default)]
     parameters: Parameters,
 }
@@ -136,8 +138,8 @@ impl WrittenSubstrate {
     }
 }
 
-/// The name of the parameter that marks a `stream` source as created by the compiler for an instrument. Such
-/// a source has no other parameters, and a manifest cannot set this one.
+/// The name of a marker parameter. The compiler sets it on a `stream` source that it creates for an
+/// instrument. Such a source has no other parameters. A manifest cannot set the marker.
 pub(crate) const OF_INSTRUMENT: &str = "of_instrument";
 
 /// One file of a source.
@@ -273,16 +275,17 @@ impl Substrate {
     }
 }
 
-/// Somebody who is told of the verdict when it changes, by a signed POST after Standard Webhooks.
+/// A webhook that is notified when the verdict changes. The host sends a signed POST request in the Standard
+/// Webhooks format.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Declared)]
 pub struct Notice {
     /// The address to post to.
     #[field(value = TextRule::Url)]
     pub url: String,
-    /// What it is signed with, as `${HOOK_KEY}`.
+    /// The key that signs the requests, such as `${HOOK_KEY}`.
     #[field(value = TextRule::Key)]
     pub secret: Option<String>,
-    /// Verdicts that are told; every change without it.
+    /// The verdicts that trigger a notice. By default, every change of the verdict does.
     #[field(value = list_of(VERDICTS, 0..=VERDICTS.known.len()), default)]
     pub verdicts: Vec<String>,
 }

@@ -9,11 +9,12 @@ use parking_lot::Mutex;
 
 use super::format::{Conversation, Exchange, Turn};
 
-/// A device's silences are rounded down to a multiple of this many milliseconds. Shorter silences are not
-/// worth recording, because they occur even within a single answer on a serial line.
+/// The resolution of recorded silences, in milliseconds. A device's silence is rounded down to a multiple of
+/// it. Shorter silences are not worth recording, because they occur even within a single answer on a serial
+/// line.
 const RESOLUTION_MS: u32 = 50;
-/// The minimum recorded length of a silence that the plugin has reacted to, for example when it drains its
-/// input.
+/// The minimum length, in milliseconds, that is recorded for a silence during which the plugin gave up a
+/// wait, for example while it drained its input.
 const NOTICED_MS: u32 = 10;
 const MAX_UNPACKED: u64 = 64 << 20;
 

@@ -13,8 +13,8 @@ use crate::redact::{REDACTED, Redactor};
 /// The placeholder for a secret. Its characters need no escaping, so the text stays the same in URLs and
 /// JSON.
 pub const HIDDEN: &str = "hidden-secret";
-/// The placeholder for a secret that must remain a number. A number is hidden only if it has at least as many
-/// digits as this placeholder, which is the length of a PIN. Shorter numbers would match ordinary data.
+/// The placeholder for a secret that must remain a number. A number is hidden only if it has at least four
+/// digits, like this placeholder or a PIN. Shorter numbers would match ordinary data.
 const HIDDEN_NUMBER: &str = "9999";
 
 /// The values that were found in fields whose names indicate a secret.

@@ -19,7 +19,8 @@ use super::link::{Link, Origin};
 /// The time after which an idle connection expires. The connection is closed at the latest after 1.5 times
 /// this duration.
 pub const KEEP_ALIVE: Duration = Duration::from_secs(10);
-/// If a new connection gets no response within this time, the idle connections may be blocking it.
+/// How long a new connection waits for a response before the idle connections to the same server are closed.
+/// The idle connections may be blocking the new one.
 const PATIENCE: Duration = Duration::from_millis(250);
 /// The pool forgets a server that has had no request for this long.
 const REMEMBERED: Duration = Duration::from_secs(600);

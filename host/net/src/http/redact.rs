@@ -14,8 +14,8 @@ use super::error::{Body, HttpError};
 use crate::grants::HostHeaders;
 use crate::redact::{REDACTED, Redactor};
 
-/// A request extension which marks that the host itself set the `Range` header, to resume a partial response.
-/// Only such a request keeps its `Range` header. A guest cannot set extensions.
+/// A marker in a request's extensions. It shows that the host itself set the `Range` header, to resume a
+/// partial response. Only such a request keeps its `Range` header. A guest cannot set extensions.
 ///
 /// The host must not join two parts of a response if their boundary may split a secret.
 #[derive(Debug, Clone, Copy)]
@@ -78,8 +78,9 @@ pub(super) fn redact(response: Response<Body>, redactor: Redactor) -> Result<Res
     Ok(Response::from_parts(parts, body))
 }
 
-/// The first bytes of gzip data (RFC 1952). They decide whether a body is unpacked, because a file such as
-/// `.csv.gz` is served without a header that marks it as compressed.
+/// The magic bytes at the start of gzip data (RFC 1952). A body is decompressed if it starts with them. The
+/// headers are not enough, because a file such as `.csv.gz` is served without a header that marks it as
+/// compressed.
 const GZIP: [u8; 2] = [0x1f, 0x8b];
 /// The number of compressed bytes that are unpacked at a time. They may expand a thousandfold.
 const UNPACKED_AT_ONCE: usize = 256;

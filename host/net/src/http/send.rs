@@ -47,7 +47,8 @@ fn bounded(timeout: Option<Duration>) -> Duration {
     timeout.unwrap_or(MAX_TIMEOUT).min(MAX_TIMEOUT)
 }
 
-/// The connection of a request. It must be kept while the answer is read, because dropping it closes the connection.
+/// The connection of a request. Keep this value while reading the response, because dropping it closes the
+/// connection.
 pub struct Connection(Option<AbortOnDropHandle<hyper::Result<()>>>);
 
 impl Connection {
@@ -111,8 +112,8 @@ pub fn send(
 
 /// Moves the authority of a request from its URI to its `Host` header.
 fn address<B>(request: &mut Request<B>) -> Result<(), HttpError> {
-    // Always send the granted host, whatever header the guest set, because one address may serve many hosts
-    // (RFC 9112, 3.2).
+    // Always set `Host` to the granted host name, even if the guest set another one. One IP address may serve
+    // many host names (RFC 9112, 3.2).
     let authority = request.uri().authority().map(Authority::as_str).unwrap_or_default();
     let named = authority.rsplit('@').next().and_then(|host| HeaderValue::from_str(host).ok());
     request.headers_mut().insert(HOST, named.ok_or(HttpError::InvalidUri)?);

@@ -1,5 +1,5 @@
-//! A trait for sending one HTTP request with a size-limited response. It lets a host and the command line
-//! share the code of a protocol.
+//! A trait for sending one HTTP request with a size-limited response. With it, a host and the command line
+//! can share one implementation of an HTTP-based protocol.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use bytes::Bytes;

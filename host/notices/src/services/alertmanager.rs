@@ -32,8 +32,8 @@ pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendRe
         let until = item.one.deliveries.get(key).map_or_else(Timestamp::now, |first| first.last) + shortest;
         if !item.is_open() && Timestamp::now() < until { Some(alert(channel, item, until)) } else { None }
     };
-    // Alertmanager never moves the end of a firing alert earlier. A short alarm is therefore resolved first,
-    // and then fired again at once for its remaining time.
+    // Alertmanager never moves the end of a firing alert earlier. So an alarm that was shorter than
+    // `shortest` is resolved first, and then fired again at once for the rest of that minimum time.
     let rounds = [
         Vec::from_iter(items.iter().map(|item| alert(channel, item, end(item)))),
         items.iter().filter_map(held).collect(),
@@ -65,8 +65,8 @@ fn url(channel: &Channel, resource: &str) -> String {
     )
 }
 
-/// Returns the minimum time for which an alert must fire. Alertmanager notifies nobody of an alert that
-/// resolves while it is still held back.
+/// Returns the minimum time for which an alert must fire. Alertmanager delays its notifications, and notifies
+/// nobody of an alert that resolves during that delay.
 async fn shortest_alert(channel: &Channel) -> TimeSpan {
     let status: Value = serde_json::from_str(&channel.get(&url(channel, "status")).await.unwrap_or_default())
         .unwrap_or_default();

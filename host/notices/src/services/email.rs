@@ -27,7 +27,8 @@ pub(super) async fn send(channel: &Channel, message: &Message) -> SendResult {
     let mail = lettre::Message::builder()
         .from(from)
         .to(channel.receiver.to.concat().parse()?)
-        // Break up `=?`, or a mail program would decode a MIME encoded word inside a name.
+        // Break up `=?` with a zero-width space. Otherwise a mail program could decode part of a user-chosen
+        // name as a MIME encoded word.
         .subject(message.subject.replace("=?", "=\u{200b}?"))
         .message_id(Some(format!("<{}@{domain}>", uuid::Uuid::new_v4())))
         .raw_header(HeaderValue::new(

@@ -52,8 +52,8 @@ impl Field {
         Self { is_required, ..self }
     }
 
-    /// Returns the checkbox with which a host-wide administrator allows the addresses in a form. It is ticked
-    /// by default.
+    /// Returns the checkbox with which a host-wide administrator adds the form's server addresses to the
+    /// tenant's policy. It is ticked by default.
     pub(crate) fn grant(frame: &Frame, form: &mut Form) -> Option<Self> {
         form.suggest(GRANT, "on");
         let field = Self::new(

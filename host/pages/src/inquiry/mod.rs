@@ -45,15 +45,14 @@ const MAX_TEXT: usize = 16 << 10;
 #[template(path = "inquiry.html")]
 struct Inquiry {
     frame: Frame,
-    /// The inquiry's details. The finding has been moved out of this value.
+    /// The inquiry's details, without the finding. The page shows the finding through `answer`.
     details: InquiryDetails,
     /// The period that `answer` covers, or `None` if it covers the whole inquiry.
     period: Option<Period>,
     answer: Option<ShownFinding>,
     /// The last ledger entry that the page reflects. The page's event stream starts after this entry.
     last_entry: u64,
-    /// The time of the latest data push and the reason why it contained no reading. `None` unless that push
-    /// contained no reading.
+    /// If the latest data push contained no reading, the time of that push and the reason.
     empty_push: Option<(Rfc3339, String)>,
     alarms: Vec<Alarm>,
     pauses: Vec<Pause>,

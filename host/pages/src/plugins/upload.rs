@@ -25,7 +25,8 @@ const MAX_TENANTS: usize = 200;
 /// The limits and choices that the upload form offers.
 pub(super) struct Offer {
     pub(super) max_bytes: u64,
-    /// The size limit for an upload without JavaScript, which the host must hold in memory.
+    /// The size limit for an upload without JavaScript. It is a separate limit because the host must hold
+    /// such an upload in memory.
     pub(super) max_form_bytes: u64,
     /// The tenants that a host-wide key may choose from.
     pub(super) tenants: Vec<String>,

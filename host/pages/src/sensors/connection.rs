@@ -22,7 +22,8 @@ pub(super) const WAYS: [(&str, &str, &str); 4] = [
     ("http", "HTTP", "This host asks the device for its values in JSON."),
     ("modbus", "Modbus", "This host reads a register over Modbus TCP or a serial port."),
 ];
-/// The interval at which received messages are evaluated.
+/// The `probeInterval` of a sensor that sends messages. The host evaluates the received messages at this
+/// interval.
 const MESSAGES_JUDGED: &str = "5s";
 
 pub(super) enum Way {

@@ -126,8 +126,8 @@ pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<()> {
             .ok_or_else(reach_within_limits)?;
     }
     if is_changed("silence") {
-        // Keep `max_loss` equal to `max_gap`. A restart of the host may lose messages, which is no worse than
-        // a silence of the same length.
+        // If `max_loss` equals `max_gap`, change both together. A restart of the host may lose messages,
+        // which is no worse than a silence of the same length.
         let silence = form.duration("silence")?.map(show_duration);
         if asked["max_loss"] == asked["max_gap"] {
             set(asked, "max_loss", silence.clone());

@@ -148,8 +148,9 @@ pub(crate) async fn page(
     })
 }
 
-/// Returns today's minimum and maximum over all of `numbers`. They all belong to one sensor, even if their
-/// names differ, because the sensor has a different name for each of its calibrations.
+/// Returns today's minimum and maximum of `quantity` over all readings in `numbers`. These readings all
+/// belong to one sensor, even if their instrument names differ. A sensor has a different name for each of its
+/// calibrations.
 fn extremes(
     quantity: &str,
     finding: &Finding,

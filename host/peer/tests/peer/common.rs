@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 pub(crate) const SECRET: &[u8] = b"a secret of the tests, drawn by nobody";
 pub(crate) const PIECE: usize = 64 * 1024;
-/// A timeout that is longer than the timeout of [`soon`].
+/// A timeout that outlasts the one in [`soon`], so it never expires in real time during a test.
 pub(crate) const LONG: Duration = Duration::from_secs(120);
 
 /// Awaits a future that is expected to finish quickly. The timeout is generous enough for a busy machine.
@@ -86,8 +86,9 @@ impl Drop for Dropped<'_> {
 /// Answers the tests' requests, and records what happens to them.
 pub(crate) struct Subject {
     pub(crate) answered: AtomicU64,
-    /// Gets a permit for each request to `/wait` or `/hold` that has begun. A permit in `release` lets one
-    /// such request end. `dropped` gets a permit for each such request that has ended or was dropped.
+    /// `begun` gets a permit for each request to `/wait` or `/hold` that has begun. A permit in `release`
+    /// lets one such request end. `dropped` gets a permit for each such request that has ended or was
+    /// dropped.
     pub(crate) begun: Semaphore,
     pub(crate) release: Semaphore,
     pub(crate) dropped: Semaphore,

@@ -25,8 +25,8 @@ async fn garbage_and_silence_end_within_the_handshakes_time() {
     let mut slow = TcpStream::connect(server.address).await.unwrap();
     let mut garbage = TcpStream::connect(server.address).await.unwrap();
     garbage.write_all(&[0xff; 4096]).await.unwrap();
-    // The server accepts connections in order, so after this request its handshake timeout is running for all
-    // of them.
+    // Make one request and wait for its answer. The server accepts connections in order, so its handshake
+    // timeout has then started for all the connections above.
     echo(&channel(&endpoint("a", SECRET), "b", server.address), Class::Request).await.unwrap();
     // Send the start of a handshake byte by byte. Each byte arrives within the timeout, but the whole
     // handshake does not.

@@ -147,9 +147,9 @@ impl<'a> Ledger<'a> {
         Ok(())
     }
 
-    /// Adds the ledger entries for the rounds after the first. Each such round has its own entry, but the
-    /// ledger holds only one summary entry for many rounds. The summary can be verified only while all of its
-    /// per-round entries are still stored.
+    /// Adds the ledger entries for the rounds after the first. Each such round has its own entry, which is
+    /// stored outside the ledger. The ledger holds only one summary entry for many rounds. The summary can be
+    /// verified only while all of its per-round entries are still stored.
     async fn add_rounds(
         &self,
         members: &mut Members,

@@ -105,7 +105,7 @@ async fn tar(
     for Edit { predecessor, .. } in export.finding(&closing, period).await? {
         inquiries.insert(predecessor.clone());
         ledger.add_steps(&mut export.members, &predecessor, BTreeSet::new()).await?;
-        // Retention may have removed the plan. The verifier then reports that.
+        // Skip a plan that retention has removed. The verifier then reports the missing plan.
         if let Some(plan) = conductor.stored_plan(&predecessor).await? {
             export.members.add(layout::earlier_plan(&predecessor), plan).await?;
         }
@@ -130,7 +130,8 @@ struct Export<'a> {
     with_host_files: bool,
     members: Members,
     pdf: Option<Vec<u8>>,
-    /// The paths of the files that a step has searched for secrets without finding any.
+    /// The paths of the input files that are safe to include, because a step searched them for secrets and
+    /// found none.
     searched: BTreeSet<String>,
 }
 
@@ -169,7 +170,7 @@ impl Export<'_> {
             self.members.add(layout::artifact(&artifact.name), bytes).await?;
         }
         for until in ends {
-            // Retention may have removed the readings. The verifier then reports that.
+            // Skip readings that retention has removed. The verifier then reports the missing readings.
             let Some(chunk) = self.conductor.period_readings(self.id, until).await? else { continue };
             let path = layout::readings(&chunk.digest());
             match chunk.inline() {

@@ -46,8 +46,8 @@ impl Audit {
         String::from_utf8(self.member(path)?.into()).map_err(|_| Difference::new(path, "it is not text"))
     }
 
-    /// Returns a member whose expected digest is stated in the member `named_by`. If the actual digest
-    /// differs, records a difference and lets the checks continue.
+    /// Returns the member at `path`, and checks that it has the SHA-256 `digest`. `named_by` is the member
+    /// that states this digest. On a mismatch, records a difference and lets the checks continue.
     pub(super) fn pinned(&mut self, path: &str, digest: &str, named_by: &str) -> Result<Bytes> {
         // If the path contains the digest, hash the member only on its first use. Every reference to such a
         // path expects the same digest, and these members may be large and referenced often.

@@ -15,13 +15,14 @@ pub struct Auditor<'a> {
     pub reports: Vec<(String, String)>,
     /// The certificates of the time-stamping authority that must have stamped the checkpoint.
     pub certificates: Option<Certificates>,
-    /// Whether the plugin with this SHA-256 may be compiled and run here.
+    /// A function that decides whether the plugin with a given SHA-256 may be compiled and run on this
+    /// machine.
     pub may_run: &'a (dyn Fn(&str) -> bool + Sync),
 }
 
 impl Auditor<'_> {
-    /// Returns the SHA-256 of a report. An attached bundle of up to `limit` bytes is excluded from the
-    /// digest.
+    /// Returns the SHA-256 of a report file. If a bundle of up to `limit` bytes is attached to the report,
+    /// the digest covers only the report.
     pub fn digest_of(file: &[u8], limit: u64) -> String {
         let bare = Attached::find(file).and_then(|mut attached| {
             io::copy(&mut attached.bundle.by_ref().take(limit), &mut io::sink()).ok()?;

@@ -12,8 +12,9 @@ use super::ledger::Entries;
 use crate::entries::parse_time;
 use crate::layout::FINDING;
 
-/// Checks the readings in `span` against the commitments in the ledger. `judged` and `replayed` must contain
-/// the readings of that span in chronological order.
+/// Checks the readings in `span` against the commitments in the ledger. `judged` holds the readings that the
+/// finding was computed from, and `replayed` holds those that the replays produced. Both must contain the
+/// readings of that span in chronological order.
 pub(super) async fn check(
     audit: &mut Audit,
     entries: &Entries,

@@ -56,8 +56,9 @@ pub(super) fn edits(replaced: &[Replaced], newest: &Plan) -> Vec<String> {
     lines.collect()
 }
 
-/// Returns three lists of lines, which describe what the inquiry asked, its readings, and the changes. This
-/// may take as long as computing the finding.
+/// Returns three lists of lines: the questions that the inquiry asked, the range of each instrument's
+/// readings, and everything that changed, created or omitted a value. This may take as long as computing the
+/// finding.
 pub(super) fn values(
     Redrawn { finding, plan, edits, observed, .. }: &Redrawn,
     steps: &[StepOutcome],

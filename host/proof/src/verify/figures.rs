@@ -25,8 +25,8 @@ const WORDING: [&str; 14] = [
 const FREE_TEXT: [&str; 4] = ["message", "reason", "text", "why"];
 
 /// The name of the field that holds the structured cause of a data loss. The comparison ignores this field,
-/// because the same step record may yield a loss with or without it. A cluster member that runs an earlier
-/// release keeps only the cause's sentence from the record.
+/// because the same step record may yield a loss with or without it. This happens because a cluster member
+/// that runs an earlier release keeps only the sentence that describes the cause.
 const CAUSE_OF_LOSS: &str = "why_detail";
 
 /// Removes the human-readable sentences from a finding.
@@ -67,7 +67,8 @@ fn is_detail(name: &str) -> bool {
     name.ends_with("_detail") || name.ends_with("_details")
 }
 
-/// Replaces or removes each field of an object, or of the objects in an array.
+/// Applies `map` to each field of an object, or of the objects in an array. The result replaces the field's
+/// value, and `None` removes the field.
 fn map_fields(json: Value, map: &dyn Fn(&str, Value) -> Option<Value>) -> Value {
     match json {
         Value::Array(items) => items.into_iter().map(|item| map_fields(item, map)).collect(),

@@ -55,7 +55,8 @@ impl Recorded {
         self.head.rules.is_some_and(|rules| (SAME_FIGURES_SINCE..=RULES).contains(&rules))
     }
 
-    /// Returns a sentence that compares the finding's version of the rules with this program's.
+    /// Returns a sentence that states two versions of the evaluation rules: the one in the finding, and the
+    /// one of this program.
     pub(super) fn other_rules(&self) -> String {
         let theirs = self.head.rules.map_or_else(
             || "rules without a version".to_owned(),

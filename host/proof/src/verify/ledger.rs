@@ -113,7 +113,8 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
     })
 }
 
-/// Verifies the entry at an index. Returns it together with the per-round entries that it summarizes.
+/// Verifies the inclusion proof of the ledger entry at `index`. Returns the entry, together with any
+/// per-round entries that it summarizes.
 fn proved(audit: &mut Audit, signed: &SignedCheckpoint, index: u64) -> Result<Vec<Stated<(Entry, Said)>>> {
     let path = layout::entry(index);
     let proof_path = layout::proof(index);

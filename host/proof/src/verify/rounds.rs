@@ -10,8 +10,8 @@ use super::ledger::Entries;
 use crate::entries::parse_time;
 use crate::layout::Attempt;
 
-/// Checks for missing rounds. A host drops only the oldest rounds of a step, so a later recorded round must
-/// not be missing.
+/// Checks for missing rounds. A host drops only the oldest rounds of a step. So if the bundle has a round of
+/// a step, it must also have every later round that the ledger records for that step.
 pub(super) fn check(audit: &mut Audit, entries: &Entries, plan: &Plan) {
     let kept: BTreeSet<(usize, u32)> =
         audit.members().filter_map(|(path, _)| Attempt::at(path)).map(|one| (one.step, one.round)).collect();

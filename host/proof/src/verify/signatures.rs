@@ -53,8 +53,8 @@ pub(super) fn check(audit: &mut Audit, auditor: &Auditor<'_>) -> Result<Option<S
     Ok(Some(signed))
 }
 
-/// Returns the bundle's format if it is later than this program's. A first line that was merely damaged does
-/// not count as a later format.
+/// Returns the bundle's format version if it is newer than this program's. If the signature shows that the
+/// first line was merely damaged, returns `None`.
 fn later_format(audit: &mut Audit, contents: &str) -> Option<u32> {
     let first = contents.lines().next().filter(|first| *first != HEADER)?;
     let format = first.strip_prefix(HEADER.trim_end_matches(char::is_numeric))?.parse().ok()?;

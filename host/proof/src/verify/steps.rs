@@ -49,8 +49,8 @@ pub(super) async fn check(
     has_same_rules: bool,
 ) -> Result<Steps> {
     let attempts: BTreeSet<Attempt> = audit.members().filter_map(|(path, _)| Attempt::at(path)).collect();
-    // Every ledger entry of a first round must have its step record in the bundle. An export includes such an
-    // entry only together with its record, although the ledger keeps the entry for ever.
+    // Every ledger entry of a first round must have its step record in the bundle. The ledger keeps such an
+    // entry even after its record is removed, but an export includes the entry only together with its record.
     if let Some(missing) = entries.attempts.keys().find(|one| one.round == 0 && !attempts.contains(one)) {
         audit.differs(&missing.path(), "it is missing");
     }

@@ -74,7 +74,8 @@ pub struct Verification {
     pub settings: Vec<String>,
     /// The lowest and highest readings of each instrument.
     pub readings: Vec<String>,
-    /// Everything that changed, created or omitted a value. `None` if the finding was not recomputed.
+    /// Descriptions of everything that changed, created or omitted a measured value. `None` if the finding
+    /// was not recomputed.
     pub changes: Option<Vec<String>>,
     /// Each report with its digest.
     pub reports: Vec<String>,

@@ -43,8 +43,9 @@ pub fn changes(
     )
 }
 
-/// Applies `statements` to the plan and to its earlier revisions. Returns the plan's own statements, plus
-/// those about its instruments that were true only before an edit.
+/// Calls `statements` on the plan and on each of its earlier revisions. A statement is a pair of an
+/// instrument id and a text. Returns the statements of the current plan, plus those about its instruments
+/// that were true only before an edit.
 fn in_all_revisions(
     plan: &Plan,
     edits: &Edits,

@@ -13,8 +13,8 @@ use super::runs::runs;
 use super::values::declares;
 
 const RELEASED: &str = include_str!("../../../../plugins/released.txt");
-/// The parameters with which built-in plugins change values, each with its neutral value. Early versions of
-/// those plugins do not declare such changes.
+/// The parameters with which built-in plugins change values, each with the value that has no effect. The list
+/// is needed because early versions of those plugins do not declare such changes in their readings.
 const CHANGING: [(&str, f64); 5] =
     [("gain", 1.0), ("scale", 1.0), ("offset", 0.0), ("noise", 0.0), ("precision", 0.0)];
 

@@ -79,8 +79,8 @@ pub(super) fn readings(
     lines
 }
 
-/// The periods in which each requirement applies, by the requirement's id in the manifest. Edits divide a
-/// requirement into several periods.
+/// The periods in which each requirement applies, by the requirement's id in the manifest. A requirement can
+/// have several periods if the manifest was edited.
 type Periods<'p> = BTreeMap<&'p str, Vec<RangeInclusive<Timestamp>>>;
 
 /// The position of a reading relative to the periods of the requirements. Readings with the same position
@@ -96,7 +96,8 @@ enum Place<'p> {
     Unlimited,
 }
 
-/// Returns the positions of a reading at `time`. The list is empty if every requirement applies at that time.
+/// Returns each `Place` that describes a reading at `time`. The list is empty if every requirement applies at
+/// that time.
 fn places<'p>(periods: &Periods<'p>, time: Timestamp) -> Vec<Place<'p>> {
     let missed = periods.iter().filter(|(_, own)| !own.iter().any(|period| period.contains(&time)));
     let missed = missed.map(|(id, own)| (*id, own.iter().filter(|period| *period.end() < time).count()));
@@ -109,8 +110,9 @@ fn places<'p>(periods: &Periods<'p>, time: Timestamp) -> Vec<Place<'p>> {
     }
 }
 
-/// Returns the periods in which limits apply to a quantity of an instrument. A quantity without limits of its
-/// own may be an input to a formula that has limits.
+/// Returns the periods in which limits apply to a quantity of the instrument `id`. `limited` names the
+/// quantity if it has limits of its own. If it is `None`, the requirements on derived quantities are used,
+/// because the quantity may be an input to their formulas.
 fn judged_times<'p>(plan: &'p Plan, stints: &Stints, id: &str, limited: Option<&str>) -> Periods<'p> {
     let holds = |asked: &&Requirement| {
         limited.map_or_else(

@@ -40,7 +40,8 @@ struct Declared {
     ways: Vec<String>,
     raw: Extremes,
     changed: Extremes,
-    /// Whether there is a change other than a gain or an offset. Such a change cannot be undone.
+    /// Whether there is a change other than a gain or an offset. The original values cannot be recovered
+    /// after such a change.
     is_rough: bool,
 }
 

@@ -30,8 +30,8 @@ pub(super) struct Selection<'a, 'n> {
     pub(super) period: RangeInclusive<Timestamp>,
     /// Whether the readings outside of `period` are drawn too.
     pub(super) shows_outside: bool,
-    /// Whether the readings are plotted by their index, even though no requirement marks them as having no
-    /// times.
+    /// Whether to plot the readings by their index instead of their time. This applies even if no requirement
+    /// marks them as having no times.
     is_numbered: bool,
     finding: &'a Finding,
     numbers: &'a Numbers<'n>,
@@ -124,8 +124,8 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         !self.is_numbered && self.requirements.iter().all(|asked| has_times(asked))
     }
 
-    /// Plots the readings by index if each instrument gave all of its readings at one moment. This happens
-    /// because rows without times get the time of their step.
+    /// Switches to plotting by index if all readings of each instrument have the same time. Such readings
+    /// occur because rows without times get the time of their step.
     pub(super) fn numbered_if_simultaneous(self) -> Self {
         let mut moments = HashMap::new();
         let mut readings = 0;
@@ -240,7 +240,8 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         Records { series, left_out, incomparable }
     }
 
-    /// Returns whether each reading of `series` stays valid until the next reading.
+    /// Returns whether each reading of `series` stays valid until the next reading, so that the line is drawn
+    /// as steps.
     pub(super) fn holds(&self, series: &Series<'_>) -> bool {
         let mut records = self.requirements.iter().flat_map(|asked| &asked.records);
         records.any(|record| record.instrument == series.name && record.holds)
@@ -262,9 +263,9 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         series.usable.parts(max_gap).flat_map(move |part| part.chunk_by(is_seen))
     }
 
-    /// Gives each record a colour, in the manifest's order. If there are too few colours, only the records
-    /// that need attention get one, and they are sorted first. Those are the records that have the overall
-    /// minimum or maximum, that do not conform, or that disagree with the others.
+    /// Gives each series a colour, in the manifest's order. If there are too few colours, only the series
+    /// that need attention get one, and they are sorted first. A series needs attention if it has the overall
+    /// minimum or maximum, does not conform, or disagrees with the others.
     fn order(&self, series: &mut [Series<'a>]) {
         let mut decided: HashMap<&str, Decision> = HashMap::new();
         for subject in self.requirements.iter().flat_map(|asked| &asked.subjects) {

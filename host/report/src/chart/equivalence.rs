@@ -1,5 +1,6 @@
-//! Degrees of equivalence, drawn as in reports of key comparisons: each instrument's difference from the consensus
-//! above or below a line at zero, with the expanded uncertainty of the difference.
+//! Draws a chart of degrees of equivalence, as in the reports of key comparisons in metrology. It shows each
+//! instrument's difference from the consensus above or below a line at zero, with the expanded uncertainty of
+//! that difference.
 
 use inquisitor_findings::finding::Contribution;
 use inquisitor_findings::format::counted;

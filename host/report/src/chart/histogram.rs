@@ -21,7 +21,7 @@ pub(super) fn draw(title: &str, selection: &Selection<'_, '_>, bins: Option<usiz
         }
     }
     let highest = (0..bins).map(|bin| counts.iter().map(|counts| counts[bin]).sum()).fold(0.0, f64::max);
-    // Scale to at least five readings, because the axis would otherwise show fractions of a reading.
+    // Make the axis reach at least 5, because its ticks would otherwise show fractions of a reading.
     let mut frame = Frame::new(title, "readings", (0.0, 1.05 * highest.max(5.0)), 0.0);
     let width = (frame.right - frame.left) / bins as f64;
     let mut below = vec![0.0; bins];

@@ -97,7 +97,8 @@ pub(super) fn draw(
     }
     draw_excluded(&mut frame, &x, &records);
     draw_outside(&mut frame, &x, &records);
-    // The first record needs the most attention, so it is drawn last and lies on top.
+    // Draw the series in reverse order, so that the first series, which needs the most attention, lies on
+    // top.
     for (series, lines) in records.series.iter().zip(lines).rev() {
         let (dots, lines): (Vec<_>, Vec<_>) = lines.into_iter().partition(|line| line.len() == 1);
         let is_thin = series.ink == Ink::Quiet || series.usable.kept.len() > 1000;

@@ -38,7 +38,8 @@ pub struct Plot {
     /// The period of the requirements. The chart covers all of it, so that missing readings at its end are
     /// visible.
     pub period: Option<(f64, f64)>,
-    /// Whether older readings of the period are no longer kept. The chart then begins with its first reading.
+    /// Whether the older readings of the period have been dropped. The chart then begins with the first
+    /// reading that is still stored.
     pub is_recent: bool,
     /// The limits, each with its label.
     pub levels: Vec<(f64, String)>,

@@ -1,5 +1,5 @@
-//! Downsamples a record of any length to the number of points that a chart can show. It needs one pass and
-//! preserves the extreme values.
+//! Downsamples a sequence of readings of any length to the number of points that a chart can show. It needs
+//! one pass and preserves the extreme values.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -12,16 +12,16 @@ pub(super) struct Reading {
     pub(super) value: f64,
 }
 
-/// A record with at most [`MAX_POINTS`] readings. A longer record is divided into equal time intervals, and
-/// only the least and the greatest reading of each are kept.
+/// A sequence of at most [`MAX_POINTS`] readings. A longer sequence is divided into equal time intervals, and
+/// only the least and the greatest reading of each interval are kept.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Reduced {
     /// The readings that remain after downsampling. They are sorted by time after [`Self::finish`].
     pub(super) kept: Vec<Reading>,
     /// The total number of readings, including those that were dropped.
     pub(super) count: usize,
-    /// The base-2 logarithm of an interval's length in nanoseconds. It only grows, so each new interval is a
-    /// union of earlier intervals.
+    /// The base-2 logarithm of the length of the downsampling intervals, in nanoseconds. It only grows, so
+    /// each new interval is a union of earlier intervals.
     shift: u32,
 }
 

@@ -58,9 +58,9 @@ fn remarks(estimate: &Estimate, times: &Times, reader: Reader<'_>) -> String {
         remarks.push(match estimate.contributions.as_slice() {
             // With only two instruments, it is impossible to tell which one is wrong.
             [one, other] => {
-                // Derive the uncertainty of the distance between the two instruments by scaling. Each
-                // instrument's distance from the estimate is a fixed fraction of that distance, so the
-                // uncertainties have the same ratio.
+                // Compute the uncertainty of the difference between the two instruments by scaling. An
+                // instrument's difference from the estimate is a fixed fraction of the difference between the
+                // two. The uncertainties of these differences have the same ratio.
                 let apart = (one.difference - other.difference).abs();
                 let uncertainty =
                     farthest.difference_uncertainty.map(|own| own * apart / farthest.difference.abs());

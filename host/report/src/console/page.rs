@@ -114,7 +114,8 @@ impl Page {
         for row in shown {
             let last = row.len().saturating_sub(1);
             let before: usize = widths[..last].iter().map(|width| width + 2).sum();
-            // A column at the far right is too narrow to wrap text in, so a long cell gets a line of its own.
+            // If the last column starts beyond the middle of the page, it is too narrow to wrap text in. A
+            // long cell then gets a line of its own.
             let hang = INDENT + if before > self.width / 2 { INDENT } else { before };
             let padded = row.iter().enumerate().map(|(column, (style, text))| {
                 let blanks =

@@ -63,7 +63,7 @@ pub(crate) enum Block {
     Signatures(&'static [&'static str]),
 }
 
-/// A text that may have the colour of a decision. Colour never carries information alone.
+/// A text that may be shown in the colour of a decision. The text must be understandable without the colour.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Cell {
     pub(crate) text: String,

@@ -62,7 +62,7 @@ impl Font {
     }
 }
 
-/// Replaces the terminal's check mark and cross with similar characters that the built-in font has.
+/// Replaces `✓` and `✗`, which the terminal summary uses, with similar characters that the built-in font has.
 pub(super) fn similar(letter: char) -> char {
     match letter {
         '✓' => '√',

@@ -53,14 +53,14 @@ pub(crate) enum Anchor {
 pub(crate) enum Ink {
     Text,
     Muted,
-    /// The colour of records that need no attention.
+    /// The colour of data series that need no attention.
     Quiet,
     Grid,
     Paper,
     Good,
     Open,
     Bad,
-    /// The colour of the record with this index.
+    /// The colour of the data series with this index.
     Series(usize),
 }
 
@@ -195,7 +195,7 @@ impl Drawing {
     pub(crate) fn hatch(&mut self, (left, top): Point, (right, bottom): Point) {
         const SPACING: f64 = 7.0;
         self.area((left, top), (right, bottom), Ink::Muted, 0.1);
-        // On each line, x + y is constant.
+        // The lines run at 45°, so each line is identified by the sum x + y of any of its points.
         let first = ((left + top) / SPACING).ceil() * SPACING;
         let sums = (0..).map(|line: u32| first + f64::from(line) * SPACING);
         let line = |sum: f64| [left.max(sum - bottom), right.min(sum - top)].map(|x| (x, sum - x)).to_vec();

@@ -38,7 +38,7 @@ impl Audience {
 /// characters.
 pub fn cause(cause: &Cause, audience: Audience) -> String {
     let words = words(cause, audience);
-    // Omit the advice for the sensor forms, because none of their fields can prevent a loss.
+    // Omit the advice for users of the sensor forms, because no field of those forms can prevent a loss.
     let text = if audience == Audience::SensorForm { words.fact } else { words.sentence() };
     escape(&text, MAX_WHY)
 }

@@ -85,8 +85,8 @@ fn all_causes() -> Vec<Cause> {
     causes.into_iter().map(|cause| serde_json::from_value(cause).unwrap()).collect()
 }
 
-/// Lists the stored sentence of each cause, followed by the wordings that differ from it. A stored sentence
-/// must never change.
+/// Lists, for each cause, the sentence that is stored for it, followed by any wordings for an audience that
+/// differ from it. The stored sentences must never change.
 #[test]
 fn causes_in_words() {
     let mut lines = Vec::new();

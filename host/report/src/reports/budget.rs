@@ -7,8 +7,8 @@ use super::Report;
 use crate::text;
 use crate::wording::{Scale, difference_unit};
 
-/// Degrees of freedom of at least this number are shown as infinite, because they change no digit of a
-/// coverage factor.
+/// The threshold from which degrees of freedom are shown as infinite. Above it, they change no printed digit
+/// of a coverage factor.
 const MANY: f64 = 1000.0;
 
 /// The rows of an uncertainty budget, and the instruments that share this budget.
@@ -101,8 +101,8 @@ fn rows(lines: &[BudgetLine], unit: &str, convert: impl Fn(f64) -> f64) -> Vec<V
             text::percent(line.share),
         ]
     };
-    // Derive the combined uncertainty from the largest line. Its share is its fraction of the combined
-    // variance, even if other lines are subtracted.
+    // Derive the combined uncertainty from the largest line. That line's `share` is its fraction of the
+    // combined variance, which holds even if other lines are subtracted from that variance.
     let combined = lines.first().filter(|largest| lines.len() > 1 && largest.share > 0.0).map(|largest| {
         let combined = written(largest.standard_uncertainty / largest.share.sqrt());
         vec!["combined".to_owned(), String::new(), combined, String::new(), text::percent(1.0)]

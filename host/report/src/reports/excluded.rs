@@ -10,7 +10,8 @@ use crate::document::Block;
 use crate::key_figures::has_times;
 use crate::wording::{Scale, difference_unit, fields, figures};
 
-/// The maximum number of excluded readings beyond a requirement's limits that a compliance report lists.
+/// A compliance report lists the excluded readings that lie beyond a requirement's limits. This is the
+/// maximum number that it lists.
 const MAX_BEYOND: usize = 20;
 
 impl Report<'_, '_> {

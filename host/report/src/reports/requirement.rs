@@ -1,4 +1,4 @@
-//! A requirement: what it asks, its chart, its key figures, and its rule.
+//! The report's sections on a requirement: its limits, its chart, its key figures and its decision rule.
 
 use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding};
 use inquisitor_findings::format;

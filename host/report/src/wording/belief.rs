@@ -6,7 +6,7 @@ use inquisitor_values::TimeSpan;
 
 use super::reader::Reader;
 
-/// Returns the sentence for a belief whose decided state is the asserted state.
+/// Returns the sentence for the case that the system was found to be in the state that the manifest asserts.
 pub(super) fn held(belief: &BeliefFinding, quantity: &str, decide_at: f64) -> String {
     format!(
         "{} held throughout with a probability of {} (decided from {}), by {quantity} at {}",
@@ -17,8 +17,8 @@ pub(super) fn held(belief: &BeliefFinding, quantity: &str, decide_at: f64) -> St
     )
 }
 
-/// Returns the sentence for a belief whose decided state differs from the asserted state. Returns `None` if
-/// the finding has no decided state.
+/// Returns the sentence for the case that the system was found to be in a state other than the one that the
+/// manifest asserts. Returns `None` if the finding has no decided state.
 pub(super) fn did_not_hold(
     finding: &Finding,
     quantity: &str,

@@ -2,8 +2,8 @@
 //!
 //! [`word`] writes the sentences that a finding stores. Reports, the terminal and pages call [`reasons`],
 //! [`remarks`] and [`advice`] with their own reader. Rewording a sentence changes no verdict and no alarm.
-//! The wording affects a report's layout only if the program does not know the finding's codes, and therefore
-//! has to classify the sentences by their text.
+//! The wording affects a report's layout only if the finding has no reason codes that the program knows, and
+//! the program therefore has to classify the sentences by their text.
 //!
 //! | module | words |
 //! |---|---|
@@ -57,8 +57,8 @@ pub fn word(draft: Draft) -> Finding {
     })
 }
 
-/// Returns the headline for this verdict in reports, pages and the terminal. It avoids the word "falsified",
-/// which to a pharmacist means counterfeit.
+/// Returns the headline for this verdict in reports, pages and the terminal. The headline avoids the word
+/// "falsified", because pharmacists use that word for counterfeit medicines.
 pub fn verdict(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Verified => "Within limits",

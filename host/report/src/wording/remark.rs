@@ -146,8 +146,8 @@ fn list_of(changes: &[String], reader: Reader<'_>) -> String {
     if changes.is_empty() {
         "no change".to_owned()
     } else if reader.audience == Audience::SensorForm {
-        // Give only the number of changes, because the ledger describes each change in terms of manifest
-        // fields.
+        // Give only the number of changes. Their descriptions come from the ledger and name manifest fields,
+        // which this reader does not know.
         format!("{}, which the report lists", counted(changes.len(), "change"))
     } else {
         changes.join("; ")

@@ -60,8 +60,8 @@ fn for_check(
     let setting = setting(remedy)?;
     let option = reader.audience.remedy(&setting, finding, asked, reader.times?)?;
     let condition = match setting {
-        // In `check`, only `--stuck` can exclude a reading that may be correct. The advice is therefore to
-        // omit that option, and the condition is worded to match.
+        // For a user of `check`, `--stuck` is the only option that can exclude a reading that may be correct.
+        // The advice is therefore to omit `--stuck`, so the condition describes a stuck value.
         Setting::BoundAxiom { .. } if reader.audience != Audience::SensorForm => {
             "if the value that did not change was true".to_owned()
         }

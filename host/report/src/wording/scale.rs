@@ -28,8 +28,8 @@ pub struct Scale {
 impl Scale {
     /// Creates the formatter for the values of a requirement.
     pub fn of(finding: &RequirementFinding) -> Self {
-        // Use the written unit only if the conversion is increasing. On a scale that runs backwards, "above"
-        // would mean "below".
+        // Use the unit in which the limits were written only if converting to it preserves the order of
+        // values. Otherwise "above" would mean "below".
         let written = finding.written_unit.as_ref().and_then(|written| {
             let converter = Converter::between(&finding.unit, written).ok()?;
             (converter.value(2.0) > converter.value(1.0)).then_some((written, converter))

@@ -20,8 +20,8 @@ fn cases(name: &str) -> Value {
     serde_json::from_str::<Value>(include_str!("cases.json")).unwrap()[name].take()
 }
 
-/// The finding that the cases refer to.
-/// The name of a type without its path, which is the key of its cases.
+/// Returns the name of the type `T` without its module path. This name is the key of the type's cases in
+/// `cases.json`.
 pub(super) fn name_of<T>() -> &'static str {
     let path = std::any::type_name::<T>();
     path.rsplit("::").next().unwrap_or(path)

@@ -6,7 +6,7 @@ use inquisitor_values::Parameter;
 
 use super::reader::Reader;
 
-/// Says which data were not judged, and why.
+/// Returns the sentence that states which data were not evaluated, and why.
 pub(crate) fn cause(cause: &Unjudged, reader: Reader<'_>) -> String {
     match cause {
         Unjudged::Dropped { instrument } => format!(

@@ -56,10 +56,10 @@ fn figures_never_contradict_the_verdict() {
     insta::assert_snapshot!(answers(&[
         at_most(10_000_000.1, 10_000_000.5, 0.01),
         at_most(1_000.000_45, 1_000.000_447, 0.000_05),
-        // A limit keeps the digits that it was written with.
+        // A limit is shown with all the digits that the user wrote.
         loggers(&[("a", &[5.0; 9])], 1, 0.1, |asked, _| (asked.min, asked.max) =
             (Some(1.999_999_7), Some(8.000_000_3))),
-        // A peak keeps the digits that it was read with.
+        // A peak is shown with all the digits that the instrument reported.
         loggers(&[("a", &[100.0001, 100.0102, 100.0003])], 1, 0.0002, |asked, series| {
             series.unit = "g".into();
             (asked.unit, asked.min, asked.max) = (None, None, Some(100.002));

@@ -153,7 +153,7 @@ fn units_of_a_chart_are_those_of_the_estimate() {
 fn a_chart_shows_what_the_finding_rests_on() {
     let mut case = good();
     let series = &mut case.observed[0].observation.series[0];
-    // Exclude more readings than a finding lists.
+    // Exclude so many readings that the finding cannot list them all.
     series.values = vec![5.0; 2000];
     series.values[100..1900].fill(500.0);
     series.times = (0..2000).map(|row| START + row * MINUTE).collect();

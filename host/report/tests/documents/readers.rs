@@ -33,7 +33,8 @@ fn shown(case: &Case) -> [String; 3] {
     let times = Times::of(&case.steps, time_zone_named("Asia/Tokyo"));
     let page = |audience| format!("{:#?}", Overview::of(&case.input().summary(), audience, &times));
     let report = case.text(ArtifactKind::ComplianceReport, ArtifactFormat::Markdown);
-    // The form always creates a requirement, so skip this view for cases without one.
+    // An inquiry that is submitted with the form always has a requirement, so skip the form user's page for
+    // cases without one.
     let form = if case.finding.requirements.is_empty() { String::new() } else { page(Audience::Form) };
     [page(Audience::Manifest), form, report]
 }

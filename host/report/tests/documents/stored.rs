@@ -1,7 +1,7 @@
 //! Findings and losses as earlier releases stored them.
 //!
-//! These tests are not in `findings`, because that crate is optimized even for tests, and the code that reads a finding is slow
-//! to optimize.
+//! These tests are not in the `findings` crate, because that crate is compiled with optimizations even for
+//! tests, and the code that deserializes a finding is slow to optimize.
 
 use inquisitor_findings::finding::{Finding, Reason, ReasonKind, Remedy};
 use inquisitor_findings::legacy::findings::replace_times;

@@ -57,8 +57,8 @@ impl monotonic_clock::Host for Guest {
 
 /// A point in time to wait for.
 enum Timer {
-    /// The time has already passed. The timer yields once, so that a guest that polls in a loop lets the
-    /// thread serve sockets and timers.
+    /// The time has already passed. The timer still yields once, so that a guest that polls in a loop does
+    /// not keep its thread from serving sockets and timers.
     Elapsed {
         yielded: bool,
     },

@@ -2,8 +2,8 @@
 //! for results that follow from the random seed or never change.
 //!
 //! This crate implements clocks, randomness, standard streams, exit and environment, because they are limited
-//! or empty. wasmtime implements streams, files, sockets and HTTP, behind our gate. This crate also
-//! implements TLS and serial ports.
+//! or empty. wasmtime implements streams, files, sockets and HTTP, and the session's network gate checks each
+//! connection. This crate also implements TLS and serial ports.
 
 use wasmtime::component::{HasSelf, Linker};
 use wasmtime_wasi::cli::WasiCliView as _;

@@ -3,8 +3,8 @@
 //!
 //! The lookup returns an address that no network uses. When a guest connects a socket to this address, the
 //! operating system's socket stays unconnected, so it is always ready and accepts every option. This module
-//! replaces the socket methods that would reveal that the socket is unconnected. The devices of a replayed
-//! conversation are reached in the same way.
+//! replaces the socket methods that would reveal that the socket is unconnected. When a recorded conversation
+//! with devices is replayed, the devices of that conversation are reached in the same way.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;

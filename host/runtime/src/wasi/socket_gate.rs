@@ -35,7 +35,8 @@ fn check(gate: &Gate, address: SocketAddr, used_for: SocketAddrUse) -> bool {
         {
             true
         }
-        // Refuse without recording a denial, because the guest did not request anything.
+        // Refuse without recording a denial, because an incoming datagram is not something that the guest
+        // requested.
         SocketAddrUse::UdpReceive => false,
         SocketAddrUse::TcpConnect | SocketAddrUse::TcpAccept => {
             refuse(gate, Denial::Tcp(address.to_string()))

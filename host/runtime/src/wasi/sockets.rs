@@ -14,7 +14,8 @@ use crate::guest::Guest;
 use crate::handles::{FEW_SOCKETS, MAX_SOCKETS};
 
 impl Guest {
-    /// Checks that another socket may be created. The open sockets are counted, so closing one makes room.
+    /// Checks that the session is below its limit on sockets. Only open sockets count, so closing one allows
+    /// another.
     fn room_for_socket(&mut self) -> SocketResult<()> {
         let sockets =
             self.table.iter_mut().filter(|entry| entry.is::<TcpSocket>() || entry.is::<UdpSocket>()).count();

@@ -78,7 +78,8 @@ impl Wasi {
         self.gate.forget_denials();
     }
 
-    /// Returns the path of a writable folder whose disk has less free space than its reserve, if any.
+    /// Returns the path of a writable folder whose disk has less free space than the required reserve, if
+    /// any. `kept` sets that reserve, in bytes.
     pub(crate) fn full_disk(&self, kept: Option<u64>) -> Option<&str> {
         let mut folders = self.gate.grants().files.iter().filter(|folder| !folder.read_only);
         folders.find(|granted| !granted.folder.has_room(kept)).map(|granted| granted.path.as_str())

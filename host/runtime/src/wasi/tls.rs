@@ -14,9 +14,10 @@ use wasmtime_wasi::p2::{
     DynInputStream, DynOutputStream, InputStream, OutputStream, Pollable, StreamError, StreamResult,
 };
 
-/// Bytes that are read from the wire at once.
+/// The maximum number of encrypted bytes that are read from the network at once.
 const WIRE: usize = 16 << 10;
-/// Bytes that a guest may write at once: one record (RFC 8446, section 5.1).
+/// The maximum number of bytes that a guest may write at once. This is the size of one TLS record (RFC 8446,
+/// section 5.1).
 const RECORD: usize = 16 << 10;
 /// Bytes that encryption may add to what the guest wrote.
 const OVERHEAD: usize = 1 << 10;

@@ -10,7 +10,8 @@ use super::bindings::inquisitor::instrument::{context, state, types};
 use crate::guest::Guest;
 use crate::logs::{self, MAX_ATTRIBUTES};
 
-/// Progress reports that come faster than this are dropped, except the report of completion.
+/// The minimum time between two progress reports. A report that comes sooner is dropped, unless it reports
+/// completion.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 /// The maximum length of a progress message, in bytes.
 const MAX_PROGRESS_MESSAGE: usize = 256;
@@ -87,7 +88,7 @@ impl context::Host for Guest {
     }
 }
 
-/// A value as text for people.
+/// Formats a value as human-readable text.
 fn text(value: &types::Value) -> String {
     match value {
         types::Value::Number(number) => number.to_string(),

@@ -44,7 +44,7 @@ pub(crate) fn provides(import: &str) -> bool {
     IMPORTS.iter().any(|interface| serves(import, interface, VERSION))
 }
 
-/// The exports that every instrument must have and that `exports` lacks.
+/// Returns the required exports that are missing from `exports`.
 pub(crate) fn missing_exports(exports: &[String]) -> Vec<String> {
     EXPORTS
         .iter()

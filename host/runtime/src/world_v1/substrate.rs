@@ -23,7 +23,7 @@ use crate::tape::{fields, variants};
 /// chooses these numbers. A real source has few columns.
 const MAX_SELECTED: usize = 4_096;
 
-/// The first row at which progress is reported. Sources with fewer rows are read too quickly to need progress
+/// Progress is reported only from this row on. Sources with fewer rows are read too quickly to need progress
 /// reports.
 const FIRST_REPORTED_ROW: u64 = 100_000;
 

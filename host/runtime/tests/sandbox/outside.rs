@@ -159,8 +159,8 @@ async fn files_are_written_only_where_that_is_granted() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_that_fills_the_disk_leaves_some_to_others() {
-    // Allow little disk space and much time, because other programs may free space on this disk during the
-    // test.
+    // Give the guest little disk space to fill, but plenty of time, because other programs may free more
+    // space on this disk during the test.
     const ROOM: u64 = 8 << 20;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("full");

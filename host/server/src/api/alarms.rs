@@ -22,8 +22,8 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// List the alarms that are open or unacknowledged, newest first.
 ///
-/// The host examines a limited number of alarms for each page. So a page may have fewer items than you asked
-/// for, although a next page follows.
+/// The host examines a limited number of alarms per page, so a page may be shorter than requested even if
+/// another page follows.
 #[utoipa::path(
     get, path = "/v1/alarms", tag = "monitoring", params(ListQuery),
     responses((status = 200, description = "A page of alarms.", body = Page<Alarm>), OfSomething)

@@ -25,7 +25,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list)).routes(routes!(artifact))
 }
 
-/// List the reports of an inquiry. There are none before it is concluded.
+/// List the reports of an inquiry. The list is empty until the inquiry has concluded.
 #[utoipa::path(
     get,
     path = "/v1/inquiries/{id}/artifacts",
@@ -37,7 +37,7 @@ async fn list(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> R
     Ok(Json(inquiries::artifacts(&app, &principal, &id).await?))
 }
 
-/// A report of an inquiry.
+/// Download a report of an inquiry.
 #[utoipa::path(
     get,
     path = "/v1/inquiries/{id}/artifacts/{name}",

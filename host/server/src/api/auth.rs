@@ -1,4 +1,4 @@
-//! Authenticates each request at the gate, and passes the resulting principal to the handler.
+//! Authenticates each request through the app's `gate`, and passes the resulting principal to the handler.
 
 use std::sync::Arc;
 
@@ -18,11 +18,11 @@ use crate::credentials::{Cookies, basic_challenge, cookie, is_push, route, sent_
 use crate::listen::{OpenConnection, RequestId};
 use crate::problem::{HttpError, Result};
 
-/// Middleware for every route that requires a key. It admits a request if its key is valid and its tenant is
+/// Middleware for every route that requires a key. It admits a request if the key is valid and the tenant is
 /// within its rate limit.
 ///
-/// A browser's session cookie is accepted only for requests that read. So neither another site nor a stolen
-/// cookie can create a key.
+/// A browser's session cookie is accepted only for read-only requests. Neither a cross-site request nor a
+/// stolen cookie can therefore create an API key.
 pub(crate) async fn enter(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let cookies = if request.method().is_safe() { Cookies::Accepted } else { Cookies::Ignored };
     let has_cookie = cookie(request.headers(), SESSION_COOKIE).is_some();
@@ -49,8 +49,8 @@ pub async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next)
         connection.has_good_key();
     }
     request.extensions_mut().insert(principal.clone());
-    // No handler has looked up any resource yet, so rejecting a push-only key here does not reveal which
-    // resources exist.
+    // Reject a key that may only push data, unless this is a push request. No handler has looked up any
+    // resource yet, so the rejection does not reveal which resources exist.
     let allowed = if principal.push_to.is_none() || is_push(&request) {
         Ok(())
     } else {

@@ -32,9 +32,9 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(backup))
 }
 
-/// Back the cluster up.
+/// Back up the cluster.
 ///
-/// The response is a tar file for `inquisitor backup verify` and `restore`. It holds the state at one moment:
+/// The response is a tar file for `inquisitor backup verify` and `restore`. It holds a snapshot of the state:
 /// every inquiry, plugin and tenant with their blobs, the ledger, and the hashes of all keys.
 ///
 /// Any member can make a backup, but only one at a time. The ledger records the request, and the backup

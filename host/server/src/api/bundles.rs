@@ -34,7 +34,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct BundleQuery {
-    /// `pdf` gives the PDF report with the bundle attached. The default is `tar`.
+    /// The format: `tar` (the default), or `pdf` for the PDF report with the bundle attached.
     #[param(inline)]
     format: Option<Format>,
 }
@@ -46,7 +46,7 @@ enum Format {
     Pdf,
 }
 
-/// The bundle of an inquiry that has concluded.
+/// Download the bundle of a concluded inquiry.
 ///
 /// The response is a tar file with the finding and the data from which it was computed. `inquisitor verify`
 /// checks the file without this host.
@@ -67,7 +67,7 @@ async fn of_inquiry(
     send(&app, &principal, &id, None, query).await
 }
 
-/// The bundle of a closed period.
+/// Download the bundle of a closed period.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods/{period}/bundle", tag = "monitoring",
     params(

@@ -64,7 +64,7 @@ pub(super) async fn enforce(
     Ok(next.run(request).await)
 }
 
-/// Wait until this member has applied everything that any member acknowledged before this call.
+/// Waits until this member has applied every write that any member acknowledged before this call.
 async fn catch_up(app: &App) -> Result<()> {
     // The only member of a cluster has already applied every write that it acknowledged.
     if app.conductor.is_alone() {

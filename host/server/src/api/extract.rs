@@ -86,8 +86,8 @@ pub async fn body(body: axum::body::Body, limit: u64) -> Result<Bytes> {
     }
 }
 
-/// Converts an error from reading a body into a problem. The layers of [`crate::listen`] wrap their own
-/// problem in the error, and that problem is returned.
+/// Converts an error from reading a request body into an [`HttpError`]. If a layer of [`crate::listen`]
+/// aborted the body, the error wraps that layer's own [`HttpError`], which is returned.
 pub(crate) fn unread(error: &(dyn std::error::Error + 'static), limit: u64) -> HttpError {
     let mut cause = Some(error);
     while let Some(error) = cause {

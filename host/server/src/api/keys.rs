@@ -70,7 +70,7 @@ async fn show(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery
 
 /// Revoke a key.
 ///
-/// It stops working at once and stays listed.
+/// The key stops working immediately, but remains in the list of keys.
 #[utoipa::path(
     delete, path = "/v1/keys/{id}", tag = "keys",
     params(("id" = String, Path, description = "Id of the key.")),

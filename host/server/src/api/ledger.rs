@@ -50,7 +50,7 @@ pub(super) struct CheckpointQuery {
     pub(super) size: Option<u64>,
 }
 
-/// Size and root of the ledger.
+/// Show the size and root hash of the ledger.
 ///
 /// With `Accept: text/plain`, the response is a checkpoint of three lines, which `inquisitor ledger verify`
 /// accepts.
@@ -78,9 +78,9 @@ async fn checkpoint(
     Ok(Json(LedgerCheckpoint { size: checkpoint.size, root: checkpoint.root.to_string() }).into_response())
 }
 
-/// Ledger entries in their order.
+/// List the ledger's entries in order.
 ///
-/// A tenant's key gets that tenant's entries in full, and only the hash of each other entry.
+/// A tenant's key gets that tenant's entries in full, and only the hashes of all other entries.
 #[utoipa::path(
     get,
     path = "/v1/ledger/entries",
@@ -101,11 +101,11 @@ async fn entries(
 pub(super) struct InclusionQuery {
     /// Position of the entry.
     pub(super) index: u64,
-    /// Size of the ledger that the proof is for. If left out, the current size.
+    /// The ledger size, in entries, for which to return the proof. Defaults to the current size.
     pub(super) size: Option<u64>,
 }
 
-/// Proof that an entry is in the ledger.
+/// Get a proof that an entry is in the ledger.
 #[utoipa::path(
     get,
     path = "/v1/ledger/proofs/inclusion",
@@ -163,7 +163,7 @@ struct ConsistencyQuery {
     to: Option<u64>,
 }
 
-/// Proof that an earlier ledger is the beginning of a later one.
+/// Get a proof that an earlier state of the ledger is a prefix of a later state.
 #[utoipa::path(
     get,
     path = "/v1/ledger/proofs/consistency",
@@ -178,7 +178,7 @@ async fn consistency(
     Ok(Json(ledger::consistency(&app, &principal, query.from, query.to).await?))
 }
 
-/// The whole ledger.
+/// Export the whole ledger.
 ///
 /// Returns JSON lines for `inquisitor ledger verify`. Each line is one entry, and the last line is the
 /// checkpoint. Requires a host-wide key.

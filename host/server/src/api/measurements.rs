@@ -29,10 +29,10 @@ struct MeasurementsQuery {
     tenant: Option<String>,
 }
 
-/// What a tenant's inquiries measure, for Prometheus.
+/// Get the measurements of a tenant's inquiries, for Prometheus.
 ///
-/// The response is in Prometheus' text format 0.0.4. It covers the running inquiry of each manifest, or else
-/// the manifest's last inquiry. It has the estimates with their uncertainties, the requirements, the verdict,
+/// The response is in Prometheus' text format 0.0.4. For each manifest, it covers the running inquiry, or
+/// else the last inquiry. It contains the estimates with their uncertainties, the requirements, the verdict,
 /// and each instrument's last value and agreement. The host caches the response for a second, or for twenty
 /// times as long as it took to compute.
 #[utoipa::path(

@@ -114,7 +114,7 @@ pub(crate) fn service(app: Arc<App>, pages: Router<Arc<App>>) -> Router {
         .layer(from_fn_with_state(app.clone(), listen::bounded))
         .layer(from_fn_with_state(app.clone(), consistency::enforce));
     let (router, _) = guarded().route_layer(guards).merge(open()).split_for_parts();
-    // Compressing components and backups gains little.
+    // Do not compress components and backups, because that saves little.
     let is_text = DefaultPredicate::new()
         .and(SizeAbove::new(listen::COMPRESSED_FROM))
         .and(NotForContentType::const_new("application/wasm"))
@@ -153,9 +153,9 @@ pub(crate) fn document() -> &'static Document {
     &DOCUMENT
 }
 
-/// Describe the API.
+/// Get the OpenAPI description of the API.
 ///
-/// This document, in OpenAPI 3.1.
+/// Returns this document, in OpenAPI 3.1.
 #[utoipa::path(
     get, path = "/openapi.json", tag = "host", security(()),
     responses(
@@ -179,9 +179,9 @@ async fn openapi(headers: HeaderMap) -> Response {
     }
 }
 
-/// Describe the API.
+/// Get the OpenAPI description of the API.
 ///
-/// The same document as `/openapi.json`.
+/// Returns the same document as `/openapi.json`.
 #[utoipa::path(
     get, path = "/v1/openapi.json", tag = "host", security(()),
     responses(

@@ -27,7 +27,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(host_status))
 }
 
-/// Say that the host lives.
+/// Check that the host is alive.
 ///
 /// Use this route for liveness probes. It succeeds as long as the process can answer requests.
 #[utoipa::path(
@@ -38,10 +38,11 @@ pub(crate) async fn health() -> axum::Json<Health> {
     axum::Json(Health { status: "ok".to_owned() })
 }
 
-/// Say whether requests should be sent here.
+/// Check whether the host is ready for requests.
 ///
-/// For readiness probes. A host is not ready while it loads its plugins, cannot commit, or is stopping. In a pod
-/// without `STRICT_READINESS`, a member without a leader is ready while too few of its peers exist to make a majority.
+/// Use this route for readiness probes. A host is not ready while it is loading its plugins, cannot commit,
+/// or is stopping. However, in a pod without `STRICT_READINESS`, a member that has no leader counts as ready
+/// while too few of its peers exist to form a majority.
 #[utoipa::path(
     get, path = "/ready", tag = "host", security(()),
     responses(
@@ -58,7 +59,7 @@ pub(crate) fn answer_probe(ready: Ready) -> (StatusCode, axum::Json<Ready>) {
     (status, axum::Json(ready))
 }
 
-/// Show the host at a glance.
+/// Show a summary of the host's status.
 ///
 /// Requires a host-wide key.
 #[utoipa::path(
@@ -69,7 +70,7 @@ async fn host_status(Caller(app, principal): Caller, _: NoQuery) -> Result<axum:
     Ok(axum::Json(status::host(&app, &principal).await?.0))
 }
 
-/// Metrics of this host for Prometheus, in its text format 0.0.4. Asks for no key.
+/// Get this host's metrics in Prometheus' text format 0.0.4. Requires no key.
 #[utoipa::path(
     get,
     path = "/metrics",

@@ -30,7 +30,7 @@ async fn list(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> R
     Ok(axum::Json(pauses::list(&app, &principal, &id).await?))
 }
 
-/// Plan a pause.
+/// Schedule a pause of an inquiry's alarms.
 ///
 /// No alarm opens during a pause, and no reminder is sent. Readings during the pause are judged like all
 /// others, and reports show the pause.
@@ -55,7 +55,7 @@ async fn plan(
     Ok((StatusCode::CREATED, axum::Json(pause)))
 }
 
-/// End a pause now, or call off one that has not begun.
+/// End a pause now, or cancel a pause that has not begun.
 #[utoipa::path(
     post, path = "/v1/inquiries/{id}/pauses/{pause}/end", tag = "monitoring",
     params(

@@ -28,7 +28,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// List the closed periods, newest first.
 ///
-/// The list includes the periods of the inquiry's predecessors and successors.
+/// The list includes the periods of the inquiries that this inquiry replaced or was replaced by.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods", tag = "monitoring",
     params(("id" = String, Path, description = "Id of the inquiry, or of its manifest."), ListQuery),
@@ -42,7 +42,7 @@ async fn list(
     Ok(Json(periods::list(&app, &principal, &id, query).await?))
 }
 
-/// A period with its finding.
+/// Show a period with its finding.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods/{period}", tag = "monitoring",
     params(
@@ -60,7 +60,7 @@ async fn details(
     Ok(Json(periods::details(&app, &principal, &id, &period).await?))
 }
 
-/// A report of a period.
+/// Download a report of a period.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods/{period}/artifacts/{name}", tag = "monitoring",
     params(
@@ -86,11 +86,11 @@ async fn report(
     Ok(download::response(turn, &format!("{period}_{name}"), inquisitor_report::media_type(&name), bytes))
 }
 
-/// All readings of a period as CSV.
+/// Download all readings of a period as CSV.
 ///
-/// `value` is the instrument's own value, and `corrected_value` includes its calibration. The readings of a
-/// period are sorted by instrument and quantity, then by time. A long range consists of several blocks, and
-/// each block is sorted in this way.
+/// `value` is the value that the instrument reported, and `corrected_value` is that value after calibration.
+/// The readings are sorted by instrument and quantity, then by time. A long time range is returned in several
+/// blocks, and each block is sorted separately.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods/{period}/readings", tag = "monitoring",
     params(

@@ -27,7 +27,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(transfer)).routes(routes!(snapshot)).routes(routes!(remove))
 }
 
-/// Say how the cluster stands, as this member sees it.
+/// Show the cluster's status, as this member sees it.
 #[utoipa::path(
     get, path = "/raft/status", tag = "host", security(()),
     responses(
@@ -39,10 +39,10 @@ async fn raft_status(State(app): State<Arc<App>>) -> Result<axum::Json<Raft>> {
     Ok(axum::Json(status::raft(&app).await?))
 }
 
-/// Hand leadership over.
+/// Transfer leadership to another member.
 ///
-/// If `to` is omitted, only the leader acts on the request. So you can send the request to any member that
-/// you are about to stop. Requires a host-wide key.
+/// If `to` is omitted, a member that is not the leader does nothing. You can therefore send the request to
+/// any member before you stop it. Requires a host-wide key.
 #[utoipa::path(
     post, path = "/v1/raft/transfer-leader", tag = "host", request_body = Transfer,
     responses(
@@ -78,10 +78,10 @@ async fn transfer(
     }
 }
 
-/// Make a snapshot.
+/// Create a Raft snapshot.
 ///
-/// The member that receives the request writes its newest rows to the disk, so that its log can be purged.
-/// Members also make snapshots automatically. Requires a host-wide key.
+/// The member that receives the request writes its latest state changes to disk, so that its Raft log can be
+/// purged. Members also create snapshots automatically. Requires a host-wide key.
 #[utoipa::path(
     post, path = "/v1/raft/snapshot", tag = "host",
     responses((status = 202, description = "It is being made."), Usual)

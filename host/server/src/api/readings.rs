@@ -22,12 +22,12 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list))
 }
 
-/// The readings of an inquiry.
+/// List the readings of an inquiry.
 ///
-/// Readings are sorted by the plan's steps, then by round, then in the instrument's order. JSON comes in
-/// pages. CSV (RFC 4180, with a header) has all readings, including the archived readings of a continuous
-/// inquiry and its predecessors. In CSV, everything but numbers is quoted. A text that a spreadsheet would
-/// take for a formula gets a leading apostrophe.
+/// Readings are sorted by step in plan order, then by round, then in the order in which the instrument
+/// returned them. JSON is paginated. CSV (RFC 4180, with a header) contains all readings, including the
+/// archived readings of a continuous inquiry and its predecessors. In CSV, everything except numbers is
+/// quoted. A text that a spreadsheet would interpret as a formula gets a leading apostrophe.
 #[utoipa::path(
     get,
     path = "/v1/inquiries/{id}/readings",

@@ -38,7 +38,7 @@ struct TenantQuery {
     tenant: Option<String>,
 }
 
-/// List the receivers of a tenant, and those that fail.
+/// List the receivers of a tenant, and show which receivers are failing.
 #[utoipa::path(
     get, path = "/v1/receivers", tag = "monitoring", params(TenantQuery),
     responses((status = 200, description = "The receivers, without their secrets.", body = Receivers), OfSomething)
@@ -97,7 +97,7 @@ async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Send a test to a receiver.
+/// Send a test notice to a receiver.
 #[utoipa::path(
     post, path = "/v1/receivers/{name}/test", tag = "monitoring",
     params(("name" = String, Path, description = "Name of the receiver."), TenantQuery),
@@ -112,7 +112,7 @@ async fn test_named(
     Ok(axum::Json(admission::test_named(&app, &principal, &tenant, &name).await?))
 }
 
-/// Send a test to each receiver of an inquiry's alarms.
+/// Send a test notice to each receiver of an inquiry's alarms.
 #[utoipa::path(
     post, path = "/v1/inquiries/{id}/receivers/test", tag = "monitoring",
     params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),

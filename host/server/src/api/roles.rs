@@ -33,9 +33,9 @@ async fn roles(_: Caller, _: NoQuery) -> axum::Json<Roles> {
     axum::Json(Roles { items })
 }
 
-/// Show whose key this is.
+/// Show the key that sent this request, with its role.
 ///
-/// Every key may ask, except one that only pushes rows.
+/// Any key may call this endpoint, except a key that is limited to pushing rows.
 #[utoipa::path(
     get, path = "/v1/me", tag = "keys",
     responses((status = 200, description = "The key, its role and what it may do.", body = Me), Usual)

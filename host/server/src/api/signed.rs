@@ -19,7 +19,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(keys)).routes(routes!(signed_checkpoint)).routes(routes!(tlog_proof))
 }
 
-/// The name of the ledger, and the keys that verify its checkpoints.
+/// Show the ledger's name and the public keys that verify its checkpoints.
 #[utoipa::path(
     get, path = "/v1/ledger/key", tag = "ledger", operation_id = "ledger_key",
     responses((status = 200, description = "The origin and the keys.", body = LedgerKeys), Usual)
@@ -28,7 +28,7 @@ async fn keys(Caller(app, principal): Caller, _: NoQuery) -> Result<Json<LedgerK
     Ok(Json(ledger::keys(&app, &principal).await?))
 }
 
-/// The checkpoint as a signed note.
+/// Get the ledger's checkpoint as a signed note.
 ///
 /// The format is that of <https://c2sp.org/tlog-checkpoint>.
 #[utoipa::path(
@@ -43,9 +43,10 @@ async fn signed_checkpoint(
     Ok(app.conductor.sign(ledger::checkpoint(&app, &principal, query.size).await?)?.to_string())
 }
 
-/// Proof that an entry is in the ledger, with a signed checkpoint.
+/// Get a proof that an entry is in the ledger, with a signed checkpoint.
 ///
-/// The format is that of <https://c2sp.org/tlog-proof>. The line `extra` has the entry, unless it is another tenant's.
+/// The format is that of <https://c2sp.org/tlog-proof>. The `extra` line contains the entry, unless the entry
+/// belongs to another tenant.
 #[utoipa::path(
     get, path = "/v1/ledger/proofs/tlog", tag = "ledger",
     params(InclusionQuery),

@@ -33,7 +33,7 @@ const MAX_DESCRIPTION: usize = 1000;
 
 /// List tenants.
 ///
-/// Sorted by name. A key with a tenant sees only its own.
+/// The tenants are sorted by name. A tenant's key sees only that tenant.
 #[utoipa::path(
     get, path = "/v1/tenants", tag = "tenants", params(ListQuery),
     responses((status = 200, description = "A page of tenants.", body = Page<Tenant>), Usual)

@@ -19,10 +19,10 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(upload))
 }
 
-/// Status of an upload.
+/// Show the status of a plugin upload.
 ///
-/// Shows an upload that was sent with `Prefer: respond-async`. This host keeps the last 1000 such uploads in
-/// memory.
+/// This works for uploads that were sent with `Prefer: respond-async`. This host keeps the last 1000 such
+/// uploads in memory.
 #[utoipa::path(
     get,
     path = "/v1/uploads/{id}",

@@ -48,8 +48,8 @@ pub(crate) fn has_key(headers: &HeaderMap) -> bool {
         || cookie(headers, SESSION_COOKIE).is_some()
 }
 
-/// Returns the key in the request's headers. If there is no key, returns the alternatives: the session
-/// cookie, and whether the request is local.
+/// Returns the key in the request's headers. If there is no key, returns the data for the other ways to
+/// authenticate: the session cookie, and whether the request is local.
 pub(crate) fn sent_credentials(request: &Request, cookies: Cookies) -> SentCredentials<'_> {
     // A browser may have cached Basic credentials after a proxy's challenge. It then adds them to requests
     // that any site causes, so they are not accepted on cross-site requests.
@@ -74,7 +74,7 @@ fn key_in(headers: &HeaderMap, takes_basic: bool) -> Result<Option<String>, Auth
         let value = value.to_str().ok()?.trim();
         let (scheme, rest) = value.split_once(' ').unwrap_or((value, ""));
         match scheme.to_ascii_lowercase().as_str() {
-            // Clients of InfluxDB write `Token`.
+            // InfluxDB clients use the scheme `Token` instead of `Bearer`.
             "bearer" | "token" | "" => Some(rest.trim().to_owned()),
             "basic" => basic_key(rest.trim()).filter(|key| takes_basic || key.is_empty()),
             _ => None,

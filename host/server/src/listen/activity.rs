@@ -109,9 +109,8 @@ impl Watch {
         Self { activity, every, begun: 0, head_begun: false, idle: Duration::ZERO }
     }
 
-    /// Returns whether the connection should be closed. `crowded` means that other clients are waiting for a
-    /// connection. In that case, the connection may only be idle for as long as the head of a request may
-    /// take.
+    /// Returns whether the connection should be closed. `crowded` means that connection slots are scarce. In
+    /// that case, the idle timeout is shortened to the time limit for the head of a request.
     pub(super) fn is_over(&mut self, crowded: bool) -> bool {
         let activity = &self.activity;
         if activity.is_stuck() {
@@ -126,8 +125,8 @@ impl Watch {
         }
         self.idle += self.every;
         let head_is_late = std::mem::replace(&mut self.head_begun, head_begun) && head_begun;
-        // The first request must arrive within one interval. A later request may begin after a pause, but its
-        // head must then arrive quickly.
+        // The first request must arrive within one check interval. Before a later request, the connection may
+        // be idle for up to `IDLE`. Once that request has begun, its head must arrive quickly.
         begun == 0 || head_is_late || crowded || self.idle >= IDLE
     }
 }

@@ -14,7 +14,7 @@ use inquisitor_app::gate::Principal;
 use super::slots::OpenConnection;
 use crate::credentials::has_key;
 
-/// The overhead of a response and its stream, in KiB, in addition to the body.
+/// The memory that each response and its stream need in addition to the body, in KiB.
 const EACH: usize = 16;
 /// The memory needed to compress one response, in KiB.
 const COMPRESSING: usize = 256;
@@ -45,8 +45,8 @@ pub(crate) fn gzip_or_plain(mut request: Request) -> Request {
     request
 }
 
-/// Reserves memory for a response until its last byte has been sent. If no memory is available, the client
-/// gets only a status and headers, which need no reservation.
+/// Reserves memory for a response until its last byte has been sent. If no memory is available, the response
+/// is replaced with one that has no body and so needs no reservation.
 pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let holder = request.extensions().get::<Arc<OpenConnection>>().cloned();
     let is_packed = accepts_gzip(request.headers());
@@ -84,9 +84,9 @@ pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next:
 
 /// Returns the 503 response that is sent when no memory can be reserved for the real response.
 ///
-/// `stranger` is set if the request came over HTTP/2 without a key. That connection is closed unless an
-/// earlier request on it had a valid key, because a hundred more requests on it could each cost as much
-/// memory.
+/// `stranger` is the request's connection, if the request came over HTTP/2 without a key. That connection is
+/// closed unless an earlier request on it had a valid key. Otherwise it could carry a hundred more concurrent
+/// requests that each cost as much memory.
 fn thrown_away(whose: Option<&str>, why: &str, stranger: Option<&OpenConnection>) -> Response {
     if let Some(holder) = stranger.filter(|holder| !holder.has_shown_key()) {
         holder.taken_away.cancel();

@@ -1,4 +1,4 @@
-//! Serves one connection, HTTP/1.1 or HTTP/2, within its bounds.
+//! Serves one HTTP/1.1 or HTTP/2 connection, and enforces its time and size limits.
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -35,8 +35,9 @@ const PING_EVERY: Duration = Duration::from_secs(30);
 const PING_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum number of bytes of an HTTP/2 response that are buffered for the client.
 const MAX_SEND_BUFFER: usize = 256 << 10;
-/// The size in bytes of the chunks in which a response is passed to the socket. Once bytes are passed on, we
-/// cannot tell whether the client reads them.
+/// The size in bytes of the chunks in which a response is passed to the socket. The host cannot tell whether
+/// the client reads bytes that were already passed on, so it detects a stalled client by how long each chunk
+/// waits.
 const PART: usize = 64 << 10;
 
 /// Serves the connection until it ends, or until `stop` becomes true and the requests in progress have
@@ -117,8 +118,8 @@ async fn answer(
 ) -> Result<Response, Infallible> {
     turn.await;
     if holder.taken_away.is_cancelled() {
-        // The connection has lost its slot, so refuse the request. On HTTP/2, a hundred more requests may
-        // have been read already.
+        // Another connection has taken this connection's slot, so refuse the request. Requests can still
+        // arrive here because, on HTTP/2, a hundred of them may have been read already.
         return Ok(StatusCode::SERVICE_UNAVAILABLE.into_response());
     }
     request.extensions_mut().insert(Arc::clone(&holder));

@@ -22,7 +22,7 @@ use crate::problem::{self, HttpError, Result};
 static REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 /// The maximum length of a request id that a client chooses.
 const MAX_REQUEST_ID: usize = 128;
-/// The log has at most this many characters of a problem's detail.
+/// The maximum number of characters of an error's detail text that are logged.
 const MAX_WHY: usize = 300;
 /// The routes for plugin uploads. Only on these routes may a body take unlimited time, provided that data
 /// keep arriving.

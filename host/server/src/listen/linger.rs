@@ -24,7 +24,7 @@ use parking_lot::Mutex;
 /// The maximum number of bytes that are discarded for an authenticated client, and the time limit for doing
 /// so.
 const KNOWN: (usize, Duration) = (64 << 20, Duration::from_secs(5));
-/// The same limits for an unauthenticated client.
+/// Like `KNOWN`, but for an unauthenticated client.
 const STRANGER: (usize, Duration) = (1 << 20, Duration::from_secs(1));
 
 /// Reads and discards the remaining body of a refused request before the refusal is sent.

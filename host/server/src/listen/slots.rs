@@ -1,10 +1,11 @@
-//! Limits the number of connections. One source (an IPv4 address or an IPv6 network) may have three quarters
-//! of them. If several sources together have taken all of them, the oldest connection without a valid key is
-//! closed to make room for a new one.
+//! Limits the number of connections. One source (an IPv4 address or an IPv6 network) may use three quarters
+//! of the slots. If several sources together have taken all slots, the oldest connection without a valid key
+//! is closed to make room for a new one.
 //!
-//! A client that still gets no slot receives one of a few reserved connections ([`KEPT`]), which answer
-//! probes and refuse everything else. When these are all taken, the oldest one is closed. A probe sends its
-//! request at once and is answered at once, so monitoring works whatever other clients do to this host.
+//! A client that still gets no slot gets one of a few reserved slots ([`KEPT`]). Connections in these slots
+//! answer health probes and refuse all other requests. When all reserved slots are taken, the oldest
+//! connection among them is closed. A probe needs its connection only briefly, so monitoring works whatever
+//! other clients do to this host.
 
 use std::collections::VecDeque;
 use std::net::IpAddr;
@@ -37,7 +38,8 @@ const PROBES: [&str; 4] = ["/health", "/ready", "/metrics", "/raft/status"];
 /// How long a client has to present a valid key. After that, its connection may be closed to make room for
 /// other clients.
 const SHOWS_KEY: Duration = Duration::from_secs(1);
-/// How long a new connection waits for the slot of a connection that is being closed for it.
+/// After another connection is told to close to make room, a new connection waits this long for the freed
+/// slot.
 const MAKES_ROOM: Duration = Duration::from_millis(100);
 
 /// The shared state of a connection, which is needed to decide whether another connection may take its slot.
@@ -139,9 +141,9 @@ impl Slots {
     /// free or can be freed.
     async fn usual(&self, source: &str) -> Option<Share> {
         if self.usual.is_taken_by_others(Some(source), 1) {
-            // Unauthenticated clients may reconnect before their grace period (`SHOWS_KEY`) expires, and so
-            // keep all slots. An address that has presented a valid key before may therefore take one of
-            // their slots at once.
+            // Unauthenticated clients could hold all slots by reconnecting before their grace period
+            // (`SHOWS_KEY`) expires. To prevent that, an address that has presented a valid key before may
+            // take one of their slots without waiting for the grace period.
             let is_known = self.queues.knows(source);
             self.take_away_oldest(|other| {
                 other.is_strange()

@@ -41,7 +41,7 @@ struct Pem {
 }
 
 impl Tls {
-    /// Read the files.
+    /// Loads the certificate and the key from their files.
     ///
     /// # Errors
     /// If a file cannot be read or does not contain the expected PEM data, or if the key does not match the

@@ -6,9 +6,10 @@
 //! behind all of them. With turns, only a few connections are in that queue, and the requests on the other
 //! connections wait in the kernel. Responses are written at once, to free their memory.
 //!
-//! The sender of a connection is the tenant that received its last response. All unauthenticated clients
-//! together count as one sender. The sender of a new connection is its address. Unauthenticated clients and
-//! unknown addresses have a separate queue, because there may be thousands of them.
+//! A connection's sender is the tenant that received the last response on that connection. All
+//! unauthenticated clients together count as one sender. The sender of a new connection is its address.
+//! Unauthenticated clients and unknown addresses have a separate queue, because there may be thousands of
+//! them.
 
 use std::collections::HashSet;
 use std::future::poll_fn;
@@ -25,10 +26,11 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::net::tcp::OwnedReadHalf;
 
-/// The number of tenants' connections that may be in the scheduler's queue, per processor. Unauthenticated
-/// clients get one per processor.
+/// The maximum number of tenants' connections that may be in the scheduler's queue, per processor. For
+/// unauthenticated clients, the limit is one connection per processor.
 const QUEUED: usize = 8;
-/// The maximum number of known addresses. When it is exceeded, all addresses are forgotten.
+/// The maximum number of addresses that are remembered as having sent a valid key. When it is exceeded, all
+/// addresses are forgotten.
 const MAX_KNOWN: usize = 10_000;
 
 /// The slots in the scheduler's queue, which all connections of a listener share.
@@ -92,9 +94,9 @@ impl Turns {
         Arc::new(Self { queues: queues.clone(), source: source.to_owned(), state: Mutex::default() })
     }
 
-    /// Polls the connection, and acquires a turn for it whenever it requests one. This function waits for the
-    /// turn on the connection's behalf. If the connection waited itself, it might stop reading in the
-    /// meantime and then hold its slot for ever.
+    /// Polls the connection, and acquires a turn for it whenever it requests one. The wait for a turn happens
+    /// here and not in the connection's read. A connection can abandon a read while it waits, and would then
+    /// hold the granted slot for ever.
     pub(super) async fn drive<C: Future>(&self, connection: C) -> C::Output {
         let mut connection = pin!(connection);
         let mut turn = pin!(Fuse::terminated());

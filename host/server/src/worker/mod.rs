@@ -52,7 +52,7 @@ pub struct WorkerParts {
 }
 
 /// Runs a worker until `shutdown` completes. The worker then finishes its requests and steps within
-/// [`ServerConfig::shutdown_timeout`], and hands the remaining steps back.
+/// [`ServerConfig::shutdown_timeout`], and returns any unfinished steps to the leader.
 ///
 /// # Errors
 /// If the configuration cannot be used, or the address is not free.
@@ -108,7 +108,8 @@ pub fn serve_worker(
         }
         if finished.is_err() {
             worker.leased.stop(Duration::ZERO).await;
-            // If the leader is not notified in time, it treats the steps as lost.
+            // Wait briefly while the unfinished steps are returned to the leader. If the leader is not
+            // notified in time, it treats those steps as lost.
             let _ = timeout(CLOSING, steps).await;
         }
         Ok(())

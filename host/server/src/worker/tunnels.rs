@@ -32,8 +32,8 @@ pub(super) struct Tunnels {
 
 /// Why a member gave no answer.
 pub(super) enum SendError {
-    /// The request never reached the member. The variant holds the request, so that the caller can send it
-    /// again, and the reason.
+    /// The request never reached the member. The fields are the request, which the caller can send again, and
+    /// the reason for the failure.
     Unsent(Box<Request>, String),
     /// The member may have acted on the request.
     Unanswered(String),

@@ -62,7 +62,7 @@ async fn without_an_api_key_this_machine_may_and_other_sites_may_not() {
         let answer = TestResponse::of(host.request(Method::GET, "/v1/me").header(name, value)).await;
         assert_eq!(answer.status, 403, "{name}: {answer:?}");
     }
-    // If the client sends a key anyway, the host still checks it.
+    // This host requires no key, but it still checks a key that a client sends.
     assert_eq!(TestResponse::of(host.with_key("inq_no", Method::GET, "/v1/me")).await.status, 401);
 }
 
@@ -296,7 +296,8 @@ async fn a_tenants_rate_bounds_it_and_nobody_else() {
     host.tenant("slow", json!({"rates": {"requests_per_second": 2}})).await;
     let key = host.key("submitter", Some("slow")).await;
     let mut statuses = Vec::new();
-    // The slower the requests are, the more of them are needed to exceed the rate limit.
+    // Send requests until one is rate-limited. The number is not fixed, because on a slow machine it takes
+    // more requests to exceed the limit.
     while statuses.len() < 300 && !statuses.contains(&429) {
         let answer = TestResponse::of(host.with_key(&key, Method::GET, "/v1/me")).await;
         if answer.status == 429 {

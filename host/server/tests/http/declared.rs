@@ -131,14 +131,14 @@ async fn what_runs_once_runs_once_also_after_a_restart() {
     let shown = until_state(&host, "a.yaml", "ended").await;
     assert_eq!(shown["inquiry"], first.as_str());
     assert_eq!(inquiries(&host).await.len(), 1);
-    // A changed text starts a new inquiry.
+    // Changing the file's text starts a new inquiry.
     directory.write("a.yaml", &once("a", "again"));
     until(&host, "a.yaml", "run again", |shown| {
         shown["state"] == "ended" && shown["inquiry"] != first.as_str()
     })
     .await;
     assert_eq!(inquiries(&host).await.len(), 2);
-    // Restoring the first text starts nothing, because that text has already run.
+    // Restoring the file's original text starts no inquiry, because that text has already run.
     directory.write("a.yaml", &once("a", "hello"));
     until(&host, "a.yaml", "known", |shown| shown["state"] == "ended" && shown["inquiry"] == first.as_str())
         .await;
@@ -153,7 +153,7 @@ async fn a_continuous_one_is_there_as_long_as_its_file() {
     let host = directory.setup().start().await;
     let first = until_state(&host, "c.yaml", "running").await["inquiry"].as_str().unwrap().to_owned();
 
-    // After it is cancelled, the inquiry starts again.
+    // If a declared continuous inquiry is cancelled, the host starts a new inquiry for its file.
     let cancelled = host.post(&format!("/v1/inquiries/{first}/cancel"), &Value::Null).await;
     assert_eq!(cancelled.status, 202, "{cancelled:?}");
     let second = until(&host, "c.yaml", "begun again", |shown| {

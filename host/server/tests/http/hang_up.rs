@@ -1,5 +1,6 @@
 //! When a client disconnects, the handler of its request can be dropped at any point. The worst point is just
-//! after the commit, so these tests commit the handler's command and do nothing else.
+//! after the handler has committed its command. These tests simulate that case by committing the command
+//! directly, and skipping the rest of the handler.
 
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
 use inquisitor_values::{InquiryId, Timestamp};

@@ -40,7 +40,7 @@ pub(crate) async fn submit(host: &Host, manifest: &str) -> String {
 
 /// Waits until an inquiry has ended, and returns its details.
 pub(crate) async fn ended(host: &Host, id: &str) -> Value {
-    // The stream of events ends with the inquiry.
+    // The event stream closes when the inquiry ends, so reading all of it waits for that end.
     let events = host.admin(Method::GET, &format!("/v1/inquiries/{id}/events")).send().await.unwrap().text();
     tokio::time::timeout(PATIENCE, events).await.expect("the inquiry ends").unwrap();
     let inquiry = host.get(&format!("/v1/inquiries/{id}")).await.body;

@@ -188,7 +188,7 @@ async fn what_cannot_be_installed_is_told_why() {
     }
     let too_large = upload(&host, component("echo")).await;
     assert!(too_large.status == 413 && too_large.detail().contains("100000"), "{too_large:?}");
-    // Without a `Content-Length`.
+    // An oversized upload is also refused if it has no `Content-Length`.
     let parts = futures::stream::iter((0..20).map(|_| Ok::<_, std::io::Error>(vec![0_u8; 10_000])));
     let request = host.admin(Method::POST, "/v1/plugins").body(reqwest::Body::wrap_stream(parts));
     assert_eq!(TestResponse::of(request).await.status, 413);

@@ -83,7 +83,7 @@ async fn bodies_that_are_not_what_is_taken() {
     assert!(large.detail().contains("1000 bytes"), "{large:?}");
     assert_eq!(post("application/json; charset=utf-8", b"{\"name\":\"fine\"}".to_vec()).await.status, 201);
 
-    // Too large, without a `Content-Length`.
+    // An oversized body is also refused if it has no `Content-Length`.
     let parts = futures::stream::iter((0..100).map(|_| Ok::<_, std::io::Error>(vec![b' '; 100])));
     let chunked = host
         .admin(Method::POST, "/v1/tenants")

@@ -41,7 +41,7 @@ pub struct Data {
     pub(crate) stops: Vec<StopOnDrop>,
 }
 
-/// One file of the data.
+/// One of the files that a source's rows are read from.
 pub(crate) struct DataFile {
     /// The path as written in the manifest.
     pub(crate) path: String,
@@ -70,7 +70,8 @@ impl DataFile {
     }
 }
 
-/// A copy of a file of the host, to be stored as a [`KeptFile`](inquisitor_journal::recording::KeptFile).
+/// A copy of a file on the host's file system, to be stored as a
+/// [`KeptFile`](inquisitor_journal::recording::KeptFile).
 pub struct FileCopy {
     /// The path as written in the manifest.
     pub path: String,
@@ -108,7 +109,8 @@ impl Data {
         }
     }
 
-    /// Returns the data that the source could not read. Call this after the instrument has read its rows.
+    /// Returns the losses, which describe the data that the source could not read. Call this after the
+    /// instrument has read its rows.
     pub fn losses(&self) -> Vec<Loss> {
         let markers = self.rows.lost(self.written.unwrap_or_else(Timestamp::now).as_nanos()).into_iter();
         let unreadable = markers.map(|marker| {

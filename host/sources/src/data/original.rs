@@ -26,7 +26,8 @@ pub(crate) struct Original {
     version: Version,
 }
 
-/// The identity, size and change time of a file. They differ once the file is written to or replaced.
+/// The identity, size and change time of a file. Writing to the file or replacing it gives a different
+/// `Version`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Version {
     identity: (u64, u64),

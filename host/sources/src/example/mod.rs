@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::failure::{ReadError, unavailable};
 use crate::shared::spool::Spool;
 
-/// The name of the rows in messages. Its extension selects the format.
+/// The file name by which messages refer to the rows. Its extension selects the format.
 const NAME: &str = "lines.jsonl";
 
 #[derive(Default)]

@@ -16,7 +16,7 @@ use super::table::{BYTE_ORDER_MARK, Layout, drop_torn_line, end_line};
 /// The rows of all pages received so far, joined in one file.
 pub(super) struct JoinedPages {
     pub(super) file: File,
-    /// `None` until a page has any content.
+    /// The format of the pages. `None` until a page with content has arrived.
     shape: Option<Shape>,
 }
 
@@ -37,7 +37,8 @@ pub(super) struct Page {
     /// The number of rows in the page, if it is known without running the file reader.
     pub(super) count: Option<u64>,
     pub(super) signs: Signs,
-    /// The parser's error, if the page has damage that the file reader cannot see.
+    /// The JSON parser's error, if the page is damaged in a way that the file reader will not detect when it
+    /// reads the rows.
     pub(super) damage: Option<String>,
 }
 

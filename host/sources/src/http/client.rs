@@ -17,7 +17,8 @@ use crate::context::Context;
 use crate::failure::{failed, unavailable};
 use crate::shared::spool::{CHUNK, check_room};
 
-/// The maximum size in bytes of a JSON page with an envelope, because such a page is searched in memory.
+/// The maximum size in bytes of a JSON page whose rows are nested in other JSON (an envelope). The limit is
+/// needed because such a page is searched in memory.
 pub(super) const MAX_JSON: usize = 8 << 20;
 /// The maximum size in bytes of all pages together, after gzip is unpacked.
 const MAX_BYTES: u64 = 256 << 20;
@@ -26,8 +27,8 @@ pub(super) const MAX_PAGES: usize = 10_000;
 /// The timeout for connecting, for the start of a response, and between two parts of a response.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The longest and the shortest time to wait for a `Retry-After` between two pages. If the server asks for a
-/// longer wait, this attempt does not wait, and leaves the retry to the next attempt.
+/// The longest and the shortest wait between two pages when the server sends `Retry-After`. If the server
+/// asks for more than `MAX_WAIT`, this attempt does not wait, and leaves the retry to the next attempt.
 const MAX_WAIT: Duration = Duration::from_secs(60);
 const LEAST_WAIT: Duration = Duration::from_millis(100);
 /// The maximum number of retries of one page after a 503. Retries after a 429 are limited only by the step's

@@ -27,7 +27,7 @@ const PARAMETERS: &[(&str, &str)] = &[
 /// requires.
 const REPEATED: &[&str] = &["continuation", "continuation-token"];
 
-/// How the headers of a page lead to the next one.
+/// The way to request the next page, as given by the current page's response headers.
 pub(super) enum Continuation {
     /// The URL of the next page, which may be relative.
     Address(String),

@@ -12,7 +12,8 @@ use super::raw::{each_member, member, pointer};
 
 /// The maximum number of bytes to parse while searching for the end of a damaged list.
 const MAX_SEARCHED: usize = 32 << 20;
-/// The maximum nesting depth at which a list is searched for, to suggest it in a hint.
+/// The maximum nesting depth of the search for a list that an error message can suggest as the `rows`
+/// parameter.
 const MAX_DEPTH: usize = 4;
 
 /// Returns the rows of a page that is valid JSON. `path` is the JSON Pointer from the `rows` parameter.
@@ -103,9 +104,9 @@ fn enter(page: &[u8], at: usize, name: &str) -> Result<usize, usize> {
     Err(at)
 }
 
-/// Searches for `name` at or after a damaged member, and returns the position of the list or object that
-/// follows the name. If the name is not found, the damaged member may have had that name, so the next list or
-/// object is used. That fallback does not apply to a page that is only truncated.
+/// Searches for the member `name` at or after the offset `damage`, and returns the offset of the list or
+/// object that follows the name. If the name is not found, the damage may have destroyed it, so the next list
+/// or object is used instead. That fallback does not apply to a page that is only truncated (`is_torn`).
 fn search(page: &[u8], damage: usize, name: &str, is_torn: bool) -> Option<usize> {
     let opening = |at: usize| {
         let gap = page[at..].iter().position(|byte| !b"\": \t\r\n".contains(byte))?;

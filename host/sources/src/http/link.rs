@@ -12,7 +12,7 @@ pub(super) fn next_page(headers: &HeaderMap) -> Option<String> {
     headers.get_all(LINK).iter().find_map(|links| next_in(&String::from_utf8_lossy(links.as_bytes())))
 }
 
-/// Whether a list of relations has `next`.
+/// Returns whether `relations`, the value of a link's `rel` parameter, includes `next`.
 pub(super) fn has_next(relations: &str) -> bool {
     let mut names = relations.split([' ', '\t', ',', '\'']);
     names.any(|name| NEXT.iter().any(|next| name.eq_ignore_ascii_case(next)))
@@ -24,7 +24,7 @@ fn next_in(mut rest: &str) -> Option<String> {
         if rest.is_empty() {
             return None;
         }
-        // Some servers omit the brackets.
+        // Some servers omit the angle brackets around the URL.
         let (target, parameters) = match rest.strip_prefix('<') {
             Some(bracketed) => bracketed.split_once('>')?,
             None => until(rest, &[';', ',']),
@@ -48,7 +48,7 @@ fn next_in(mut rest: &str) -> Option<String> {
     }
 }
 
-/// Splits before the first of these characters.
+/// Splits `text` before the first character that is in `ends`.
 fn until<'t>(text: &'t str, ends: &[char]) -> (&'t str, &'t str) {
     text.split_at(text.find(ends).unwrap_or(text.len()))
 }

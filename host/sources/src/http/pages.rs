@@ -28,9 +28,10 @@ const TIME_RESERVE: u32 = 20;
 pub(super) struct Fetched {
     pub(super) file: File,
     pub(super) is_json: bool,
-    /// The causes of losses.
+    /// The reasons why rows may be missing. Each one is reported as a loss.
     pub(super) missing: Vec<Cause>,
-    /// The row total that the server announced, if the rows have not been counted against it yet.
+    /// The total number of rows that the server announced, if it has not yet been compared with the number of
+    /// rows received.
     pub(super) total: Option<Total>,
     /// The `ETag`. Set only if the response is complete and cannot have a second page.
     pub(super) tag: Option<HeaderValue>,
@@ -79,7 +80,8 @@ impl Fetch<'_, '_> {
                 Err(failure) if !failure.is_transient() => break Some(failure),
                 Err(failure) if !self.is_last_try => return Err(failure),
                 Err(failure) => {
-                    // Ignore any error in the partial page. The download's failure is the cause of the loss.
+                    // Ignore any parse error in the partial page, because the loss is attributed to the
+                    // failed download.
                     (answer, _) = self.add(answer, body, true).await?;
                     break Some(failure);
                 }

@@ -97,7 +97,8 @@ impl Pager {
             false => Ok(None),
         };
         if self.pages == 0 {
-            // Ignore a total that the first page already reaches, because it may really be the page size.
+            // Ignore an announced total that is no larger than the first page's row count, because that
+            // number may really be the page size.
             let rows =
                 [headers.rows, body.rows].into_iter().flatten().filter(|total| Some(total.number) > count);
             self.total_rows = rows.max_by_key(|total| total.number);
@@ -177,8 +178,9 @@ impl Pager {
         inquisitor_manifest::digest(&[self.url.as_str().as_bytes(), b" ", token].concat())
     }
 
-    /// Compares the rows and pages received with the totals that the first page announced. Returns the row
-    /// total if only the file reader can check it.
+    /// Compares the rows and pages received with the totals that the first page announced. If the rows have
+    /// not been counted yet, returns the announced row total, so that the caller can count them with the file
+    /// reader and compare.
     ///
     /// # Errors
     /// Returns the cause of a loss if fewer rows or pages arrived than announced.

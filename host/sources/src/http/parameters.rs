@@ -21,7 +21,7 @@ pub(crate) struct Api {
     pub(crate) headers: BTreeMap<String, String>,
     /// The keys with which requests are signed.
     pub(crate) s3: Option<Keys>,
-    /// Set if `format` says that the answer is a table.
+    /// The layout of each page, if the `format` parameter specifies a table format.
     pub(super) table: Option<Layout>,
     /// Whether the parameters declare the answer to be JSON. If they declare neither JSON nor a table, the
     /// content decides.
@@ -35,10 +35,11 @@ pub(crate) struct Api {
 /// How to find the next page, as set by the `next` parameter.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) enum Paging {
-    /// A header leads to the next page.
+    /// A response header identifies the next page.
     #[default]
     Headers,
-    /// The member at this JSON Pointer leads to the next page. If it does not, the headers are used.
+    /// The JSON member at this pointer gives the address of the next page. If it gives none, the response
+    /// headers are used.
     Member(Vec<String>),
     /// Only the first page is wanted.
     Off,
@@ -108,9 +109,9 @@ impl Api {
         Ok(api)
     }
 
-    /// Returns whether the source's answers always have a single page. Only then does a 304 mean that nothing
-    /// is new, because an `ETag` covers the body of one page, and a 304 need not repeat `Link` or
-    /// `Content-Range`.
+    /// Returns whether the source's answers always have a single page. Only then does a 304 status prove that
+    /// the whole answer is unchanged. An `ETag` covers the body of only one page, and a 304 response need not
+    /// repeat the `Link` or `Content-Range` header that points to further pages.
     pub(super) fn has_one_page(&self) -> bool {
         self.paging == Paging::Off || self.s3.is_some()
     }
@@ -122,7 +123,7 @@ impl Api {
     }
 }
 
-/// The name of the rows in messages.
+/// The name by which error messages refer to the fetched rows, in place of a file name.
 pub(crate) const NAME: &str = "the answer";
 
 /// Returns the parameters for the file reader. If `parameters` has no `format`, `is_json` decides whether the

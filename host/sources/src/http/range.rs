@@ -15,7 +15,7 @@ pub(super) struct Part {
     total: Option<u64>,
 }
 
-/// The part to request next.
+/// The range of rows or bytes to request next.
 #[derive(Debug)]
 pub(super) struct Range {
     unit: String,

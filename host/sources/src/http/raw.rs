@@ -5,7 +5,7 @@ use std::fmt;
 use serde::de::{Deserializer as _, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
-/// A list of names as a JSON Pointer (RFC 6901).
+/// Formats a path of member names as a JSON Pointer (RFC 6901).
 pub(super) fn pointer(names: &[String]) -> String {
     names.iter().map(|name| format!("/{}", escaped(name))).collect()
 }

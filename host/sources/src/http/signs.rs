@@ -14,8 +14,8 @@ const MAX_DEPTH: usize = 5;
 const MAX_NAME: usize = 100;
 const MAX_LISTED: usize = MAX_SIMILAR;
 
-/// Suffixes that may follow `next` or `nextpage` in a name. Names are compared in lower case, ignoring
-/// everything except letters and digits.
+/// Suffixes that may follow `next` or `nextpage` in the name of a JSON member or header that points to the
+/// next page. Names are compared in lower case, ignoring everything except letters and digits.
 const AFTER_NEXT: &[&str] = &[
     "",
     "url",
@@ -66,8 +66,8 @@ const ROW_COUNTS: &[&str] = &[
     "odatacount",
     "iotcount",
 ];
-/// Ambiguous names, which may also be sums of readings. They count as row totals only if the answer also has
-/// a member that describes a page.
+/// Names of JSON members that may hold either the total number of rows or a sum of readings. They count as
+/// row totals only if the answer also has a paging member from `OF_A_PAGE`.
 const TOTALS: &[&str] = &["total", "count"];
 const OF_A_PAGE: &[&str] = &["limit", "offset", "skip", "page", "perpage", "pagesize", "startat"];
 /// The words that may precede `total` or `count` in a header that counts rows, as in `X-WP-Total` and `NGSILD-Results-Count`.
@@ -223,7 +223,7 @@ fn address(value: &RawValue) -> Next {
     }
 }
 
-/// The next page in a list such as `[{ "rel": "next", "href": "…" }]`.
+/// Returns the URL of the next page from a list of links such as `[{ "rel": "next", "href": "…" }]`.
 fn in_links(list: &RawValue) -> Option<String> {
     let mut found = None;
     each_member(list, &mut |_, link| {
@@ -250,9 +250,10 @@ struct Found {
     total: Option<Total>,
     pages: Option<Total>,
     describes_a_page: bool,
-    /// The flags found that indicate a next page.
+    /// The locations of the flags, such as `has_more`, that indicate a next page.
     more: Vec<String>,
-    /// Cursors and page numbers. Some APIs also send them on the last page.
+    /// The locations of cursors and page numbers. They do not prove that there is a next page, because some
+    /// APIs also send them on the last page.
     tokens: Vec<String>,
     /// Whether a flag such as `has_more` marks this page as the last.
     is_last: bool,
@@ -371,7 +372,7 @@ pub(super) fn is_no_token(text: &str) -> bool {
 
 pub(super) fn is_next(name: &str) -> bool {
     let after = name.strip_prefix("nextpage").or(name.strip_prefix("next"));
-    // Such as `@odata.nextLink` and `@iot.nextLink`.
+    // The suffix `nextlink` matches names such as `@odata.nextLink` and `@iot.nextLink`.
     name.ends_with("nextlink")
         || name == "hydranext"
         || after.is_some_and(|after| AFTER_NEXT.contains(&after))

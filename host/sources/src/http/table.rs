@@ -63,7 +63,8 @@ impl Layout {
     pub(super) fn append(self, rows: &mut File, mut page: File) -> Result<bool, String> {
         let first = self.head(rows)?;
         let later = self.head(&mut page)?;
-        // An empty page may lack the header too.
+        // The first page may have been empty and had no header either. In that case, treat this page as the
+        // first.
         let is_first = first.header.is_empty() && !first.has_rows;
         if !is_first && !later.header.is_empty() && later.header != first.header {
             let [first, later] =

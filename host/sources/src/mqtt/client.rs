@@ -20,8 +20,8 @@ use crate::shared::broker::{Endpoint, Incoming, MAX_EARLY, Message, Protocol, To
 /// The maximum number of filters in one SUBSCRIBE. AWS IoT Core accepts no more than this.
 const FILTERS_AT_ONCE: usize = 8;
 /// The number of unacknowledged messages that an MQTT 3.1.1 broker is assumed to allow. Most allow 20 or
-/// more. Seeing a higher count proves nothing, because Mosquitto 2.0.11 exceeds its own limit while it drains
-/// a queue.
+/// more. The real limit cannot be inferred from the number of messages seen in flight, because Mosquitto
+/// 2.0.11 exceeds its own limit while it drains a queue.
 const IN_FLIGHT_V3: u64 = 10;
 /// The MQTT 3.1.1 return code for a rejected client id. Mosquitto also returns it if the keep-alive exceeds
 /// its `max_keepalive`.
@@ -163,8 +163,8 @@ impl Client {
         };
         for keep_alive in keep_alives {
             return match try_with(Version::V3, *keep_alive).await? {
-                // After an unanswered login, do not count the session as resumed, because that login may have
-                // created it.
+                // If the MQTT 5.0 login got no answer, do not count the session as resumed, because that
+                // login may have created the session.
                 Login::Accepted(client, has_session) => Ok((*client, has_session && !was_silent)),
                 Login::Refused(IDENTIFIER_REJECTED) => continue,
                 Login::Refused(code) => Err(refused(url, code)),
@@ -308,7 +308,7 @@ impl Client {
     }
 }
 
-/// Whether a message can match two of the filters.
+/// Returns whether one message could match more than one of the topic filters.
 fn have_overlap(filters: &[String]) -> bool {
     let filters = Vec::from_iter(filters.iter().filter_map(|filter| unshared(filter)));
     (0..filters.len()).any(|last| filters[..last].iter().any(|earlier| overlap(earlier, filters[last])))

@@ -26,7 +26,7 @@ pub(super) fn delivers(filter: &str, topic: &str) -> bool {
     matches(filter, topic) || unshared(filter).is_some_and(|filter| matches(filter, topic))
 }
 
-/// Whether a topic can match both filters.
+/// Returns whether there is a topic that matches both filters.
 pub(super) fn overlap(one: &str, other: &str) -> bool {
     let (mut one, mut other) = (one.split('/'), other.split('/'));
     loop {

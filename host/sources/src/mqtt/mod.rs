@@ -24,8 +24,8 @@ use crate::shared::broker::{Broker, NAME, Viewer, listen_once, preview};
 
 inventory::submit!(Registration::of::<Broker<Client>>());
 
-/// Listens for one window, outside an inquiry, to the broker that an instrument's parameters name. `grants`
-/// are the instrument's grants.
+/// Connects to the broker that an instrument's parameters name, and collects messages for the duration of its
+/// `window` parameter. This is for calls outside an inquiry. `grants` are the instrument's grants.
 ///
 /// # Errors
 /// Returns the same failure that a step would record.

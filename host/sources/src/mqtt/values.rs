@@ -4,9 +4,9 @@
 //! The columns are `entry` (the position in the instrument's `topics`), `topic`, `received`, `retained`,
 //! `value` and `measured`. The last two hold the JSON at the entry's pointers `value` and `time`.
 //!
-//! The general row decoder cannot be used here. The instrument's parameters promise JSON Pointers, and values
-//! that keep their JSON type. In the row decoder, each column has one declared type, and a list is split
-//! before a pointer could lead into it.
+//! The general row decoder cannot be used here. The instrument must support JSON Pointers, and values that
+//! keep their JSON type. In the row decoder, each column has one declared type, and a list is split before a
+//! pointer could lead into it.
 
 use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::spec::Parameters;
@@ -24,7 +24,7 @@ pub(super) const MAX_MESSAGE: usize = 256 << 10;
 /// The maximum total size of the rows from one message, in bytes. If a message is a list, each item gives one
 /// row for each entry of `topics`.
 const MAX_LINES: usize = 8 << 20;
-/// The maximum number of JSON Pointers that a hint lists.
+/// The maximum number of a message's fields that a hint for the user lists as JSON Pointers.
 const MAX_FIELDS: usize = 20;
 
 /// An entry of the instrument's `topics`.

@@ -41,7 +41,7 @@ pub(crate) struct Job {
     pub(crate) timeout: Duration,
 }
 
-/// Reads a job from standard input, and writes the resulting rows.
+/// Reads a job from standard input, runs its query, and writes the resulting rows to `rows`.
 pub(crate) fn write(rows: &mut Rows<impl Write>) -> Result<(), Error> {
     let malformed = |error: &dyn std::fmt::Display| Error::Malformed(error.to_string());
     let mut job = Vec::new();
@@ -52,7 +52,7 @@ pub(crate) fn write(rows: &mut Rows<impl Write>) -> Result<(), Error> {
     let options = OptsBuilder::default()
         .ip_or_hostname(Ipv4Addr::LOCALHOST.to_string())
         .tcp_port(job.port)
-        // Otherwise the client would switch to a Unix socket that the server names.
+        // Stay on TCP. Otherwise the client would switch to a Unix socket that the server names.
         .prefer_socket(false)
         .user(Some(query.user.as_deref().unwrap_or("inquisitor")))
         .pass(query.password.as_deref())

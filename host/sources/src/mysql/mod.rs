@@ -27,8 +27,8 @@ use crate::failure::{ReadError, failed, problems, unavailable};
 use crate::shared::database::{self, Query};
 use crate::shared::subprocess;
 
-/// How long a server can be relied on to wait for the client's reply to its greeting. If the greeting is
-/// older than this, the host connects again.
+/// The time for which a server can be expected to wait for the client's reply to its greeting (its first
+/// handshake packet). If more time has passed since the greeting, the host connects again.
 const GREETING_LASTS: Duration = Duration::from_secs(5);
 /// The memory limit of the client process, in MiB. The client holds one row at a time.
 const CLIENT_MIB: u64 = 64;
@@ -72,7 +72,8 @@ impl Connector for MySql {
         let url = context.url().to_owned();
         let offset = query.current_offset();
         let job = Job { url, database, port, query, offset, timeout: context.request.timeout };
-        // The job has a password, so it is not passed in the child's environment.
+        // Pass the job in a temporary file and not in the child's environment, because the job contains a
+        // password.
         let mut input = tempfile::tempfile().map_err(unavailable)?;
         serde_json::to_writer(&mut input, &job).map_err(failed)?;
         let rows = tempfile::tempfile().map_err(unavailable)?;
@@ -83,8 +84,9 @@ impl Connector for MySql {
     }
 }
 
-/// A guard that tells the context that the server has begun to answer, if the child process has written a
-/// row. The check runs when the guard is dropped, so it also runs after a timeout.
+/// A guard that checks, when it is dropped, whether the child process has written a row. If so, it notifies
+/// the context that the server has begun to answer. Checking on drop ensures that the check also runs after a
+/// timeout.
 struct NoteFirstRow<'a, 'b> {
     rows: &'a File,
     context: &'a Context<'b>,

@@ -129,7 +129,7 @@ impl Client {
                 Frame::Pong => return Ok(server),
                 Frame::Ping => server.send(url, "PONG\r\n".to_owned()).await?,
                 Frame::Error(message) => return Err(failed(format!("{url} refuses: {message}"))),
-                // Messages may come before the answer.
+                // Skip other frames that arrive before the `PONG` that this loop waits for.
                 Frame::Info(_) | Frame::Message(..) | Frame::Ok => {}
             }
         }

@@ -35,7 +35,8 @@ pub(super) struct Bounded {
     known: usize,
     /// Bytes of the current message that are still to come.
     rest: usize,
-    /// Whether the query has been sent. From then on, rows belong to the query's result.
+    /// Whether the query has been sent. From then on, row messages are part of the query's result and do not
+    /// count towards `others`.
     reads_rows: Arc<AtomicBool>,
     /// The total size in bytes of all messages other than the query's rows.
     others: u32,
@@ -133,7 +134,7 @@ mod tests {
         let answer = b"Z\0\0\0\x05I".as_slice();
         (0..MAX_ANSWERS).for_each(|_| bounded.look(answer).unwrap());
         assert!(bounded.look(answer).is_err());
-        // The server also cannot send more data than the client can hold.
+        // Rows that arrive before the query has been sent count towards the memory limit too.
         let mut bounded = Bounded::new(Box::new(tokio::io::empty()), Arc::default());
         let row = [b"D\0\x10\0\0".as_slice(), &[0; (1 << 20) - 4]].concat();
         assert!((0..5).any(|_| bounded.look(&row).is_err()));

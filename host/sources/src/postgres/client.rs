@@ -98,15 +98,15 @@ async fn ask(
         }
         rows.push(&line(row.try_get::<_, &str>(0).map_err(failure_of)?)).await?;
     }
-    // Only the server's `CommandComplete` shows that no row is missing.
+    // Require the server's `CommandComplete` message, which is the only proof that no row is missing.
     if answers.rows_affected().is_none() {
         return Err(unavailable(format!("{url}: the answer ended before the query was complete")));
     }
     rows.finish().await
 }
 
-/// Applies the settings to this transaction only, because a connection pooler may give the session to other
-/// clients afterwards.
+/// Applies the statement timeout and the other settings. They are set for this transaction only, because a
+/// connection pooler may give the session to other clients afterwards.
 async fn configure(
     transaction: &Transaction<'_>,
     query: &Query,

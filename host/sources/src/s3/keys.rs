@@ -16,10 +16,11 @@ pub struct Keys {
 }
 
 impl Keys {
-    /// Reads the keys from the object at `pointer`.
+    /// Reads the keys from `parameters`. `pointer` is the JSON Pointer of that object, for use in error
+    /// messages.
     ///
     /// # Errors
-    /// All problems with the object.
+    /// Returns every problem in the parameters.
     pub fn new(parameters: &Parameters, pointer: &str) -> Result<Self, Vec<ParameterProblem>> {
         let mut reader =
             Reader::new(parameters, pointer, &["region", "access_key", "secret_key", "session_token"]);

@@ -13,12 +13,13 @@ use super::keys::Keys;
 /// How long a signature is valid. Short, because the request is sent at once.
 const HOLDS_FOR: Duration = Duration::from_secs(300);
 
-/// The URL for reading an object.
+/// Returns the signed URL for reading an object.
 pub fn signed_get(url: Url, keys: &Keys) -> Url {
     signed(Method::Get, url, keys, &[])
 }
 
-/// The URL for writing an object. The request must have this `Content-MD5` header.
+/// Returns the signed URL for writing an object. The request must send `content_md5` as its `Content-MD5`
+/// header.
 pub fn signed_put(url: Url, keys: &Keys, content_md5: &str) -> Url {
     signed(Method::Put, url, keys, &[("content-md5", content_md5)])
 }

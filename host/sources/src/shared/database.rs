@@ -51,10 +51,10 @@ pub(crate) struct Query {
 }
 
 impl Query {
-    /// Read the parameters of the source.
+    /// Parses the parameters of a database source.
     ///
     /// # Errors
-    /// All problems with the parameters.
+    /// Returns every problem in the parameters.
     pub(crate) fn new(parameters: &Parameters) -> Result<Self, Vec<ParameterProblem>> {
         let own = only(parameters, &OWN);
         let mut reader = Reader::new(&own, "/parameters", &OWN);
@@ -153,7 +153,7 @@ fn file_parameters(parameters: &Parameters) -> Parameters {
     parameters
 }
 
-/// A statement without its final `;`, and without the comments that follow it.
+/// Returns the SQL statement without its final `;` and without any comments after that semicolon.
 fn without_terminator(query: &str) -> &str {
     // A line with a quote does not count as a comment, because the semicolon may then be inside a string
     // literal.

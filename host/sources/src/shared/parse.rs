@@ -1,4 +1,5 @@
-//! Parses an open file on the threads of low priority. A table that is not text is converted first.
+//! Parses an open file on the low-priority threads. A table that is not text, such as a workbook, is first
+//! converted to text.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;

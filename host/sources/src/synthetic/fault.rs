@@ -1,4 +1,4 @@
-//! Faults of simulated sensors, which falsification and arbitration have to cope with.
+//! Simulated sensor faults, for exercising the axioms and the arbitration.
 //!
 //! `faults` is a list. Each fault has a `kind`, a `sensor` (a sensor's name; by default every sensor), and
 //! `from` and `until`: an RFC 3339 time or a length of time after the start. By default, a fault is active

@@ -1,5 +1,5 @@
-//! `gaussian`: independent normal values. Moment `i` holds `mean + stddev · n`, with `n` the `i`-th normal draw of
-//! stream 0.
+//! `gaussian`: independent, normally distributed values. Sample `i` is `mean + stddev · n`, where `n` is the
+//! `i`-th standard normal number from random stream 0.
 
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;

@@ -1,9 +1,12 @@
-//! `random_walk`: a value that wanders, seen by one or more sensors.
+//! `random_walk`: a randomly wandering value, measured by one or more sensors.
 //!
-//! The walk starts at `initial`; each later moment adds `drift + step · n` and is reflected at `min` and
-//! `max`. A sensor sees the walk plus `noise · n`, to which its faults are then applied. With `shared` all
-//! sensors see the walk of stream 0. Otherwise, each sensor has its own walk from stream `2^20 + s`. Sensor
-//! `s` (from 0) draws its noise from stream `1 + s`. It draws nothing if `noise` is zero.
+//! The walk starts at `initial`. Each later sample adds `drift + step · n`, where `n` is a standard normal
+//! random number. The walk is reflected at `min` and `max`. A sensor reports the walk plus `noise · n`, to
+//! which its faults are then applied.
+//!
+//! With `shared`, all sensors measure the same walk, which uses random stream 0. Otherwise, sensor `s`
+//! (from 0) has its own walk from stream `2^20 + s`. Sensor `s` draws its noise from stream `1 + s`, and draws
+//! nothing if `noise` is zero.
 
 use std::borrow::Cow;
 

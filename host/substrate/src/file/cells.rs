@@ -17,8 +17,8 @@ use crate::units::{self, Conversion};
 #[derive(Debug, Clone, Default)]
 pub(super) struct ColumnState {
     history: History,
-    /// The row number and the value of the last timestamp that was read. A row may be read twice, but must
-    /// count only once in `history`.
+    /// The row number and the value of the last timestamp that was read. It ensures that a row counts only
+    /// once in `history`, even if the row is read twice.
     last_time: Option<(u64, i64)>,
     /// The unit of the most recent value that carried its own unit, with the conversion from that unit to the
     /// column's unit.
@@ -35,8 +35,8 @@ pub(super) struct ColumnState {
 pub(super) enum Unreadable {
     /// Only this cell is lost.
     Cell(Box<RowFault>),
-    /// The column has no unit of its own and has turned out to contain a second quantity, so it is impossible
-    /// to tell which rows are the readings.
+    /// The whole column is unusable. It has no unit of its own, and its rows turned out to hold two different
+    /// quantities, so it is impossible to tell which rows are the readings.
     Column(Box<RowFault>),
 }
 

@@ -20,7 +20,7 @@ pub(super) const GZIP: [u8; 2] = [0x1f, 0x8b];
 /// A reader for the content of a file.
 pub(super) type Input = Box<dyn Read + Send>;
 
-/// The storage that holds the bytes: a file or memory.
+/// The bytes of the content, either in a file or in memory.
 #[derive(Clone)]
 pub(super) enum Store {
     /// An open file. It is opened only once, because reopening it by name might give a different file.
@@ -46,7 +46,7 @@ impl Store {
 
 pub(super) struct Content {
     pub(super) store: Store,
-    /// The bytes that are read.
+    /// The range of bytes in `store` to read.
     pub(super) range: Range<u64>,
     /// The encoding to decode from. `None` leaves the bytes unchanged.
     pub(super) encoding: Option<&'static Encoding>,
@@ -82,7 +82,7 @@ impl Content {
         }
     }
 
-    /// Returns the fraction of the bytes that lie before a position.
+    /// Returns the progress at byte offset `position`, as a fraction of the content from 0 to 1.
     pub(super) fn share(&self, position: u64) -> Option<f64> {
         let end = self.store.len().ok()?.min(self.range.end);
         Some(if position >= end { 1.0 } else { position as f64 / end as f64 })

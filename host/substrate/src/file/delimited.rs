@@ -107,7 +107,8 @@ pub(super) struct Delimited {
     ahead: VecDeque<Record>,
     /// Whether a blank line precedes the record that was read last.
     is_apart: bool,
-    /// The line at which another table begins, unless that line turns out to belong to the trailer.
+    /// The line number at which a second table appears to begin. That line may still turn out to be part of
+    /// the trailer, the text after the table.
     next_table: u64,
     pub(super) skipped: Skipped,
     /// The first record of the trailer.
@@ -221,7 +222,7 @@ impl Delimited {
     }
 
     /// Reads the next record that is neither blank nor a repeated header. Returns whether the record is a
-    /// remark, or `None` at the end.
+    /// remark (a line that is not a data row), or `None` at the end of the text.
     #[inline(always)]
     fn next(&mut self, record: &mut Record, follows_remark: bool) -> Result<Option<bool>, SourceError> {
         self.is_apart = follows_remark;

@@ -84,7 +84,7 @@ impl Numbers {
 #[derive(Clone)]
 pub(super) enum Syntax {
     Delimited(Arc<Layout>),
-    /// A format in which each row names its own values, such as JSON or line protocol.
+    /// A format in which each row includes the name of each value, such as JSON or line protocol.
     Named {
         notation: Notation,
         skip_rows: u64,

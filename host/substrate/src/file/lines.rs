@@ -20,7 +20,8 @@ pub(super) struct Lines {
 
 impl Lines {
     /// Skips the first `lines` lines and returns a reader for the rest. The maximum line length also applies
-    /// to the skipped lines, because a sparse file may be larger than any disk.
+    /// to the skipped lines. Otherwise, skipping one line of a sparse file could mean reading more data than
+    /// any disk holds.
     pub(super) fn after(input: Input, lines: u64) -> Result<Self, SourceError> {
         let input = BufReader::with_capacity(BUFFER_BYTES, input);
         let mut all = Self { input, line: Vec::new(), number: 0, ended_with_cr: false, is_held: false };
@@ -40,7 +41,7 @@ impl Lines {
         Ok((Box::new(input), number))
     }
 
-    /// Makes the next [`Self::advance`] stay on this line.
+    /// Makes the next call of [`Self::advance`] keep the current line instead of reading a new one.
     pub(super) fn hold(&mut self) {
         self.is_held = true;
     }

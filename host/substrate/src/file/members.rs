@@ -25,7 +25,7 @@ pub(super) struct Members {
     pub(super) is_open: bool,
     /// The columns that were found inside of an object or a list.
     pub(super) nested: HashSet<usize>,
-    /// The columns that are neither times nor labels.
+    /// The indexes of the value columns, which are the columns that are neither times nor labels.
     pub(super) values: HashSet<usize>,
     /// Whether numbers in quotes have a decimal comma.
     has_comma: bool,

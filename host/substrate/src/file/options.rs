@@ -54,7 +54,7 @@ pub(super) struct Options {
     pub(super) encoding: Option<&'static Encoding>,
     pub(super) columns: Option<Vec<String>>,
     pub(super) types: Vec<(String, ColumnType)>,
-    /// UCUM codes by column.
+    /// Pairs of a column name and its unit, as a UCUM code.
     pub(super) units: Vec<(String, String)>,
     /// Texts that mean an absent value, in addition to the empty text and the usual placeholders.
     pub(super) null_values: Vec<String>,

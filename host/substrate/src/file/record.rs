@@ -40,7 +40,8 @@ impl Delimiter {
     }
 }
 
-/// The reason that a field has no usable value, in a format whose rows name their values.
+/// The reason that a field has no usable value. It applies only to formats with named values, such as JSON
+/// and line protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FieldFault {
     Repeated,
@@ -114,7 +115,8 @@ pub(super) struct Record {
     pub(super) item: Option<u64>,
     /// The position among all rows, from 1.
     pub(super) number: u64,
-    /// For each field, whether the row gave it a value. Used only in formats whose rows name their values.
+    /// For each field, whether the row gave it a value. Used only in formats with named values, such as JSON
+    /// and line protocol.
     named: Option<Vec<bool>>,
     pub(super) fault: Option<Box<Fault>>,
 }
@@ -127,7 +129,7 @@ impl Record {
         self.fault = None;
     }
 
-    /// Starts a new, empty row in a format whose rows name their values.
+    /// Starts a new row with `fields` empty fields, for a format with named values such as JSON.
     pub(super) fn reset(&mut self, fields: usize, line: u64) {
         (self.line, self.item) = (line, None);
         self.named.get_or_insert_default();
@@ -220,7 +222,7 @@ impl Record {
         self.get(field).trim_ascii()
     }
 
-    /// A field without surrounding space, for names and messages.
+    /// Returns a field as text without surrounding whitespace, for use in names and messages.
     pub(super) fn text(&self, field: usize) -> Cow<'_, str> {
         String::from_utf8_lossy(self.trimmed(field))
     }
@@ -230,7 +232,7 @@ impl Record {
         (0..self.len().max(other.len())).all(|field| self.trimmed(field) == other.trimmed(field))
     }
 
-    /// Gives the record exactly this many fields.
+    /// Pads or truncates the record to exactly `fields` fields.
     pub(super) fn resize(&mut self, fields: usize) {
         self.fields.resize(fields, (0, 0));
         self.named.iter_mut().for_each(|named| named.resize(fields, false));

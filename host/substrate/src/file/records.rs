@@ -61,8 +61,9 @@ impl Losses {
         }
     }
 
-    /// Returns a remark if there are more losses than can be listed, or so many that the layout may have been
-    /// misread.
+    /// Returns a remark for the file's description if more than half of the rows are unreadable, which
+    /// suggests that the layout was misread. Also returns one if there are more than `MAX_MARKERS` unreadable
+    /// rows.
     fn remark(&self) -> Option<Explanation> {
         let Self { rows, count, first, .. } = self;
         let counts = Explanation::from(format!("Rows that cannot be read: {count} of {rows}"));
@@ -81,14 +82,14 @@ pub(super) struct FileRecords {
     record: Record,
     dialect: Arc<Dialect>,
     column_states: RefCell<Vec<ColumnState>>,
-    /// For each column, the kind of the last numeric cell that was gathered. The cell is counted only once
-    /// its row is in a batch.
+    /// For each column, the kind of numeric cell that was read last. It is added to the column's counts only
+    /// once its row is certain to stay in a batch.
     held: Vec<Option<Held>>,
     /// The selected column with the time of each row.
     clock: Option<usize>,
     /// The time of the current row.
     time: Option<i64>,
-    /// The columns that are selected or have a condition.
+    /// The indexes of the columns that are selected or filtered on.
     used: Vec<usize>,
     /// If the current row is unreadable as a whole, the reason. None of its cells are then passed on.
     void: Option<UnreadableRow>,
@@ -209,7 +210,7 @@ impl FileRecords {
         }
     }
 
-    /// Puts the counts into the description.
+    /// Writes the counts from this pass into the file's description.
     fn finish(&mut self) {
         drop(self.losses.timeline.finish());
         let mut description = self.description.lock();

@@ -36,9 +36,9 @@ impl Look {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Shape {
     pub(super) looks: Vec<Look>,
-    /// The first column of times.
+    /// The index of the first time column.
     pub(super) time: Option<usize>,
-    /// The first column of numbers.
+    /// The index of the first numeric column.
     number: Option<usize>,
 }
 
@@ -55,7 +55,7 @@ impl Shape {
         Self { time: first(Look::Time), number: first(Look::Number), looks }
     }
 
-    /// The columns of numbers.
+    /// Returns the indexes of the numeric columns.
     pub(super) fn numeric(&self) -> impl Iterator<Item = usize> {
         (0..self.looks.len()).filter(|column| self.looks[*column] == Look::Number)
     }

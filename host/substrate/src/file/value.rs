@@ -1,4 +1,5 @@
-//! Parses the text of one field as a number with an optional unit, a placeholder or an overload.
+//! Parses the text of one field. The field may hold a number with an optional unit, a placeholder such as
+//! `---`, or an out-of-range mark such as `Hi` (an overload).
 
 use inquisitor_units::{OVERLOAD, Word};
 

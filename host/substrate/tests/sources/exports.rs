@@ -254,7 +254,8 @@ fn units_that_change_are_converted_or_refused() {
         ["41.5", "42"]
     );
     assert_eq!(source.description().unwrap().columns_read[0].unit.as_deref(), FAHRENHEIT);
-    // A reader that also selects the label or unit column distinguishes the rows itself.
+    // If a reader also selects the label column or the unit column, it can tell the quantities apart itself,
+    // so it gets the values of all rows.
     for other in ["kind", "unit"] {
         let selection = Selection { columns: vec!["value".into(), other.into()], ..Selection::default() };
         assert_eq!(rows(&*source, &selection, 10).unwrap()[1][0], "40.0");

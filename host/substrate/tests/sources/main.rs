@@ -1,4 +1,4 @@
-//! Rows from files.
+//! Tests of reading rows from files.
 
 #![allow(
     missing_docs,

@@ -219,8 +219,8 @@ fn write(body: &[u8]) -> Decoded {
     decoder(&json!({ "types": types })).decode(&message).unwrap()
 }
 
-/// Sends `odd` between two valid points. Returns the number of rows that have a `level`, and the loss
-/// markers.
+/// Sends the line `odd` between two valid line protocol points. Returns the number of rows that have a
+/// `level`, and the loss markers.
 fn between(odd: &[u8]) -> (usize, Vec<Value>) {
     let lines = write(&[GOOD, odd, b"\n".as_slice(), GOOD].concat()).lines;
     let rows: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();

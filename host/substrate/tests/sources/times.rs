@@ -1,4 +1,5 @@
-//! Tests of which column holds the times of a file, and of how those times are converted to moments.
+//! Tests of which column holds the times of a file, and of how those times are converted to absolute
+//! timestamps.
 
 use std::fmt::Write as _;
 use std::io::Write as _;

@@ -20,7 +20,7 @@ pub(crate) fn markers(source: &dyn Source) -> Vec<String> {
         .collect()
 }
 
-/// The values of the column `v`, and the markers.
+/// Reads `text` as a file, and returns the values of the column `v` and the loss markers.
 fn read(text: &str, parameters: &Value, sensor: Option<&str>) -> (String, Vec<String>) {
     let (_folder, source) = open_text("export", text, parameters);
     let source = source.unwrap();

@@ -44,7 +44,7 @@ pub struct Installation {
     pub tenant: Option<String>,
     by: String,
     permit: Permit,
-    /// The permit to remove an installed plugin with the same owner, name and version.
+    /// The permit to replace an installed plugin that has the same owner, name and version as this component.
     replace: Option<Permit>,
     /// The upload slot, which is held until the installation ends.
     slot: Share,
@@ -59,7 +59,7 @@ pub struct InstalledPlugin {
 }
 
 impl Installation {
-    /// Check that the principal may upload a plugin for this tenant, and receive the component.
+    /// Checks that the principal may upload a plugin for this tenant, and then receives the component.
     pub async fn begin<E: From<AppError>>(
         app: &Arc<App>,
         principal: &Principal,
@@ -74,7 +74,8 @@ impl Installation {
             false => None,
         };
         if let Some(tenant) = &tenant {
-            // The size is not known yet. This only refuses a tenant that has reached its quota.
+            // The component's size is not known yet, so pass 0 bytes. The call then only refuses a tenant
+            // that has already reached its quota.
             admit_bytes(app, principal, Action::PluginUpload, tenant, 0).await?;
         }
         let slot = app.plugins.uploads.slot(principal.sees())?;
@@ -151,8 +152,9 @@ impl Installation {
                 Refusal::VersionTaken { name: old.name, version: old.version, digest: old.digest }.into()
             );
         }
-        // For a tenant, check the component from scratch. Otherwise a fast check would reveal that another
-        // tenant has the same component. A key without a tenant can see all plugins anyway.
+        // For a tenant's upload, check the component from scratch. A cached result would come back faster,
+        // which would reveal that another tenant has the same component. An upload for all tenants may use
+        // the cache, because a key without a tenant can see all plugins anyway.
         let report = match &tenant {
             None => app.plugins.runtime.check(&bytes).await,
             Some(tenant) => app.plugins.runtime.check_anew(tenant, &bytes).await,

@@ -19,10 +19,11 @@ use crate::quota;
 use crate::state::App;
 
 pub(super) enum SubmitResult {
-    /// The file has this inquiry. `earlier` is true if an earlier submission had already created the inquiry.
+    /// The file was submitted as `inquiry`. `earlier` is true if an earlier submission had already created
+    /// the inquiry.
     Submitted { inquiry: InquiryId, earlier: bool },
-    /// The file's text has changed since the plan was made, or the plugins that the file uses have been
-    /// removed.
+    /// The file's text has changed since the reconciler decided to submit it, or the plugins that the file
+    /// uses have been removed.
     Changed,
     /// The submission is not allowed. A retry is useless until the text, the tenants or the plugins change.
     Refused(String),

@@ -76,7 +76,7 @@ pub(super) fn identity(directory: &Path) -> std::io::Result<Identity> {
     Ok((metadata.dev(), metadata.ino()))
 }
 
-/// Whether this is the name of a manifest.
+/// Returns whether a file with this name counts as a manifest.
 pub(super) fn is_manifest(name: &str) -> bool {
     !name.starts_with('.')
         && Path::new(name)
@@ -89,8 +89,8 @@ pub(super) fn is_manifest(name: &str) -> bool {
 pub(super) fn read(directory: &Path, name: &str) -> Content {
     let file = match Folder::open(directory).and_then(|folder| folder.file(Path::new(name))) {
         Ok(file) => file,
-        // A dangling link still declares an inquiry. It must not count as a removed file, which would end the
-        // inquiry.
+        // Treat a dangling link as an unusable file. If it counted as a removed file, its inquiry would be
+        // ended.
         Err(Error::NotFound) if directory.join(name).is_symlink() => {
             return Content::Unusable("it is a symbolic link to something that is not there".to_owned());
         }

@@ -8,9 +8,9 @@ use inquisitor_values::InquiryId;
 
 use super::plan::{End, Last, Live, Wanted};
 
-/// The maximum number of inquiries that are searched, newest first, for the last inquiry of each file's
-/// current text. If that inquiry is older, the text is submitted again, and the idempotency key then finds
-/// the inquiry.
+/// The maximum number of inquiries that are searched, newest first, to find the last inquiry of each file's
+/// current text. If the search ends before it reaches that inquiry, the text is submitted again. The
+/// idempotency key then returns the existing inquiry.
 const SEARCHED: usize = 10_000;
 /// The number of inquiries that are requested in one page.
 const PAGE: usize = 500;

@@ -1,5 +1,5 @@
-//! Decides which inquiries to submit and cancel so that they match the declared files. This module is pure:
-//! it uses no files, clock or journal.
+//! Decides which inquiries to submit and cancel, so that the running inquiries match the declared files. This
+//! module is pure: it uses no files, clock or journal.
 //!
 //! # Rules
 //! - An inquiry that is not continuous is submitted once for each version of the file's text, even if it was
@@ -70,8 +70,8 @@ pub(super) enum FileState {
     Running(InquiryId),
     /// The file's inquiry has ended and will not run again.
     Ended(InquiryId),
-    /// The file should be submitted now. `after` is an earlier inquiry of the same text that ended although
-    /// it should still be running.
+    /// The file should be submitted now. If this submission restarts an inquiry of the same text that was
+    /// cancelled or failed, `after` is that inquiry.
     Due { after: Option<InquiryId> },
     /// The file must be submitted now, as the successor of this inquiry.
     Replacing(InquiryId),
@@ -87,7 +87,8 @@ pub(super) enum FileState {
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Plan {
-    /// The state of each file. Those that are [`FileState::Due`] or [`FileState::Replacing`] are to be submitted.
+    /// The state of each file. Files in the state [`FileState::Due`] or [`FileState::Replacing`] must be
+    /// submitted.
     pub(super) files: BTreeMap<String, FileState>,
     /// Inquiries to cancel, with their tenants.
     pub(super) cancel: Vec<(InquiryId, String)>,
@@ -173,8 +174,8 @@ fn id<'a>(tenant: &'a str, manifest: &'a str) -> (&'a str, &'a str) {
     (tenant, manifest)
 }
 
-/// Removes from `unwanted`, and returns, the inquiry that the file's new text replaces. That inquiry is not
-/// cancelled, because it must run until the takeover succeeds.
+/// Finds the inquiry that the file's new text takes over from, removes it from `unwanted` and returns it.
+/// That inquiry must not be cancelled, because it has to run until the takeover succeeds.
 fn take_predecessor<'l>(
     file: &str,
     wanted: &Wanted,

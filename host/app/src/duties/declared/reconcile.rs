@@ -43,7 +43,8 @@ const MAX_ROUNDS: usize = 4;
 const HOLD: Duration = Duration::from_secs(10);
 const MAX_HOLD: Duration = Duration::from_secs(300);
 
-/// Reconcile for as long as the host runs, if a directory is configured.
+/// Keeps the inquiries in line with the declared manifests for as long as the host runs. Returns at once if
+/// no directory is configured.
 pub(crate) async fn follow(app: Arc<App>) {
     let Some(directory) = app.config.manifest_dir.clone() else { return };
     tracing::info!(directory = %directory.display(), "declared manifests are followed");
@@ -210,7 +211,7 @@ impl Reconciler {
         }
     }
 
-    /// Plan and act once. Returns whether something was done.
+    /// Makes one plan and applies it. Returns whether any action was taken.
     async fn round(&mut self) -> Result<bool, Box<dyn std::error::Error + Send + Sync>> {
         let leads = self.app.conductor.status().await?.role == "leader";
         // The declared files are unknown until the directory has been read once.
@@ -353,7 +354,7 @@ impl Reconciler {
         Ok(())
     }
 
-    /// Show the states in the API, the metrics and the log.
+    /// Publishes the state of each file to the API, the metrics and the log.
     fn show(&mut self, leads: bool, plan: &plan::Plan) {
         let mut files = BTreeMap::new();
         for (file, file_state) in &plan.files {
@@ -448,7 +449,7 @@ fn log_broken(logged: &mut BTreeMap<String, String>, file: &str, checked: &Check
     logged.insert(file.to_owned(), key);
 }
 
-/// Wait until nothing has changed for [`QUIET`], but at most [`MAX_UNREST`].
+/// Waits until nothing has changed for [`QUIET`]. Gives up after [`MAX_UNREST`].
 async fn quiet(wake: &Notify) {
     let latest = Instant::now() + MAX_UNREST;
     while Instant::now() < latest {

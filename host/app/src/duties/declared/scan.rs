@@ -39,8 +39,9 @@ pub(super) async fn scan(
         checks.insert(name.clone(), checked);
     }
     if !gone.is_empty() {
-        // List the directory again. Individually deleted files are now missing from the list, but if the
-        // whole directory is gone, the listing fails.
+        // Some files vanished during the scan, so list the directory again to find out why. If only those
+        // files were deleted, they are missing from the new list. If the whole directory is gone, the listing
+        // fails.
         let now = list(directory.to_owned()).await?;
         for name in gone {
             if now.files.contains(&name) {

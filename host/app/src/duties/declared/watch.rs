@@ -1,5 +1,5 @@
-//! Watches the directory, so that changes are noticed early. Network file systems report no changes, and events get lost, so
-//! the directory is also read at intervals.
+//! Watches the directory, so that changes are noticed early. The reconciler also reads the directory at
+//! intervals, because network file systems report no changes and events can get lost.
 
 use std::path::Path;
 use std::sync::Arc;

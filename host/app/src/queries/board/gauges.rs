@@ -26,8 +26,8 @@ pub struct Gauge {
     pub subject: String,
     /// The name of the quantity.
     pub quantity: String,
-    /// Whether the gauge is labelled with its subject. That is the case if its requirement is named after the
-    /// subject, or if the inquiry has other gauges of the same quantity.
+    /// Whether the gauge is labelled with its subject. This is true if the gauge's requirement is named after
+    /// the subject, or if the inquiry has other gauges of the same quantity.
     pub goes_by_subject: bool,
     /// Whether its alarms are paused.
     pub is_paused: bool,

@@ -25,11 +25,10 @@ pub(crate) use self::waiting::Waiting;
 pub const GAUGES_ON_A_PAGE: usize = 48;
 /// How long an inquiry may make no progress before it counts as stuck.
 pub const STUCK_AFTER: TimeSpan = TimeSpan::MINUTE;
-/// A board is cached for this multiple of the time that it took to build, so that building boards uses at
-/// most one hundredth of a processor.
+/// A board is cached for this many times as long as it took to build. Building boards therefore uses at most
+/// one hundredth of a processor.
 const FRESH_SHARE: u32 = 100;
-/// The limit on inquiries without a gauge. At most this many are listed on the board and have their steps
-/// examined.
+/// The maximum number of inquiries without a gauge that the board lists and whose steps it examines.
 const MAX_OTHERS: usize = 64;
 
 /// The running inquiries that a principal sees.
@@ -53,8 +52,8 @@ pub struct Board {
     pub is_cut: bool,
 }
 
-/// Returns the board with the given page of gauges. Pages are counted from 0. The result is cached for a
-/// second or more, and all of a tenant's browser pages share it.
+/// Returns the board with the given page of gauges, counted from 0. The result is cached for a second or
+/// more, and all viewers from the same tenant share it.
 pub async fn board(app: &App, principal: &Principal, page: u16) -> Result<Arc<Board>> {
     app.gate.require(principal, Action::InquiryRead).await?;
     let key = format!("{page} {}", principal.sees().unwrap_or_default());
@@ -128,8 +127,8 @@ pub fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
         .collect()
 }
 
-/// Fills the empty `course` of each instrument's gauge with that instrument's latest readings. They must be
-/// loaded separately, because a finding has recent values only for subjects that combine several instruments.
+/// Loads the latest readings for each instrument's gauge whose `course` is empty. The finding cannot supply
+/// these readings, because it has recent values only for subjects that combine several instruments.
 async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
     let mut of_inquiries: BTreeMap<u64, Vec<&mut Gauge>> = BTreeMap::new();
     for gauge in gauges.iter_mut().filter(|gauge| gauge.course.is_empty()) {

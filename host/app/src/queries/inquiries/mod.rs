@@ -31,8 +31,8 @@ pub(crate) use view::{new_inquiry, outcome, plan_summary};
 
 /// The maximum length of an id that is looked up. Real ids are UUIDs, which are shorter.
 const MAX_ID: usize = 64;
-/// Rendering the details of an inquiry reserves one MiB for this many steps. Steps need so much memory
-/// because failure messages can be long.
+/// The number of steps whose details are assumed to fit in one MiB, when memory is reserved for rendering
+/// them. The number is low because failure messages can be long.
 const STEPS_IN_A_MIB: usize = 32;
 /// The number of ledger entries that [`last_entry`] reads in one batch.
 const LOOK_BACK: usize = 32;
@@ -56,7 +56,7 @@ fn gone(id: &str, removed: &Removed) -> AppError {
     ))
 }
 
-/// Check that the principal may read the inquiry, and that the inquiry still has its readings and logs.
+/// Checks that the principal may read the inquiry, and that the inquiry still has its readings and logs.
 pub(super) async fn check_has_readings(app: &App, principal: &Principal, id: &InquiryId) -> Result<()> {
     readable(app, principal, id).await?;
     match app.conductor.removed_readings(id).await? {
@@ -92,7 +92,7 @@ pub async fn look_up(
     Ok((summary, permit))
 }
 
-/// Find an inquiry that the principal may read.
+/// Finds an inquiry, and checks that the principal may read it.
 pub async fn readable(app: &App, principal: &Principal, id: &InquiryId) -> Result<Summary> {
     Ok(look_up(app, principal, Action::InquiryRead, id).await?.0)
 }
@@ -152,8 +152,8 @@ pub(crate) async fn running_of(app: &App, tenant: Option<&str>) -> Result<(Vec<S
     }
 }
 
-/// Renders the details of an inquiry that [`readable`] returned. `removed` gives the reason if its readings
-/// were removed.
+/// Builds the details of an inquiry and passes them to `render`. `summary` must come from [`readable`]. If
+/// the inquiry's readings were removed, `removed` gives the reason.
 ///
 /// The details of thousands of steps take much memory, which stays reserved until `render` returns.
 pub async fn details<T: Send + 'static>(
@@ -233,10 +233,12 @@ pub async fn finding(app: &App, principal: &Principal, id: InquiryId) -> Result<
     })
 }
 
-/// Returns the inquiry's last ledger entry of this kind, which should have been written at the time `at`.
+/// Returns the inquiry's last ledger entry of this kind. `at` is the time at which the entry is expected to
+/// have been written.
 ///
-/// The search goes backwards, because few entries follow a finding. It stops at entries that are older than
-/// `at`, because the entry may not exist: an interim finding that equals the previous one gets no entry.
+/// The search goes backwards, because few entries follow a finding. The entry may not exist, since an interim
+/// finding that equals the previous one gets no entry. The search therefore stops at entries that are older
+/// than `at`.
 async fn last_entry(app: &App, id: &InquiryId, kind: &str, at: Timestamp) -> Result<Option<Entry>> {
     // Times in the ledger have a fixed width, so they sort as text.
     let earliest = inquisitor_ledger::rfc3339(at - CLOCKS_DIFFER);

@@ -76,8 +76,10 @@ pub(crate) fn new_inquiry(plan: &Plan, tenant: &str, origin: InquiryOrigin) -> I
 }
 
 /// Builds the details of an inquiry: its steps, its finding, and the reasons that `engine` gives for waiting
-/// steps. `inquiry` was read after `summary`, so the inquiry may have ended in between. `removed` gives the
-/// reason if its readings were removed. `queued_before` is the number of inquiries ahead of it in the queue.
+/// steps.
+///
+/// `inquiry` was read after `summary`, so the inquiry may have ended in between. If its readings were
+/// removed, `removed` gives the reason. `queued_before` is the number of inquiries ahead of it in the queue.
 pub(super) fn details(
     engine: &Engine,
     mut summary: InquirySummary,
@@ -146,7 +148,8 @@ pub(super) fn details(
     }
     if let Some(removed) = removed {
         details.message.get_or_insert_with(|| no_readings(removed));
-        // A step with an executor has run, so its missing record must have been removed.
+        // A step that has an executor has run. If it still appears as `not run`, its record must have been
+        // removed.
         for step in &mut details.step_details {
             if step.outcome == "not run" && step.executor.is_some() {
                 "removed".clone_into(&mut step.outcome);
@@ -232,7 +235,8 @@ fn obstacle(engine: &Engine, leads: bool) -> Option<&'static str> {
     if leads && engine.step_slots() == 0 { Some(NO_SLOTS) } else { None }
 }
 
-/// Returns the state of the steps at `now`. `of_host` is a host-wide reason why no step can proceed.
+/// Returns the state of the steps at `now`. `of_host` is set if a problem of the whole host keeps every step
+/// from running.
 fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: Timestamp) -> Vec<StepDetails> {
     let outcomes = outcomes(inquiry);
     let steps = outcomes.into_iter().enumerate().filter_map(|(position, outcome)| {

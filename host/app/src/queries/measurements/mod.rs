@@ -21,7 +21,7 @@ use series::{Exposition, Shown};
 
 /// A scrape considers at most this many unfinished inquiries, and at most this many of the latest inquiries.
 const LOOKED_AT: usize = 1000;
-/// A response is cached for this multiple of the time that it took to build, so that scrapes use at most one
+/// A response is cached for this many times as long as it took to build. Scrapes therefore use at most one
 /// twentieth of a processor.
 const FRESH_SHARE: u32 = 20;
 
@@ -71,9 +71,10 @@ async fn write(app: &App, tenant: &str) -> Result<Bytes> {
     text.map(Bytes::from).map_err(|error| AppError::internal(&error))
 }
 
-/// Chooses the inquiry to show for each manifest. `recent` is sorted newest first. A one-off inquiry has no
-/// results until it ends, so the previous inquiry is shown while it runs. The result lists the running
-/// continuous inquiries first, and then the others, newest first.
+/// Chooses the inquiry to show for each manifest. `recent` is sorted newest first.
+///
+/// A one-off inquiry has no results until it ends, so the manifest's previous inquiry is shown until then.
+/// The result lists the running continuous inquiries first, and then the others, newest first.
 fn choose(recent: Vec<Summary>) -> Vec<Shown> {
     let mut chosen: BTreeMap<String, Shown> = BTreeMap::new();
     for inquiry in recent {

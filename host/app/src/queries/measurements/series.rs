@@ -290,8 +290,8 @@ impl ManifestSeries<'_> {
             }
         }
         let usable = summary.latest.iter().filter_map(|latest| latest.usable).map(|usable| usable.time).max();
-        // The last reading may be older than the retained history. In that case, use the time since which the
-        // finding reports the instrument as silent.
+        // The last reading may be older than the retained history. In that case, use the time at which the
+        // instrument fell silent, according to the finding.
         let silent = finding.silent.iter().find(|silent| silent.instrument == id);
         if let Some(time) = usable.or(silent.and_then(|silent| silent.since)) {
             self.set(&READING_TIME, &[id], seconds(time))?;

@@ -93,8 +93,8 @@ impl Stored {
     }
 }
 
-/// A CSV export of an inquiry's readings. For each step, the export starts with the archived readings that
-/// are older than the step's history.
+/// A CSV export of an inquiry's readings. For each step, the export first writes the archived readings that
+/// are older than the step's history, and then the history.
 pub(super) struct Export {
     /// The response slot, which is held until everything is sent.
     pub(super) _turn: Share,
@@ -115,7 +115,7 @@ impl Export {
     async fn write(mut self, mut sheet: Sheet) -> Result<()> {
         let inquiry = self.revisions.newest.clone();
         // Read all of a step's rounds before sending its archived readings, because the step's history keeps
-        // advancing while those are sent.
+        // advancing while the archived readings are being sent.
         while let Some((position, parts)) = self.parts.next_step(&sheet.app).await? {
             let step = &inquiry.plan.steps[position];
             if inquiry.plan.probe_interval(step).is_some() {

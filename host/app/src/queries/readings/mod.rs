@@ -1,4 +1,4 @@
-//! The readings of an inquiry, and whether the finding uses each.
+//! Reads the readings of an inquiry, and determines for each reading whether the finding uses it.
 
 mod export;
 mod reader;

@@ -1,4 +1,4 @@
-//! Reads the readings of an inquiry in order, and marks whether the finding uses each.
+//! Reads the readings of an inquiry in order, and marks each reading with whether the finding uses it.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
@@ -154,7 +154,7 @@ pub(super) struct Reader {
     /// after all single readings have been returned.
     series: usize,
     row: usize,
-    /// Memory of the host, reserved for readings that come from a blob.
+    /// The memory that is reserved for readings that come from a blob.
     _memory: Option<Share>,
 }
 
@@ -162,7 +162,8 @@ pub(super) struct Reader {
 const AT_ONCE: usize = 1000;
 /// The number of parsed readings that fit in one MiB.
 const IN_A_MIB: usize = 4000;
-/// The number of readings that fit in one MiB if they are stored in columns. The MiB includes their blob.
+/// The number of readings that fit in one MiB if they are stored in columns. This includes the memory for the
+/// blob that they are read from.
 const COLUMNS_IN_A_MIB: usize = 20_000;
 
 impl Reader {

@@ -57,8 +57,8 @@ impl Sheet {
             .boxed())
     }
 
-    /// Notes that an instrument reports numeric readings of a quantity. This is tracked because some
-    /// calibrations apply only if the instrument reports a single quantity.
+    /// Records that an instrument reports numeric readings of a quantity. The sheet needs to know this,
+    /// because some calibrations apply only if the instrument reports a single quantity.
     pub(super) fn note(&mut self, instrument: &str, quantity: &str) {
         self.quantities.entry(instrument.to_owned()).or_default().insert(quantity.to_owned());
     }

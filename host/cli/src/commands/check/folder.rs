@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, bail};
 use inquisitor_report::printable;
 
-/// The most files in one check. A larger number probably means that the user named the wrong folder.
+/// The maximum number of files in one check. A larger number probably means that the user named the wrong
+/// folder.
 const MAX_FILES: usize = 10_000;
 
 /// Returns these paths, with each folder replaced by the files in it and in its subfolders. Hidden files are

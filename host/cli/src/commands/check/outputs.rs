@@ -33,7 +33,7 @@ impl Outputs {
             let is_input = real(path)
                 .is_some_and(|output| args.files.iter().any(|input| real(input).as_ref() == Some(&output)));
             // An output may overwrite an input only if that input is an earlier report and there are other
-            // files. The check does not read the report in that case.
+            // files to check. In that case, the check skips the earlier report instead of reading it.
             if is_input && (files.len() == 1 || !is_report(path)) {
                 bail!("{option} {} would overwrite one of the files to check", path.display());
             }

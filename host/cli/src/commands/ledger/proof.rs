@@ -34,7 +34,7 @@ pub(super) enum ProofError {
     Signature(#[from] NoteError),
 }
 
-/// Check that an entry is in the ledger.
+/// Verifies a proof that an entry is in the ledger.
 pub(super) fn inclusion(text: &str, noted: Option<&Checkpoint>) -> Result<Verified, ProofError> {
     let proof: InclusionProof = serde_json::from_str(text).map_err(ProofError::Document)?;
     let checkpoint = Checkpoint { size: proof.size, root: hash(&proof.root)? };
@@ -162,8 +162,8 @@ mod tests {
         frontier.checkpoint()
     }
 
-    /// Returns the proof of entry 1 in a ledger of three entries. The path is the entry's sibling, then the
-    /// third leaf, which has no sibling.
+    /// Returns the inclusion proof of entry 1 in a ledger of three entries. The audit path holds the hash of
+    /// the entry's sibling, and then the hash of the third leaf.
     fn proof() -> Value {
         let root = ledger(3).root;
         assert_eq!(root, node_hash(&node_hash(&leaf(0), &leaf(1)), &leaf(2)));

@@ -14,7 +14,7 @@ pub(super) struct Verified {
     pub(super) document: Value,
 }
 
-/// Print the result of a verification.
+/// Prints the result of a verification.
 pub(super) fn verdict<E: fmt::Display>(
     global: &Global,
     verified: Result<Verified, E>,

@@ -92,9 +92,9 @@ impl Project {
         let unlabelled = work.join(format!("{name}.wasm"));
         std::fs::create_dir_all(&work).with_context(|| format!("cannot make {}", work.display()))?;
         match self.language {
-            // Unlike other components, a Rust component gets no label (a custom section with its name and
-            // version). Its code defines the name. The label only saves a host a slow compilation, and a Rust
-            // component compiles quickly.
+            // A Rust component gets no label, which is the custom section that holds the name and version of
+            // other components. The name of a Rust plugin is defined in its code. A label only saves a host a
+            // slow compilation, and Rust components compile quickly.
             Language::Rust => {
                 let bytes = inquisitor_component_build::build_to_file(
                     &self.dir,

@@ -44,8 +44,8 @@ pub(super) fn show(global: &Global, report: &Report) -> anyhow::Result<()> {
     print::result(global.output, &document, || text(report))
 }
 
-/// Formats a failure. For a denied capability, the text names the flag that grants it, whereas a host would
-/// point to a line of the manifest.
+/// Formats a failure. For a denied capability, the text names the command-line flag that grants the
+/// capability. A host would point to a line of the manifest instead.
 pub(super) fn with_flag(failure: &Failure) -> String {
     let Failure::CapabilityDenied { asked } = failure else { return failure.to_string() };
     let flag = match asked {

@@ -1,4 +1,4 @@
-//! `inquisitor plugin push`, `rollout`, `rm`, and `list` for a host.
+//! The commands that manage the plugins of a host: `inquisitor plugin push`, `rollout`, `rm` and `list`.
 
 use std::process::ExitCode;
 use std::time::Duration;

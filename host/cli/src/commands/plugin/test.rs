@@ -16,7 +16,7 @@ use crate::args::plugin::{CallOptions, PluginTest};
 use crate::settings::Settings;
 use crate::{exit, host, print};
 
-/// The most differing readings that are shown for one recording.
+/// The maximum number of differing readings that are shown for one recording.
 const MAX_SHOWN: usize = 10;
 
 #[derive(Serialize)]

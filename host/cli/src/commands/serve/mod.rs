@@ -205,8 +205,8 @@ fn on_listening(
     })
 }
 
-/// Returns the locations of the plugins. Plugins are loaded only after the host starts listening, so obvious
-/// mistakes are checked here.
+/// Returns the locations of the plugins. Obvious mistakes, such as a missing file, are reported here, because
+/// the plugins are not loaded until the host has started listening.
 fn plugins(sources: &PluginSources, effective: &Settings) -> anyhow::Result<PluginFiles> {
     let mut plugins = host::plugin_files(sources, effective);
     plugins.files.retain(|file| matches!(crate::registry::reference(file), Ok(None)));

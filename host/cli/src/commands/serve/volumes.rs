@@ -69,8 +69,9 @@ fn holds_data(dir: &Path) -> bool {
         .is_ok_and(|entries| entries.flatten().any(|entry| entry.file_name() != "lost+found"))
 }
 
-/// Returns the name of the member's folder. A cluster member or a StatefulSet pod has a stable name, which is
-/// used. Other containers get a new name each time they are created, so they use a fixed folder name.
+/// Returns the name of the member's data folder. A cluster member or a StatefulSet pod has a stable name, so
+/// its folder gets that name. Other containers get a new name each time they are created, so they use a fixed
+/// folder name.
 fn folder_name(effective: &Settings) -> String {
     let ordinal = effective.pod_name.as_deref().and_then(|pod| pod.rsplit('-').next()?.parse::<u8>().ok());
     let has_lasting_name = effective.raft_peers.is_some() || ordinal.is_some();

@@ -19,7 +19,8 @@ struct State {
 pub(crate) struct Contact {
     /// The time of the member's last answer.
     pub(crate) heard: Option<Instant>,
-    /// The reason why a request failed after the member's last answer, if one did.
+    /// The reason for the latest failed request, or `None` if no request has failed since the member's last
+    /// answer.
     pub(crate) problem: Option<String>,
     /// Whether the failure in `problem` is that no connection could be made to the member's address.
     pub(crate) is_unreachable: bool,
@@ -34,7 +35,7 @@ impl Contacts {
         self.lock().leader = Some(Instant::now());
     }
 
-    /// When this member last heard its leader.
+    /// Returns the time at which this member last heard from its leader.
     pub(crate) fn leader(&self) -> Option<Instant> {
         self.lock().leader
     }

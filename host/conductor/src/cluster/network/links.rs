@@ -153,11 +153,11 @@ impl Links {
         Ok(self.channel(&to.member)?.open(Class::Request, call).await?.peer)
     }
 
-    /// Returns whether a peer may use `id`. A peer may use the id of its disk. It may also use the genesis id
-    /// of its name, if it owns that name.
+    /// Returns whether a peer may use the Raft id `id`. A peer may use the id that is derived from its disk's
+    /// incarnation. It may also use the genesis id of its name, if it owns that name.
     ///
     /// # Errors
-    /// When a claim cannot be recorded.
+    /// If the owner of the name cannot be recorded.
     pub(crate) async fn owns(&self, peer: &PeerIdentity, id: u64) -> Result<bool> {
         if id == disk_id(&peer.incarnation) {
             return Ok(true);

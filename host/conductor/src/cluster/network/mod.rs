@@ -44,7 +44,7 @@ const INSTALL_DEADLINE: Duration = Duration::from_secs(24 * 3600);
 /// The longest delay before a retry after a snapshot transfer failed.
 const MAX_SNAPSHOT_PAUSE: Duration = Duration::from_secs(5);
 /// How long to wait before retrying an unreachable member. This is well below an election timeout, so that a
-/// returning member hears from its leader before it stands for election.
+/// returning member hears from its leader before it starts an election.
 const BACKOFF: Duration = Duration::from_millis(150);
 /// The number of consecutive unanswered requests after which a member counts as down. A busy member may miss
 /// a few.
@@ -261,8 +261,8 @@ impl Peer {
             AppendEntriesResponse::Conflict | AppendEntriesResponse::HigherVote(_) => None,
         };
         if let Some(upto) = acknowledged {
-            // Wait for the local write, because openraft assumes that this member has already stored the
-            // entries.
+            // The peer has stored the entries. Wait until they are on this member's disk too, because
+            // openraft assumes that the leader has already stored them.
             let durable = self.log.durable(upto.index).await;
             durable.map_err(|problem| NetworkError::new(&NotDurable(problem)))?;
         }

@@ -42,11 +42,11 @@ pub(crate) const SWITCH_FORMAT: &str = "/cluster/switch-format";
 /// [`inquisitor_leases::stream`] describes.
 pub(crate) const STEP_RUN: &str = "/step/run";
 pub(crate) const STEP_OFFER: &str = "/step/offer";
-/// The path that asks a member for the names of its serial ports. Releases whose newest data format is 4
-/// refuse this request.
+/// The path that asks a member for the names of its serial ports. Older releases (up to data format 4) refuse
+/// this request.
 pub(crate) const STEP_PORTS: &str = "/step/ports";
 /// The path that asks a member to fetch the blobs that it lacks. The reply says how many are still missing.
-/// Releases whose newest data format is 5 refuse this request.
+/// Older releases (up to data format 5) refuse this request.
 pub(crate) const BACKFILL: &str = "/cluster/backfill";
 /// The path prefix of a request that asks whether the receiver holds a blob. The blob's digest follows the
 /// prefix.
@@ -124,8 +124,8 @@ pub(crate) struct Hello {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct HelloReply {
-    /// The incarnation that owns the asking member's name. `None` if the two members have different peer
-    /// lists and no owner is recorded.
+    /// The incarnation (disk) that the answering member has recorded as the owner of the asking member's
+    /// name. `None` if the two members have different peer lists and no owner is recorded.
     pub(crate) owner: Option<Uuid>,
     /// The answering member's peer list in its normalized form.
     pub(crate) list: String,
@@ -133,7 +133,7 @@ pub(crate) struct HelloReply {
     pub(crate) established: Option<Established>,
 }
 
-/// A cluster as one of its members knows it.
+/// The id and the members of an existing cluster, as one of its members knows them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Established {
     /// The cluster's id. `None` until its first leader has committed one.
@@ -163,8 +163,7 @@ pub(crate) enum JoinReply {
 /// The leader's request that the receiving member take over the leadership.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Elect {
-    /// If true, the member stands for election at once. Otherwise it waits until a majority would vote for
-    /// it.
+    /// If true, the member starts an election at once. Otherwise it waits until a majority would vote for it.
     pub(crate) at_once: bool,
 }
 
@@ -244,8 +243,9 @@ pub(crate) enum SwitchError {
 /// error says why there is no index.
 pub(crate) type ReadIndexReply = Result<Option<u64>, String>;
 
-/// The leader's request to run an attempt on the receiving member. That member finds the rest of the
-/// attempt's input in its state, under the inquiry's id, once it has applied the log up to `applied`.
+/// The leader's request to run an attempt on the receiving member. The rest of the attempt's input is in that
+/// member's state, under the inquiry's id. It is there at the latest when the member has applied the log up
+/// to the index `applied`.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct StepOrder {
     pub(crate) assignment: Assignment,

@@ -73,8 +73,8 @@ async fn attempt(
     }
 }
 
-/// Waits until the inquiry exists in this member's state. The parts of an inquiry that an attempt needs never
-/// change, so any version of it is recent enough.
+/// Waits until the inquiry exists in this member's state. The state need not be fully up to date, because the
+/// parts of an inquiry that an attempt needs never change.
 async fn until_known(node: &Node, inquiry: &InquiryId, applied: Option<u64>) -> Result<(), Lost> {
     let is_known = async || {
         let state = node.state.clone();

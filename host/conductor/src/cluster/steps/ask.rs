@@ -1,4 +1,4 @@
-//! The leader's side of step leases: asks other members to run attempts.
+//! The leader's side of running steps on other members: asks them to run attempts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -98,8 +98,8 @@ impl Executor for Member {
     async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost> {
         let lost = |error: &dyn std::fmt::Display| Lost::unstarted(error.to_string());
         let running = self.node.running().ok_or_else(|| Lost::unstarted("this member has stopped"))?;
-        // This member has already applied the lease, so the log up to `applied` contains everything that the
-        // attempt needs.
+        // The leader has already applied the log entry with the lease. So the log up to its `applied` index
+        // contains everything that the attempt needs.
         let order = StepOrder {
             assignment: assignment.clone(),
             applied: *self.node.published.applied.borrow(),

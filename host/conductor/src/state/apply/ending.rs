@@ -35,7 +35,7 @@ pub(super) fn update(
     done()
 }
 
-/// Notes that somebody asked to cancel the inquiry.
+/// Records a request to cancel the inquiry.
 pub(super) fn cancel(rows: &mut RowWriter, inquiry: &InquiryId, at: Timestamp) -> Result<Effect> {
     let Some(mut row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage != InquiryStage::Running {

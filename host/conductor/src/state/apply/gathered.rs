@@ -18,8 +18,8 @@ use crate::state::record::GatheredRow;
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-/// The maximum number of old entries that are removed when one entry is added. It is greater than one, so
-/// that the excess entries of a large tree are eventually removed too.
+/// The maximum number of old gathered entries that are removed each time a new one is added. It is greater
+/// than one, so that a backlog of old entries shrinks over time.
 const REMOVED_AT_ONCE: u64 = 2;
 
 /// The most gathered entries that one ledger entry covers, so that a proof can include them all.
@@ -33,7 +33,7 @@ const BETWEEN_VERDICTS: TimeSpan = TimeSpan::MINUTE;
 pub(super) enum Place {
     /// In the ledger.
     Ledger,
-    /// Among the gathered entries.
+    /// Among the inquiry's gathered entries, which one ledger entry later summarizes.
     Gathered,
     /// The change gets no entry of its own, because the entry for the round's record covers it.
     Record,
@@ -92,7 +92,8 @@ pub(super) fn add(
     Ok((bytes, tree.size() < MOST_IN_ONE))
 }
 
-/// Closes the tree, and returns its summary for the ledger. Returns `None` if the tree is empty.
+/// Closes the inquiry's current Merkle tree of gathered entries, and returns its summary for the ledger.
+/// Returns `None` if the tree is empty.
 pub(super) fn close(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<Option<Note>> {
     let mut gathered = row(rows, inquiry)?;
     if gathered.next == gathered.first {

@@ -130,8 +130,9 @@ pub(super) fn create_key(rows: &mut RowWriter, key: &KeyFacts, push_to: Option<&
     done()
 }
 
-/// Returns the id of the key that authorized the action, if that key is revoked. Keys from the environment
-/// and the keys of declared manifests are not stored in the table of keys, so they never count as revoked.
+/// Returns the id of the key that authorized the action, if that key is revoked. Keys from the environment,
+/// and the keys under which files from the manifest directory are submitted, are not stored in the table of
+/// keys. So they never count as revoked.
 pub(super) fn revoked<'a>(rows: &impl ReadRows, access: &'a Access) -> Result<Option<&'a str>> {
     let Some(id) = access.key.as_deref() else { return Ok(None) };
     let row: Option<KeyRow> = rows.row(Table::Keys, id.as_bytes())?;

@@ -14,8 +14,8 @@ pub(crate) struct Progress {
 
     /// The term of the log entry that is being applied.
     pub(crate) term: u64,
-    /// The format number of the log entry that is being applied. Behavior depends on it, because an old entry
-    /// must have the same effect as when it was first applied.
+    /// The format number of the log entry that is being applied. Some commands behave differently in later
+    /// formats, and an old entry must keep the effect that it had when it was first applied.
     pub(crate) format: u16,
     /// The gathered entries that were added since this list was last emptied. They are sent to subscribers.
     pub(crate) gathered: Vec<Gathered>,

@@ -1,13 +1,13 @@
 //! Stores the rows that were pushed to an inquiry until its instruments have read them.
 //!
-//! Rows are numbered in commit order. The lease of a round fixes the last row that its step reads, so every
-//! attempt sees all rows that were acknowledged before it began. The rows count as read once the round
-//! produces readings. Rows that all steps have read are removed.
+//! Rows are numbered in commit order. The last row that a round reads is determined when the round is leased.
+//! So every attempt sees all rows that were acknowledged before it began. The rows count as read once the
+//! round produces readings. Rows that all steps have read are removed.
 //!
 //! A round may fail because it has too many rows. So after a failed round, the next round reads only the
-//! first half of the unread rows. After each successful part, the next part is 50 % larger, until the step
-//! has caught up. If a part is a single push and the instrument rejects it, the step skips that push.
-//! Otherwise the push would hide every violation in later rows.
+//! first half of the unread rows. After each successful round, the next one reads 50 % more, until the step
+//! has caught up. If a round reads only a single push and the instrument rejects it, the step skips that
+//! push. Otherwise the step would never get past that push, and would miss every violation in later rows.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,8 @@ const MAX_UNREAD: u64 = 16 << 20;
 
 pub(super) fn push(rows: &mut RowWriter, inquiry: &InquiryId, pushed: &[u8], format: u16) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
-    // After a cancellation, the last round may already have begun, so no step would read these rows.
+    // Refuse a push if the inquiry has ended or is being cancelled. After a cancellation, the last round may
+    // already have begun, so no step would read these rows.
     if row.stage != InquiryStage::Running || (row.cancel_requested.is_some() && format >= TRACKS_UNREAD_ROWS)
     {
         return refused(Refusal::Ended);

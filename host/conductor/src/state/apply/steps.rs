@@ -80,9 +80,9 @@ pub(super) fn lease(
     Ok(Applied::Leased(Token { term: asked.term, attempt: asked.attempt }).into())
 }
 
-/// Grants the lease that the record of a round after the first needs, if the record's token is from the
-/// `current` term. A refused lease is not an error here: [`record`] then refuses the record, or finds that it
-/// is already stored.
+/// Grants a lease together with the record of a round after the first, so that such a round needs no separate
+/// lease command. Does so only if the record's token is from the `current` term. A refused lease is not an
+/// error here: [`record`] then refuses the record, or finds that it is already stored.
 pub(super) fn renew(
     rows: &mut RowWriter,
     record: &Change,

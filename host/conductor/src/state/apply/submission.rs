@@ -60,8 +60,8 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     }
     let manifest_prefix = text_key(&[&facts.tenant, &facts.manifest_id]);
     let manifest_end = prefix_end(&manifest_prefix);
-    // Check for a conflict with a running inquiry that has the same manifest id. The newest such inquiry is
-    // enough, because it was itself checked against the one before it.
+    // Check for a conflict with a running inquiry that has the same manifest id. It is enough to check the
+    // newest such inquiry, because that one was checked against the one before it when it was submitted.
     if let Some((_, running)) =
         rows.range(Table::ManifestUse, &manifest_prefix, &manifest_end, 1, true)?.pop()
     {
@@ -202,7 +202,8 @@ fn manifest_use_key(row: &InquiryRow) -> Vec<u8> {
     numbered_key(&[&row.tenant, &row.manifest_id], row.sequence)
 }
 
-/// The number of a tenant's unfinished inquiries, and their limit. `None` if there is no such tenant.
+/// Returns the number of a tenant's unfinished inquiries and the limit on that number. Returns `None` if
+/// there is no such tenant.
 pub(super) fn tenant_use(rows: &impl ReadRows, tenant: &str) -> Result<Option<TenantUseRow>> {
     let row = rows.row(Table::TenantUse, tenant.as_bytes())?;
     Ok(row.or_else(|| (tenant == DEFAULT_TENANT).then(TenantUseRow::default)))

@@ -80,8 +80,8 @@ async fn a_restored_member_and_those_of_the_old_cluster_refuse_each_other() {
     let disk = tempfile::tempdir().unwrap();
     let restored = restore(bytes.as_slice(), &disk.path().join("data"), None).unwrap();
     cluster.give_disk("a", disk);
-    // Start the restored member in place of the old one, with the same list and secret, while the others
-    // still run.
+    // Start the restored member in place of the old one, with the same peer list and cluster secret, while
+    // the other old members still run.
     cluster.start("a").await;
     until("it leads its own cluster", async || cluster.status("a").await.role == "leader").await;
     cluster.submit("a", "new").await;

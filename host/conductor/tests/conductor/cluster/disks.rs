@@ -42,7 +42,7 @@ async fn a_new_disk_is_refused_while_a_member_of_its_name_answers() {
     let disk = cluster.take_disk(&follower);
     let first = cluster.members.remove(&follower).unwrap();
     cluster.start(&follower).await;
-    // Both members with this name are running, and the others reach the first one.
+    // Two members now run under this name. Route the other members' connections to the first one.
     cluster.net.listens(&follower, first.peer_address().unwrap());
     let second = cluster.member(&follower);
     until("it is told", async || {

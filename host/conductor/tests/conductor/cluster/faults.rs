@@ -155,8 +155,8 @@ async fn a_member_that_comes_back_does_not_disturb_the_leader() {
     let term = cluster.status(&leader).await.term;
     cluster.net.isolate(&away, &THREE, true);
     until("it notices", async || !cluster.status(&away).await.has_leader).await;
-    // This takes long enough for the isolated member to stand for election several times, if the others would
-    // vote for it.
+    // These submissions take so long that the isolated member would start several elections, if it did not
+    // first need the others' pre-votes.
     for number in 0..40 {
         cluster.submit(&leader, &format!("q{number}")).await;
     }
@@ -204,8 +204,8 @@ async fn a_leader_that_was_replaced_amid_a_command_can_lead_again() {
         .await;
     });
     assert!(matches!(lost, Err(JournalError::Unavailable(_))), "{lost:?}");
-    // Reconnect the old leader. A snapshot replaces the entries that it had appended, so it never gets an
-    // answer for them.
+    // Reconnect the old leader. The entries that it appended while it was isolated are replaced by a
+    // snapshot, so their proposals never get an answer.
     cluster.net.isolate(&old, &THREE, false);
     cluster.formed().await;
     cluster.agree().await;
@@ -268,8 +268,8 @@ async fn the_log_waits_for_a_member_that_is_away_and_a_new_disk_gets_a_state_of_
     cluster.kill(&away);
     let term = cluster.status(&leader).await.term;
     let without = write(&cluster, 0..56).await;
-    // Only a leader knows which members lag, so check only if the term is unchanged. A busy machine may cause
-    // a new election.
+    // The leader must keep its log for the member that is away. Check this only if the term is unchanged,
+    // because a busy machine may cause a new election, and only a leader knows which members lag.
     assert!(without.term != term || without.purged_index < Some(10), "{without:?}");
 
     cluster.start(&away).await;

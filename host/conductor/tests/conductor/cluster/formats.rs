@@ -37,7 +37,7 @@ async fn too_early(member: &Conductor) -> String {
 }
 
 impl Cluster {
-    /// Restarts a member as a release that reads up to this format.
+    /// Restarts a member so that it simulates a release whose newest data format is `newest`.
     async fn replace(&mut self, name: &str, newest: DataFormat) {
         self.shutdown(name).await;
         self.newest_formats.insert(name.to_owned(), newest);
@@ -114,7 +114,7 @@ async fn a_member_that_was_rolled_back_or_does_not_answer_holds_the_switch_up_an
     cluster.formed().await;
     cluster.member("b").use_format(DataFormat::V3).await.unwrap();
     cluster.has_format(3).await;
-    // After the switch, a majority is enough again.
+    // After the switch, `use_format` needs only a majority, so one member may be down.
     cluster.shutdown("c").await;
     cluster.member("b").use_format(DataFormat::V3).await.unwrap();
 }

@@ -63,7 +63,7 @@ pub(crate) struct Cluster {
     election_timeout: Duration,
     pub(crate) snapshot_every: u64,
     pub(crate) rejoins: bool,
-    /// The newest data format of each member that simulates an older release.
+    /// For each member that simulates an older release, the newest data format that it reads.
     pub(crate) newest_formats: BTreeMap<String, DataFormat>,
 }
 
@@ -100,8 +100,8 @@ impl Cluster {
     }
 
     /// Starts a cluster with a doubled election timeout, for tests that would fail if an unplanned election
-    /// changed the leader. The timeout cannot be longer, or a handover or an election would exceed the five
-    /// seconds that members wait for it.
+    /// changed the leader. With an even longer timeout, a handover or an election would take longer than the
+    /// five seconds that members wait for a leader.
     pub(crate) async fn steady(list: &[&str]) -> Self {
         Self { election_timeout: 2 * ELECTION_TIMEOUT, ..Self::new(list) }.started().await
     }

@@ -2,9 +2,9 @@
 //! killed while it installs or makes a snapshot, while its log is purged, and while it starts after an
 //! earlier kill.
 //!
-//! The member is a process that is killed after a chosen time. `strace` delays each system call that changes
-//! the disk durably. So these calls take most of the time, and each is equally likely to be the last one. The
-//! product needs no test hooks for this.
+//! The member runs in a child process, which is killed after a chosen time. `strace` delays each system call
+//! that changes the disk durably. So these calls take most of the time, and each is equally likely to be the
+//! last one. The product needs no test hooks for this.
 
 use std::collections::HashMap;
 use std::io::{BufRead as _, BufReader, Error};
@@ -20,7 +20,7 @@ use tokio::sync::mpsc;
 
 use super::harness::{Cluster, THREE, soon};
 
-/// The environment variable that gives the killed member its data directory and the addresses of the other
+/// The environment variable that gives the member process its data directory and the addresses of the other
 /// members, as JSON. Only the test sets it.
 const MEMBER: &str = "INQUISITOR_TEST_MEMBER";
 /// The environment variable that sets how many times the member is killed. The default is ten.

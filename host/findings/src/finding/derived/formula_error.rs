@@ -50,7 +50,7 @@ pub enum FormulaError {
     /// The formula is too long after its derived quantities are replaced by their own formulas.
     #[error("with the derived quantities that it uses, the formula has more than {limit} operations")]
     TooManyOperations {
-        /// Most operations allowed.
+        /// The maximum number of operations.
         limit: usize,
     },
 }

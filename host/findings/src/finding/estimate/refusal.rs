@@ -85,8 +85,8 @@ pub enum Refusal {
 #[serde(tag = "code", rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum NoInterval {
-    /// No instrument states an accuracy, and accuracy is the only source of uncertainty for the mean of a
-    /// record.
+    /// No instrument states an accuracy. The estimate is the mean of a record, whose uncertainty comes only
+    /// from the instruments' accuracy.
     NoAccuracy,
     /// No accuracy is stated, and the readings show no scatter.
     NoUncertainty,

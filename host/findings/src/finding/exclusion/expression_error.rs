@@ -26,7 +26,7 @@ pub enum ExpressionError {
     TooManyBrackets {
         /// The number of opening brackets in the expression.
         brackets: usize,
-        /// Most opening brackets allowed.
+        /// The maximum number of opening brackets.
         limit: usize,
     },
     /// The expression has so many operators that its syntax tree could be too deep.

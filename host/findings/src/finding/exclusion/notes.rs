@@ -17,7 +17,7 @@ pub enum NotApplied {
         /// Name of the quantity.
         quantity: String,
     },
-    /// An expression names a quantity that has no reading, so it was applied to nothing.
+    /// An expression names a quantity that has no readings, so the expression was not applied to any reading.
     ExpressionWithoutReadings {
         /// Position of the axiom in the manifest, from 0.
         axiom: usize,

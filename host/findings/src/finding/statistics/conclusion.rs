@@ -41,7 +41,7 @@ pub enum TestConclusion {
         of: TestedMean,
         /// The value that the mean was tested against.
         mu: f64,
-        /// The statistic.
+        /// The t statistic.
         t: f64,
         /// Its degrees of freedom.
         df: f64,
@@ -54,7 +54,7 @@ pub enum TestConclusion {
     Anova {
         /// Whether the means are shown to differ.
         significant: bool,
-        /// The statistic.
+        /// The F statistic.
         f: f64,
         /// Degrees of freedom between the groups.
         df_between: f64,
@@ -69,7 +69,7 @@ pub enum TestConclusion {
     WelchAnova {
         /// Whether the means are shown to differ.
         significant: bool,
-        /// The statistic.
+        /// The F statistic.
         f: f64,
         /// Degrees of freedom between the groups.
         df_between: f64,

@@ -41,7 +41,7 @@ pub enum TestRefusal {
     TooManyGroups {
         /// The number of groups with readings.
         groups: usize,
-        /// Most groups allowed.
+        /// The maximum number of groups.
         limit: usize,
     },
     /// A standard error needs at least two values.
@@ -66,9 +66,10 @@ pub enum TestRefusal {
     },
     /// The readings leave no degrees of freedom.
     NoDegreesOfFreedom,
-    /// A figure of the result is not a finite number.
+    /// A number in the test's result is infinite or NaN.
     NotFinite,
-    /// A t-test needs two groups, or one if it is not paired.
+    /// A t-test has the wrong number of groups. A paired test needs two groups, and any other t-test needs
+    /// one or two.
     WrongGroupsForTTest {
         /// The number of groups with readings.
         groups: usize,
@@ -121,7 +122,7 @@ pub enum TestRefusal {
         /// The number of groups with readings.
         groups: usize,
     },
-    /// The parameters of a regression name more than one x.
+    /// The parameters of a regression name more than one independent variable (x).
     SeveralRegressors,
     /// The parameter `x` is neither `time` nor `position`.
     UnknownRegressor {
@@ -145,7 +146,7 @@ pub enum TestRefusal {
         /// The number of points.
         points: usize,
     },
-    /// The x of a regression does not vary.
+    /// The independent variable (x) of a regression has the same value at all points.
     ConstantRegressor {
         /// The variable that is used as x.
         x: Regressor,
@@ -167,7 +168,8 @@ pub enum TestRefusal {
         /// Id of the instrument.
         instrument: String,
     },
-    /// An instrument's difference in a test of equivalence has no known uncertainty.
+    /// A test of equivalence cannot determine the uncertainty of an instrument's difference from the
+    /// reference or the consensus.
     NoUncertainty {
         /// Id of the instrument.
         instrument: String,
@@ -190,9 +192,9 @@ pub enum TestedValues {
         /// Name of the group.
         group: String,
     },
-    /// The differences of pairs.
+    /// The differences between paired readings.
     Pairs,
-    /// The distances of points from a line.
+    /// The residuals of a regression: the distances of the points from the fitted line.
     Residuals,
 }
 

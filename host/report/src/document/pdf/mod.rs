@@ -1,6 +1,7 @@
-//! Writes a document as PDF. `columns` and `blocks` set the text, `pages` breaks it into pages, and `paint` writes each page.
+//! Writes a document as PDF. `columns` and `blocks` lay out the text, `pages` breaks it into pages, and
+//! `paint` writes each page.
 //!
-//! Text reaches a page only as numbers of glyphs. The file has no scripts, links or actions.
+//! Text is written to a page only as glyph ids. The file has no scripts, links or actions.
 
 mod blocks;
 mod columns;
@@ -47,8 +48,8 @@ impl Document {
         let mut pdf = Pdf::new();
         let mut next = Ref::new(1);
         let mut painter = Painter::default();
-        // The `appendix` module relies on the object numbers that are assigned here, when it attaches a
-        // bundle.
+        // The object numbers that are assigned here must not change, because the `appendix` module relies on
+        // them when it attaches a bundle.
         let [catalog, tree, resources, outline, info] = [(); 5].map(|()| next.bump());
         let pages: Vec<Ref> = laid_out.pages.iter().map(|_| next.bump()).collect();
         pdf.pages(tree).kids(pages.iter().copied()).count(pages.len() as i32);

@@ -27,7 +27,7 @@ pub(super) struct Painter {
     opacities: BTreeSet<u8>,
 }
 
-/// The glyphs of a font that are used.
+/// The glyphs of one font that the document uses.
 struct Subset {
     font: &'static Font,
     numbers: GlyphRemapper,

@@ -28,7 +28,7 @@ pub fn invalid_belief(invalid: &InvalidBelief) -> String {
     }
 }
 
-/// Explains why the belief decides on no state, regardless of how probable the states are.
+/// Explains why the belief does not decide on any state, even if one state is very probable.
 pub fn withheld(why: &Withheld, reader: Reader<'_>) -> String {
     match why {
         Withheld::NoAccuracy { quantity } => format!(

@@ -63,7 +63,8 @@ pub(super) fn not_combined(refusal: &Refusal, reader: Reader<'_>) -> String {
     }
 }
 
-/// Why an estimate has no interval. Without a known cause, the sentence only says that there is none.
+/// Explains why an estimate has no interval. If `why` is `None`, the sentence only states that there is no
+/// interval.
 pub fn no_interval(why: Option<NoInterval>, reader: Reader<'_>) -> String {
     match why {
         Some(NoInterval::NoAccuracy) => "no accuracy is stated".to_owned(),

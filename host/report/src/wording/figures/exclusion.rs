@@ -10,7 +10,8 @@ use crate::wording::reader::Reader;
 
 /// An axiom in words, such as `temperature within [-273.15, 100] °C`.
 pub fn axiom(axiom: &Axiom) -> String {
-    // Only the host's built-in rules include advice, so the text of an axiom is the same for every reader.
+    // The text of an axiom is the same for every reader. Only advice depends on the reader, and only the
+    // host's built-in rules include advice.
     rule(&Rule::from(axiom), Reader::STORED)
 }
 
@@ -104,7 +105,7 @@ pub fn evaluation_error(error: &EvaluationError) -> String {
     }
 }
 
-/// Says that an axiom or a calibration could not be applied as written.
+/// Returns the sentence stating that an axiom or a calibration could not be applied as written.
 pub fn not_applied(note: &NotApplied, reader: Reader<'_>) -> String {
     match note {
         NotApplied::AxiomWithoutReadings { axiom, quantity } => {
@@ -131,7 +132,7 @@ pub fn not_applied(note: &NotApplied, reader: Reader<'_>) -> String {
     }
 }
 
-/// Says that a calibration was overdue.
+/// Returns the sentence stating that a calibration was overdue.
 pub fn overdue_calibration(overdue: &OverdueCalibration) -> String {
     let due = format::date(overdue.due);
     format!("the calibration of {} was overdue: it was due on {due}", overdue.instrument)

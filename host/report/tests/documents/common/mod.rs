@@ -184,7 +184,7 @@ fn observed(instrument: &str, readings: Vec<Reading>, series: Vec<Series>) -> Ob
     }
 }
 
-/// A case with one text reading from an echo, so there is nothing to estimate.
+/// A case with a single text reading from the instrument `echo_probe`, so there is no number to estimate.
 pub(crate) fn hello_world() -> Case {
     let message = reading("message", Value::Text("Hello, World!".into()), "1", None);
     Case::new(

@@ -68,7 +68,7 @@ struct EventsQuery {
     follow: Option<bool>,
 }
 
-/// Follow an inquiry.
+/// Stream the events of an inquiry.
 ///
 /// Returns a stream of server-sent events. Each ledger entry of the inquiry is sent as a durable event: `id`
 /// is its position in the ledger, `event` is its kind, and `data` is a `DurableEvent`.
@@ -82,7 +82,7 @@ struct EventsQuery {
 ///
 /// The last event is `end`, whose data is an `EndEvent`.
 ///
-/// A silent stream sends a comment every 15 s. To resume after an interruption, send the last id as
+/// An idle stream sends a keep-alive comment every 15 s. To resume after an interruption, send the last id as
 /// `Last-Event-ID` or `after`.
 #[utoipa::path(
     get,
@@ -236,7 +236,7 @@ impl Follower {
         }
     }
 
-    /// Wait for the next event.
+    /// Waits for the next event.
     async fn follow(&mut self) {
         let closed = self.app.hub.closed();
         let expires = self.app.gate.expires_in(&self.principal);
@@ -282,7 +282,7 @@ impl Follower {
         }
     }
 
-    /// Queue an entry for the client. Returns whether it ends the inquiry.
+    /// Queues a ledger entry for the client. Returns whether the entry ends the inquiry.
     fn push_entry(&mut self, index: u64, bytes: &[u8]) -> bool {
         self.next = index + 1;
         let Some(parsed) = parse(index, bytes) else { return false };
@@ -337,7 +337,7 @@ impl Follower {
     }
 }
 
-/// Sleep until the key expires, or for ever if it never does.
+/// Sleeps for `after`, the time until the client's key expires. Sleeps forever if the key never expires.
 async fn lapse(after: Option<Duration>) {
     match after {
         Some(after) => tokio::time::sleep(after).await,
@@ -345,7 +345,7 @@ async fn lapse(after: Option<Duration>) {
     }
 }
 
-/// Parse an entry. If that fails, log it and return `None`.
+/// Parses a ledger entry. If that fails, logs the error and returns `None`.
 fn parse(index: u64, bytes: &[u8]) -> Option<Entry> {
     serde_json::from_slice(bytes)
         .inspect_err(|error| {

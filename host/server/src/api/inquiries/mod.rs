@@ -42,8 +42,8 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// List inquiries, newest first.
 ///
-/// The host examines a limited number of inquiries for each page. So with filters, a page may be short or
-/// empty, although a next page follows.
+/// The host examines a limited number of inquiries per page. With filters, a page may therefore be short or
+/// empty even if another page follows.
 #[utoipa::path(
     get,
     path = "/v1/inquiries",
@@ -58,7 +58,7 @@ async fn list(
     Ok(Json(inquiries::list(&app, &principal, query).await?))
 }
 
-/// An inquiry with its instruments, steps and finding.
+/// Show an inquiry with its instruments, steps and finding.
 #[utoipa::path(
     get,
     path = "/v1/inquiries/{id}",
@@ -83,7 +83,7 @@ async fn details(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -
     Ok((headers, json).into_response())
 }
 
-/// Ask for an inquiry to end.
+/// Cancel an inquiry.
 ///
 /// An inquiry that runs once is aborted. A continuous inquiry concludes with the readings that it has.
 /// Repeating the request changes nothing.
@@ -108,8 +108,8 @@ async fn cancel(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) ->
 
 /// Remove an inquiry that has ended, with its readings, logs and reports.
 ///
-/// The ledger keeps its entries, so every proof still verifies. Files that only this inquiry needed are deleted within two
-/// hours.
+/// The inquiry's ledger entries are kept, so every proof still verifies. Files that only this inquiry needed
+/// are deleted within two hours.
 #[utoipa::path(
     delete,
     path = "/v1/inquiries/{id}",
@@ -130,9 +130,9 @@ async fn remove(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) ->
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The finding of an inquiry, and its place in the ledger.
+/// Show the finding of an inquiry and its position in the ledger.
 ///
-/// While a continuous inquiry runs, this is its latest finding, marked as interim.
+/// For a running continuous inquiry, returns the latest finding, marked as interim.
 #[utoipa::path(
     get,
     path = "/v1/inquiries/{id}/findings",
@@ -144,7 +144,7 @@ async fn findings(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) 
     Ok(Json(inquiries::finding(&app, &principal, id).await?).into_response())
 }
 
-/// The manifest of an inquiry, as it was submitted.
+/// Show the manifest of an inquiry, as it was submitted.
 #[utoipa::path(
     get,
     path = "/v1/inquiries/{id}/manifest",
@@ -162,7 +162,7 @@ async fn manifest(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) 
     Ok((headers, text).into_response())
 }
 
-/// What the instrument of a step logged.
+/// Show the log lines that the instrument wrote during a step.
 #[utoipa::path(
     get,
     path = "/v1/inquiries/{id}/steps/{position}/logs",

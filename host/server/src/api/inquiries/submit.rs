@@ -168,7 +168,7 @@ async fn validate(
     Ok(Json(admission::report(&app, validation).await?))
 }
 
-/// Read the manifest and its files from a request, and validate them.
+/// Reads the manifest and its files from a request, and validates them.
 async fn receive(
     app: &Arc<App>,
     principal: &Principal,

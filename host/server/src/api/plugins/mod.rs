@@ -55,7 +55,7 @@ async fn list(Caller(app, principal): Caller, Query(query): Query<ListQuery>) ->
     Ok(Json(plugins::list(&app, &principal, query).await?))
 }
 
-/// Details of a plugin.
+/// Show the details of a plugin.
 #[utoipa::path(
     get,
     path = "/v1/plugins/{ref}",
@@ -74,10 +74,10 @@ async fn details(
     Ok(Json(plugins::details(&app, &principal, &reference, query.tenant.as_deref()).await?))
 }
 
-/// Move running inquiries to this version.
+/// Move running inquiries to this version of a plugin.
 ///
-/// Each continuous inquiry that uses an older version is submitted again. The new inquiry takes over from the
-/// old one, as after an edit.
+/// Each continuous inquiry that uses an older version is submitted again. The new inquiry replaces the old
+/// one, as it does after an edit of the manifest.
 #[utoipa::path(
     post,
     path = "/v1/plugins/{ref}/rollout",
@@ -96,7 +96,7 @@ async fn roll_out(
     Ok(Json(Rollout { items: rollout::run(&app, &principal, &plugin).await? }))
 }
 
-/// The bytes of a plugin.
+/// Download a plugin's WebAssembly component.
 #[utoipa::path(
     get,
     path = "/v1/plugins/{ref}/component",
@@ -160,11 +160,12 @@ async fn component(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct SchemaQuery {
-    /// Whose parameters to describe: `session` for the parameters of an instrument in a manifest, or `step`
-    /// for the parameters of a step. Defaults to `session`.
+    /// Which parameters to describe: `session` for those of an instrument in a manifest, or `step` for those
+    /// of a step. Defaults to `session`.
     #[param(inline)]
     of: Option<SchemaOf>,
-    /// Resolve the plugin's name as a manifest of this tenant would. For keys that do not belong to a tenant.
+    /// Look up the plugin among those that this tenant's manifests can use. Only for keys that do not belong
+    /// to a tenant.
     #[param(max_length = 63)]
     tenant: Option<String>,
 }
@@ -177,7 +178,7 @@ enum SchemaOf {
     Step,
 }
 
-/// JSON Schema of a plugin's parameters.
+/// Get the JSON Schema of a plugin's parameters.
 #[utoipa::path(
     get,
     path = "/v1/plugins/{ref}/schema",

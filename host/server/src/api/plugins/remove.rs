@@ -16,8 +16,8 @@ use crate::problem::{HttpError, Result};
 
 /// Remove an uploaded plugin.
 ///
-/// Ended inquiries keep their copy of the plugin. The request fails while an unfinished inquiry uses the
-/// plugin, so cancel that inquiry or wait for its end.
+/// Inquiries that have ended keep their copy of the plugin. The request fails while an unfinished inquiry
+/// uses the plugin. Cancel that inquiry first, or wait until it ends.
 #[utoipa::path(
     delete,
     path = "/v1/plugins/{ref}",

@@ -29,8 +29,8 @@ use crate::problem::{HttpError, Result};
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct UploadQuery {
-    /// Make the plugin available only to this tenant. For keys that do not belong to a tenant. If omitted,
-    /// the plugin is available to all tenants. A key that belongs to a tenant always uploads to that tenant.
+    /// Make the plugin available only to this tenant. If omitted, the plugin is available to all tenants.
+    /// This applies only to host-wide keys: a tenant's key always uploads to its own tenant.
     #[param(max_length = 63)]
     tenant: Option<String>,
     /// Replace an uploaded plugin with the same owner, name and version, if there is one. This is meant for

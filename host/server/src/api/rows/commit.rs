@@ -27,7 +27,7 @@ use crate::problem::{HttpError, Result};
 
 const _: () = assert!(message::MAX_BYTES <= MAX_PUSH_BYTES);
 
-/// The unit of times in the line protocol.
+/// The unit of timestamps in InfluxDB's line protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Precision {
@@ -73,8 +73,8 @@ pub(super) async fn body(
     Ok(body)
 }
 
-/// Passes the rows to a running inquiry. The readable rows are committed even if other rows are unreadable
-/// and this function returns an error for them.
+/// Commits the rows of a request to a running inquiry. If some rows are unreadable, this function may return
+/// an error for them, but it still commits the readable rows.
 pub(super) async fn keep(
     app: &App,
     principal: &Principal,

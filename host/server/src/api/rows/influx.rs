@@ -37,7 +37,7 @@ struct WriteQuery {
     bucket: String,
     /// The tenant. Defaults to the key's tenant, or to `default` if the key has none.
     org: Option<String>,
-    /// Unit of the times.
+    /// The unit of the timestamps.
     #[param(inline)]
     precision: Option<Precision>,
 }
@@ -51,7 +51,7 @@ struct InfluxError {
     message: String,
 }
 
-/// Write as to InfluxDB 2.
+/// Push rows through the InfluxDB 2 write API.
 ///
 /// This route serves Telegraf's output `influxdb_v2` and other clients of InfluxDB. It takes line protocol,
 /// optionally with gzip, for the running inquiry of a manifest. The key may come as

@@ -10,7 +10,8 @@ use inquisitor_journal::{AttemptStore as _, Outline};
 use super::commit::{Sent, is_conflict, keep};
 use crate::problem::{HttpError, Result};
 
-/// The number of a tenant's recent inquiries that are searched to find out whether a manifest id is known.
+/// To find out whether a manifest id is known, the host searches this many of the tenant's most recent
+/// inquiries.
 const LOOKED_AT: usize = 100;
 /// The `Retry-After` value, in seconds, when the manifest has no running inquiry.
 const RETRY_AFTER: u64 = 10;
@@ -36,7 +37,8 @@ pub(super) async fn push(
     let body = sent.body.clone();
     let pushed = give(app, principal, permit, (&tenant, manifest), async { Ok(sent) }).await;
     let shown = samples::keep_message(&app.conductor, &tenant, &channel, None, body).await;
-    // Do not fail just because no inquiry takes the rows yet: gateways disable a webhook that fails.
+    // Report success even if no inquiry accepts the rows yet, because sensor gateways disable a webhook that
+    // returns errors.
     if pushed
         .as_ref()
         .is_err_and(|error| is_conflict(error) || matches!(error, HttpError::App(AppError::NotFound(_))))

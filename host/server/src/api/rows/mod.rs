@@ -53,7 +53,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct PushQuery {
-    /// Unit of the times in the line protocol.
+    /// The unit of the timestamps, if the body is in line protocol.
     #[param(inline)]
     precision: Option<Precision>,
 }
@@ -82,9 +82,9 @@ async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Se
 
 /// Push rows to an inquiry.
 ///
-/// The rows are durable when the response arrives. Every instrument with a `probeInterval` reads them in its
-/// next round. A row without `time` or `timestamp` gets the time of its arrival. If another inquiry has taken
-/// over, the rows go to that inquiry.
+/// The rows are stored durably before the response is sent. Every instrument with a `probeInterval` reads
+/// them in its next round. A row without `time` or `timestamp` gets the time of its arrival. If another
+/// inquiry has taken over, the rows go to that inquiry.
 ///
 /// The host keeps every readable row, and records each unreadable row as a loss. The response is then 200
 /// with `errors`. The response is 400 if no row could be read. For line protocol, any unreadable row gives

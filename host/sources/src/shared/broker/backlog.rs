@@ -1,13 +1,13 @@
 //! Detects when a broker's queue may have overflowed while the host is connected. No protocol reports such an
 //! overflow.
 //!
-//! A queue overflows only when it is full, and the broker later delivers everything that was in it. So if
-//! fewer messages than the queue holds arrive between two moments at which the queue was empty, nothing was
-//! dropped.
+//! A queue overflows only when it is full, and the broker later delivers everything that was in it. So the
+//! host counts the messages that arrive between two moments at which the queue was empty. If the count is
+//! below the queue's capacity, nothing was dropped.
 //!
-//! A ping finds such moments. A broker queues messages only while its limit of unacknowledged messages is
-//! reached, and all unacknowledged messages arrive between the ping and its answer. If fewer than that limit
-//! arrive, the queue was empty.
+//! The host uses pings to find out when the queue is empty. A broker queues messages only while it is at its
+//! limit of unacknowledged messages. All unacknowledged messages arrive between a ping and its answer. So if
+//! fewer messages than that limit arrive in this time, the queue was empty.
 
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_values::Timestamp;
@@ -25,7 +25,7 @@ pub(super) struct Backlog {
     /// The highest number of unacknowledged messages seen so far. The broker's own limit is at least this
     /// high.
     most_in_flight: u64,
-    /// The number of durable messages received since the last ping.
+    /// The number of durable messages (see [`Delivery::is_durable`]) received since the last ping.
     in_flight: u64,
     /// The number of messages received since the broker's queue was last empty. `since` is when the first of
     /// them arrived.
@@ -38,11 +38,12 @@ impl Backlog {
         Self { max_queued, max_in_flight, most_in_flight: 0, in_flight: 0, count: 0, since: Timestamp::EPOCH }
     }
 
-    /// Counts a message that arrived at `now`. Returns a loss when the count first exceeds the queue's size.
+    /// Counts a message that arrived at `now`. Returns a loss the first time that `count` exceeds the
+    /// capacity of the broker's queue.
     pub(super) fn message(&mut self, delivery: Delivery, now: Timestamp) -> Option<Loss> {
         self.in_flight += u64::from(delivery.is_durable);
-        // Do not count retained messages. A subscription to a large tree begins with thousands of them, and
-        // none of them is new.
+        // Do not count retained messages. A subscription that matches many topics begins with thousands of
+        // them, and none of them is new.
         if delivery.is_retained {
             return None;
         }

@@ -34,7 +34,8 @@ pub(super) struct Inbox {
     /// The number of messages that the broker may still deliver from its queue before the host must assume
     /// that the queue overflowed.
     queue_left: u64,
-    /// Whether every message so far was durable; `None` before the first.
+    /// Whether every message so far was durable, which means that the broker would have kept it during an
+    /// outage. `None` before the first message.
     is_durable: Option<bool>,
     /// The shortest expiry interval of any message so far. After this interval, the broker would have
     /// discarded the message.
@@ -59,10 +60,10 @@ impl Inbox {
         let completed = earlier.chain(&step.record).rfind(|record| record.result.is_completed());
         let since =
             completed.map_or(submitted, |record| outage(record).map_or(record.started, |loss| loss.from));
-        // A host connects only during a round for which it holds a lease. So if no lease was granted after
-        // the handover mark, no host has taken a message from the broker since the mark. Only a loss of zero
-        // length counts as a mark, because during a longer outage the previous host may have been receiving
-        // the queued messages.
+        // Check whether the previous host handed over cleanly. A host connects only during a round for which
+        // it holds a lease. So if no lease was granted after the handover mark, no host has taken a message
+        // from the broker since the mark. Only a loss of zero length counts as a mark, because during a
+        // longer outage the previous host may have been receiving the queued messages.
         let last = step.record.as_ref().filter(|last| last.result.is_completed());
         let mark = last.and_then(outage).filter(|loss| loss.length() == TimeSpan::ZERO);
         let is_kept = mark.is_some();

@@ -1,5 +1,5 @@
-//! Gets the messages for one attempt. These are either the messages of one window, or all messages since the
-//! previous round.
+//! Gets the messages for one attempt. These are either the messages that arrive during one listening period
+//! (the `window` parameter), or all messages since the previous round.
 
 use std::fs::File;
 
@@ -61,7 +61,8 @@ fn of_source<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics
     Ok((endpoint, asked))
 }
 
-/// Listens for one window, and returns its rows and losses. Fails if no message gave a row.
+/// Listens for the duration of `asked.window`, and returns the rows and losses. Fails if no message gave a
+/// row.
 pub(crate) async fn listen_once<P: Protocol>(
     endpoint: &Endpoint,
     asked: &Topics,

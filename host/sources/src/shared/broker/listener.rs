@@ -28,8 +28,9 @@ use crate::context::{CONNECT_TIMEOUT, Context, Leaving};
 use crate::failure::unavailable;
 use crate::shared::spool::{CHUNK, Spool};
 
-/// How many times the wait for a resumed session's queued messages is extended, which adds up to about a
-/// minute. A limit is needed because, on a busy topic, queued messages cannot be distinguished from new ones.
+/// The maximum number of times that the host extends its wait for a resumed session's queued messages. The
+/// extensions add up to about a minute. A limit is needed because, on a busy topic, queued messages cannot be
+/// distinguished from new ones.
 const MORE_CATCHING_UP: usize = 20;
 
 /// The listeners of one source.
@@ -51,8 +52,8 @@ pub(super) struct Listener {
     link: Mutex<Link>,
     /// Cancelled once enough rows have arrived to end the first round's window early.
     pub(super) has_enough: CancellationToken,
-    /// The inquiry that started this listener. A successor of that inquiry may have inherited the listener
-    /// since.
+    /// The inquiry that started this listener. The listener may since have passed to an inquiry that replaced
+    /// that one.
     pub(super) begun_by: InquiryId,
 }
 
@@ -132,8 +133,8 @@ impl Listener {
         !matches!(*self.link.lock(), Link::Closed) || self.inbox.lock().is_behind()
     }
 
-    /// Subscribes, unless the subscription is already working. If a step's first round is also its last
-    /// (`is_last_round`), no persistent session is needed.
+    /// Subscribes, unless the subscription is already working. `is_last_round` means that no further round
+    /// follows, so no persistent session is used unless there is an outage to recover from.
     pub(super) async fn connect<P: Protocol>(
         &self,
         context: &Context<'_>,
@@ -298,8 +299,8 @@ impl Listener {
         }
     }
 
-    /// Returns the unacknowledged rows (`None` if there are none), the subscription's outcome so far, and the
-    /// losses.
+    /// Returns the unacknowledged rows (`None` if there are none), whether the subscription has ever produced
+    /// a row, and the losses.
     pub(super) async fn take(&self) -> Result<(Option<File>, RowsSoFar, Vec<Loss>), Failure> {
         let ((batches, losses), so_far) = {
             let mut inbox = self.inbox.lock();

@@ -1,5 +1,5 @@
-//! Code that all sources for message brokers share. A step listens for one window. In a continuous inquiry,
-//! the host listens all the time.
+//! Code that all sources for message brokers share. Normally, a step listens for a limited time, called its
+//! window. In a continuous inquiry, the host listens all the time.
 
 mod backlog;
 mod connector;

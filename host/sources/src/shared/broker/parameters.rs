@@ -52,8 +52,8 @@ pub(crate) struct Topics {
     pub(crate) topics: Vec<String>,
     /// How long to listen.
     pub(crate) window: Duration,
-    /// The window ends early once all of these row counts are reached. The decoder decides which rows count
-    /// towards which entry.
+    /// Target row counts. Listening stops before the end of `window` once all of them are reached. The
+    /// decoder decides which rows count towards which target.
     pub(crate) enough: Vec<u64>,
     pub(crate) decoder: Arc<dyn Decode>,
     /// Whether each round needs the retained messages again.
@@ -85,10 +85,10 @@ pub(super) struct Tls {
 }
 
 impl Topics {
-    /// Read the parameters of a `stream` source.
+    /// Parses the parameters of a `stream` source.
     ///
     /// # Errors
-    /// All problems with the parameters.
+    /// Returns every problem in the parameters.
     pub(super) fn of_source(parameters: &Parameters) -> Result<(Self, Tls), Vec<ParameterProblem>> {
         let own = only(parameters, &OWN);
         let mut reader = Reader::new(&own, "/parameters", &OWN);

@@ -25,7 +25,8 @@ pub(crate) enum Incoming {
     Other,
 }
 
-/// A client that has subscribed. In its methods, `url` is the broker's address as shown in error messages.
+/// A broker client with an active subscription. In its methods, `url` is the broker's address as shown in
+/// error messages.
 pub(crate) trait Protocol: Sized + Send + 'static {
     /// The schemes of the broker's URLs.
     const SCHEMES: &'static [&'static str];
@@ -38,7 +39,8 @@ pub(crate) trait Protocol: Sized + Send + 'static {
     /// Returns whether, and at which point, a connection with this URL scheme starts TLS.
     fn encryption(scheme: &str) -> Encryption;
 
-    /// Returns the broker and the topics if they are named by an instrument's own parameters.
+    /// Returns the broker and the topics for a source that an instrument defines in its own parameters. The
+    /// default implementation fails, for protocols that do not support this.
     fn of_instrument(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {
         Err(invalid(format!("the parameters of an instrument cannot name {}", context.url())))
     }

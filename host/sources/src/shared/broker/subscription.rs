@@ -114,8 +114,9 @@ impl<P: Protocol> Subscription<P> {
         Ok(heard)
     }
 
-    /// Reads the messages that the broker currently has, which also proves that the connection still works.
-    /// Returns false if durable messages were still arriving when the time ran out.
+    /// Reads the messages that the broker currently has for this client, which also proves that the
+    /// connection still works. Returns false if durable messages (those that the broker keeps during an
+    /// outage) were still arriving when the time ran out.
     pub(super) async fn catch_up(&mut self, mut take: impl FnMut(Heard)) -> Result<bool, Failure> {
         let began = Instant::now();
         // If a ping is already pending, another one is needed, because the pending ping's answer does not
@@ -185,8 +186,8 @@ impl<P: Protocol> Subscription<P> {
     async fn ping(&mut self) -> Result<(), Failure> {
         self.silent_since.get_or_insert_with(Instant::now);
         self.next_ping = Instant::now() + self.ping_every;
-        // The next answer belongs to the oldest unanswered ping, so only that ping restarts the backlog's
-        // count.
+        // Restart the backlog's count only if no earlier ping is pending, because the next answer always
+        // belongs to the oldest unanswered ping.
         if !std::mem::replace(&mut self.is_pinging, true) {
             self.backlog.iter_mut().for_each(Backlog::pinged);
         }

@@ -1,4 +1,5 @@
-//! Listens for one window. If the connection breaks, the host reconnects and reports the time in between as a loss.
+//! Listens to a broker for the duration of the `window` parameter. If the connection breaks, the host
+//! reconnects and reports the time without a connection as a loss.
 
 use std::fs::File;
 use std::time::Duration;

@@ -57,7 +57,8 @@ fn has_room() -> bool {
     inquisitor_folder::has_room(io::stdout(), None).unwrap_or(true)
 }
 
-/// The standard output, which is a file.
+/// A writer for standard output, which the parent has redirected to a file. Writes fail when the disk is
+/// almost full.
 pub(crate) struct Output;
 
 impl Write for Output {
@@ -76,7 +77,7 @@ impl Write for Output {
 fn limit(task: &Task) -> rustix::io::Result<()> {
     let open_files = if task.table.is_some() { OPEN_FILES } else { OPEN_FILES_OF_CLIENT };
     limit_child(task.cpu_seconds, task.memory_bytes + OF_PROGRAM, open_files)?;
-    // This limit counts only writable memory, which is the only memory that the child can fill with data.
+    // The data limit counts only writable memory, which is the only memory that the child can fill with data.
     let writable = Some(task.memory_bytes + OF_ALLOCATOR);
     setrlimit(Resource::Data, Rlimit { current: writable, maximum: writable })?;
     setrlimit(Resource::Fsize, Rlimit { current: Some(task.output_bytes), maximum: Some(task.output_bytes) })

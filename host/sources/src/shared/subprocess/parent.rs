@@ -31,7 +31,8 @@ pub(crate) async fn run(
     Ok(rows)
 }
 
-/// Like [`run`], but writes into the caller's empty file. After a failure, the file shows whether the child had written rows.
+/// Like [`run`], but writes into `rows`, an empty file that the caller provides. After a failure, the caller
+/// can therefore check whether the child had written any rows.
 pub(crate) async fn run_into(
     mut rows: &File,
     input: File,
@@ -71,7 +72,8 @@ pub(crate) async fn run_into(
     Err(match status.code() {
         Some(REFUSED) => Error::Malformed(message),
         Some(LATER) => Error::Unavailable(message),
-        // The child crashed or hit a limit, so its own message would only be useful to developers.
+        // The child crashed or hit a limit. Report a general message, because the child's own output would
+        // only be useful to developers.
         _ => Error::Malformed(format!(
             "reading it took more than {memory} MiB of memory, {} s or {MAX_ROWS_BYTES} bytes of rows, or its content is broken ({status})",
             task.cpu_seconds

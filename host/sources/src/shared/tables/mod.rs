@@ -1,4 +1,5 @@
-//! Converts tables that are not text, in a child process: a workbook to CSV, a PDF to its attachment, and Parquet and SQLite to JSON lines.
+//! Converts tables that are not text into text, in a child process. A workbook becomes CSV, and Parquet and
+//! SQLite become JSON lines. From a PDF, the attached table file is extracted.
 
 mod parquet;
 mod pdf;
@@ -15,7 +16,8 @@ use super::subprocess::{self, Error, Rows, input};
 
 /// The maximum size of a database in bytes. The child holds all of it in memory.
 const MAX_DATABASE_BYTES: u64 = 256 << 20;
-/// The MiB that the child may use in addition to the size of a database.
+/// The memory, in MiB, that the child may use to read a Parquet file or a SQLite database. For SQLite, the
+/// size of the database is added.
 const MEMORY_MIB: u64 = 128;
 /// The MiB that the child may use for a workbook. All of its strings are held in memory, and so is a whole
 /// sheet unless the file is xlsx.

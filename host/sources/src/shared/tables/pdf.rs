@@ -13,7 +13,8 @@ const TABLES: [&str; 4] = [".csv", ".tsv", ".txt", ".dat"];
 const MAX_DEPTH: usize = 6;
 const EXPORT: &str = "open the logger's software, and export the readings as CSV or as a workbook";
 
-/// Writes which attachment was chosen, followed by its content.
+/// Extracts the attached table from a PDF. Writes to `output` a record of which attachment was chosen,
+/// followed by that attachment's content.
 pub(crate) fn write(
     mut file: impl Read,
     wanted: Option<&str>,

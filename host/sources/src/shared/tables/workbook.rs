@@ -12,7 +12,8 @@ use inquisitor_substrate::table::SheetChoice;
 const MAX_ROWS: u32 = 1 << 20;
 const MAX_COLUMNS: u32 = 1 << 14;
 
-/// Writes which sheet was chosen, followed by the sheet.
+/// Converts a workbook to CSV. Writes the [`SheetChoice`] to `output` as one line of JSON. If exactly one
+/// sheet was chosen, that sheet's rows follow.
 pub(crate) fn write(
     file: impl Read + Seek + Clone,
     sheet: Option<&str>,
@@ -43,12 +44,12 @@ pub(crate) fn write(
     output.write_all(b"\n").map_err(written)
 }
 
-/// A sheet with more numbers than this is not treated as a summary sheet.
+/// A sheet with more numeric cells than this is never treated as a summary sheet, which would be skipped.
 const SUMMARY_NUMBERS: u64 = 50;
 /// The number of cells at the top of a sheet that are searched for its header.
 const HEAD_CELLS: usize = 1000;
 
-/// The features that distinguish a sheet of readings from a summary.
+/// The features of a sheet that help to decide whether it holds readings or only a summary.
 struct Outline {
     numbers: u64,
     /// The sheet's header: the last row that consists of several text cells and is above a row with a number.

@@ -323,8 +323,8 @@ impl Table<'_> {
         for (column, units) in
             units::unit_columns(&self.sample, &self.columns, |column| values.contains(&column))
         {
-            // Ignore the unit column for a declared column of live data. The first pushed rows must not
-            // change how later rows are read.
+            // For live data, ignore the unit column if the manifest declares this value column. Otherwise the
+            // first pushed rows could change how later rows are read.
             let is_fixed = self.origin == Origin::Live && self.columns[column].is_declared;
             self.columns[column].unit_column = Some(units).filter(|_| !is_fixed);
         }
@@ -356,8 +356,8 @@ impl Table<'_> {
         let has_units = |column: usize| Some((column, self.columns[column].unit_column?, Vec::new()));
         let mut with_units: Vec<(usize, usize, Vec<Vec<u8>>)> =
             (0..self.columns.len()).filter_map(has_units).collect();
-        // Do not detect the date order of a declared column of live data. The first rows of a round must not
-        // change how later rows are read.
+        // For live data, do not detect the date order of a column that the manifest declares. Otherwise the
+        // first rows of a round could change how later rows are read.
         let is_open = |column: &&usize| {
             self.origin != Origin::Live || self.options.is_message || !self.columns[**column].is_declared
         };

@@ -11,10 +11,11 @@ const OTHER_FORMATS: &[(&[u8], &str)] = &[
     (b"\0\0\xfe\xff", "the text is in UTF-32; save it as UTF-8"),
 ];
 
-/// Returns the encoding, and whether it is only a guess. `None` means UTF-8.
+/// Detects the encoding from `head`, the first bytes of the file. Returns `None` for UTF-8. Otherwise returns
+/// the encoding, and whether it is only a guess.
 ///
 /// # Errors
-/// A message that says what the file is, if it is not text.
+/// If the file is not supported text, returns a message that says what kind of file it is.
 pub(super) fn of(head: &[u8]) -> Result<Option<(&'static Encoding, bool)>, &'static str> {
     if let Some((_, what)) = OTHER_FORMATS.iter().find(|(magic, _)| head.starts_with(magic)) {
         return Err(what);

@@ -19,16 +19,17 @@ use crate::file::shape::{Look, Shape};
 use crate::parameters::position_of;
 use crate::units;
 
-/// The delimiters that are tried. Among equally good ones, the last wins. The comma is first because it may
-/// be a decimal mark.
+/// The delimiters to try. If several fit equally well, the last of them wins. The comma comes first, and so
+/// has the lowest priority, because it may be a decimal mark.
 const DELIMITERS: [u8; 4] = [b',', b'|', b';', b'\t'];
-/// The number of similar lines after which the search ends. No preamble has that many.
+/// The search for the table ends once it has found this many similar lines, because no preamble has that
+/// many.
 const ENOUGH_ROWS: usize = 200;
 /// The maximum number of lines that a quoted field may span during the search for the table. A limit is
 /// needed because a preamble may contain a stray quote.
 const MAX_QUOTED_LINES: usize = 64;
 
-/// The first lines of a file, each with its number.
+/// The first lines of a file, each with its line number.
 pub(super) type Head = [(u64, Vec<u8>)];
 
 /// A record that is not blank, with the classification of each field.
@@ -68,12 +69,13 @@ impl Line {
     }
 }
 
-/// The text as it is split by one candidate delimiter.
+/// One candidate interpretation of the text, which results from splitting its lines at `delimiter`.
 struct Reading<'a> {
     options: &'a Options,
     delimiter: Delimiter,
     lines: Vec<Line>,
-    /// The range of consecutive lines that has the most values. Empty if no line has a value.
+    /// The range of consecutive, similar lines that contains the most values (numbers and times). Empty if no
+    /// line has a value.
     run: Range<usize>,
     shape: Shape,
     header: Option<usize>,
@@ -289,8 +291,8 @@ impl<'a> Reading<'a> {
                 .into_iter()
                 .flat_map(|line| (0..line.record.filled()).map(|field| line.record.trimmed(field)))
         };
-        // An earlier table that shares column names is not a preamble either, even if it has a different
-        // number of columns.
+        // Do not treat an earlier table as a preamble if it shares column names with this table, even if it
+        // has a different number of columns.
         let shares_header = |row: usize| {
             names(row)
                 .filter(|name| !name.is_empty() && names(self.run.start).any(|own| own == *name))
@@ -404,7 +406,7 @@ impl<'a> Reading<'a> {
                 || (texts().count() > 0 && texts().all(|text| is_unit(&text))))
     }
 
-    /// The line above the rows that is most like a header.
+    /// Returns the index of the line above `first_row` that looks most like a header.
     fn best_header(&self, first_row: usize) -> Option<usize> {
         let names_values = |line: &Line| {
             let has_numbers = self.shape.numeric().next().is_some();
@@ -458,7 +460,8 @@ impl<'a> Reading<'a> {
         candidates.into_iter().max_by_key(|position| {
             let line = &self.lines[*position];
             let texts: Vec<_> = (0..line.looks.len()).map(|column| line.record.text(column)).collect();
-            // The column of times often has no name.
+            // Ignore the time column when counting the columns that this line names, because the time column
+            // often has no name.
             let is_used = |column: &usize| {
                 matches!(self.shape.looks[*column], Look::Number | Look::Text)
                     && line.look(*column) != Look::Empty
@@ -541,7 +544,8 @@ impl<'a> Reading<'a> {
         let top = self.lines.get(self.header.unwrap_or(self.first)).map(|line| line.record.line);
         let skip_rows = skip_rows.or(top.map(|line| line - 1)).unwrap_or(skipped);
         let width = match (&header, columns) {
-            // Many programs end each line with a delimiter.
+            // Ignore empty header fields at the end unless the rows fill them, because many programs end each
+            // line with a delimiter.
             (Some(header), _) => header.filled().max(self.filled().min(header.len())),
             (None, Some(columns)) => columns.len(),
             (None, None) if self.lines.is_empty() => {
@@ -567,7 +571,7 @@ impl<'a> Reading<'a> {
         let below_header = self.header.map_or(0..0, |header| header + 1..self.first);
         let mut lengths: Vec<usize> = self.rows().map(|row| row.looks.len().min(width)).collect();
         lengths.sort_unstable();
-        // At least four fifths of the rows have this many fields or more.
+        // Find the usual row length: at least four fifths of the rows have `full` fields or more.
         let full = lengths.get((lengths.len() + 1) / 5).copied().filter(|_| !self.options.is_sheet);
         Ok(Layout {
             full: full.unwrap_or(0),

@@ -69,8 +69,8 @@ fn encoding(
     Ok(found.map(|(encoding, _)| encoding))
 }
 
-/// Detects the dialect of a file. Also sets the content's encoding, and shortens the content if its last line
-/// is only half written.
+/// Detects the [`Dialect`] of a file, which holds the settings for parsing it. Also sets the content's
+/// encoding, and shortens the content if its last line is only half written.
 pub(super) fn dialect(
     content: &mut Content,
     options: &Options,

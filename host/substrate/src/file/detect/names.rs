@@ -14,7 +14,8 @@ const TIME_WORDS: &[&str] = &[
     "klokken", "klokkeslett", "klockslag", "tidspunkt", "tidpunkt", "godzina", "čas", "dátum", "idő", "tarih", "saat", "時刻", "時間",
     "日付", "yyyymmdd", "hhmm",
 ];
-/// Words that may accompany `TIME_WORDS` in the name of the column with the rows' own times.
+/// Words that may accompany `TIME_WORDS` in the name of the column that holds each row's time, such as
+/// `local` in `Local time`.
 #[rustfmt::skip]
 const QUALIFIERS: &[&str] = &[
     "utc", "gmt", "local", "stamp", "posix", "excel", "serial", "sample", "log", "record", "reading", "measurement", "relative",
@@ -139,7 +140,7 @@ pub fn unit(name: &str) -> Option<&'static str> {
         })
 }
 
-/// The texts in the brackets of a name.
+/// Returns each piece of `name` that is enclosed in parentheses or square brackets.
 pub(super) fn bracketed(name: &str) -> impl Iterator<Item = &str> {
     name.split(['(', ')', '[', ']']).skip(1).step_by(2).map(str::trim)
 }

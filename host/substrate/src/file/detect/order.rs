@@ -30,7 +30,8 @@ impl Votes {
             return;
         };
         let days = DateOrder::ALL.map(|order| date.days(Some(order)));
-        // Ignore a date that fits none of the remaining orders. It is refused later, when it is read.
+        // Ignore a date that is invalid in all remaining orders. The error is reported later, when its row is
+        // read.
         if self.left().all(|order| days[order].is_none()) {
             return;
         }

@@ -31,9 +31,9 @@ const DATED_HOUR: &str = "%Y%m%d%H";
 /// The kind of value in most cells of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Holds {
-    /// Dates and times with their offset.
+    /// Dates with a time of day and a UTC offset.
     Moments,
-    /// Dates and times without an offset.
+    /// Dates with a time of day but no UTC offset.
     LocalTimes,
     /// Dates without a time, or with the time set to midnight.
     Dates,
@@ -70,7 +70,8 @@ impl Search<'_> {
         info.name.rsplit('.').next().filter(|_| *is_nested).unwrap_or(&info.name)
     }
 
-    /// The columns whose type is left to detection.
+    /// Returns the candidate columns of the search. These are columns whose type the manifest does not
+    /// declare, filtered by `is_nested` and `needs_name`.
     fn open(&self) -> impl Iterator<Item = usize> {
         (0..self.columns.len()).filter(|column| {
             let Column { is_declared, is_nested, .. } = self.columns[*column];
@@ -103,8 +104,8 @@ impl Search<'_> {
 
     fn scan(&self, column: usize, text: &[u8]) -> Option<Written> {
         let written = Written::scan_parts(text, self.has_joined && column + 1 == self.columns.len())?;
-        // A plain number such as `20260302` counts as a date only if the column's name mentions a time. If
-        // the number includes a time of day, it is also enough that the values increase.
+        // A plain number such as `20260302` counts as a date if the column's name mentions a time. A longer
+        // number that includes a time of day also counts if the column's values increase.
         let is_number = number(text).is_some();
         let is_date = || {
             matches!(text.len(), 8 | 12 | 14)
@@ -271,7 +272,8 @@ impl Search<'_> {
                 if columns.is_empty() {
                     columns.extend(self.open().find(is_counter));
                 }
-                // If only `since` is given, the column's name may still give the unit.
+                // Infer the unit from the column's name if the parameters give `since`, but neither a format
+                // nor a time column.
                 let unit = columns.first().and_then(|column| names::count(self.name(*column)));
                 counted = unit
                     .filter(|_| self.options.format.is_none() && self.declared().next().is_none())
@@ -320,8 +322,8 @@ impl Search<'_> {
         Ok(Some(Times { columns, format, is_elapsed: counted.is_some_and(|(_, is_elapsed)| is_elapsed) }))
     }
 
-    /// Adds the columns of times without an offset. If `time_zone` is given, all of them are added. Otherwise
-    /// only the best one is added, unless a column with offsets has the same times.
+    /// Adds columns of local times (times without a UTC offset) to `columns`. If `time_zone` is given, all of
+    /// them are added. Otherwise only the best one is added, unless a column with offsets has the same times.
     fn add_local(&self, columns: &mut Vec<usize>) {
         let local = self.open().filter(|column| self.has_local_times(*column));
         if self.options.zone.is_some() {
@@ -342,8 +344,9 @@ impl Search<'_> {
         }
     }
 
-    /// Returns whether a column has dates with times of day and without offsets. If a separate time of day
-    /// was joined, a column of midnights counts as just the date part.
+    /// Returns whether a column holds local times: dates with a time of day but no UTC offset. A column whose
+    /// times are all midnight does not count if the table has a joined time column, because it may be only
+    /// the date part of that time.
     pub(super) fn has_local_times(&self, column: usize) -> bool {
         let has_clock = |text: &[u8]| self.scan(column, text).is_some_and(|written| written.clock.is_some());
         let may_be_part = self.has_joined && column + 1 < self.columns.len();
@@ -400,8 +403,8 @@ impl Search<'_> {
         let rises = self.rises(column);
         values.sort_by(f64::total_cmp);
         let middle = values[values.len() / 2];
-        // A column without a meaningful name must also increase. A serial number may be in the range of Unix
-        // times, but it does not increase.
+        // If the column has only a generic name, also require its values to increase. A serial number may be
+        // in the range of Unix times, but it does not increase.
         if names::is_generic(name) && !rises {
             return None;
         }

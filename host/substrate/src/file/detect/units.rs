@@ -10,7 +10,8 @@ use crate::file::shape::Look;
 use crate::units;
 use crate::words::words;
 
-/// The unit of each column from its name, a row of units, or a line of the preamble that has a field for each column.
+/// Returns the unit of each column. A unit may come from the column's name, from a row of units, or from a
+/// preamble line that has a field for each column.
 pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option<&'static str>> {
     let (below, above) = layout.map_or((&[][..], &[][..]), |layout| (&layout.unit_rows, &layout.preamble));
     let is_aligned = |(position, line): &(usize, &Record)| {
@@ -109,7 +110,8 @@ pub(super) fn unit_columns(
     };
     let values_of = |units: usize| {
         let values = || (0..columns.len()).filter(|column| is_value(*column));
-        // `temp` goes with `temp_unit`, and `value` with `unit`.
+        // Match the unit column to its value column by name: `temp_unit` belongs to `temp`, and `unit`
+        // belongs to a generic name such as `value`.
         let shares_name = |column: &usize| {
             names[units].len() > 1 && names[units].starts_with(&names[*column]) && !names[*column].is_empty()
         };

@@ -34,7 +34,8 @@ pub(super) fn begins(text: &[u8]) -> bool {
 pub(super) struct JsonRows {
     window: Window,
     pub(super) members: Arc<Members>,
-    /// The number of items read so far. `Some` while the window is inside a list.
+    /// The number of items read so far from the current JSON list, or `None` if the reader is not inside a
+    /// list.
     items: Option<u64>,
     /// Whether the file is still being written, so that its last row may be incomplete.
     is_growing: bool,
@@ -163,7 +164,8 @@ impl Walk<'_> {
                 self.record.set(field, label.as_bytes());
             }
         }
-        // If the loss marker came from a client, it is treated as an unreadable row of the client's message.
+        // `why` is used only if a client included the marker in its message. The marker then counts as an
+        // unreadable row of that message.
         let why = RowFault::Refused { message: legacy::losses::sentence(&cause) };
         let stored = Some((cause, (from, until)));
         self.record.fault = Some(Box::new(Fault { why, columns, has_all_labels, stored }));

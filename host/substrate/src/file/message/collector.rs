@@ -29,7 +29,7 @@ type Labels = BTreeMap<String, String>;
 /// The dialect and the per-column state for reading the records of a message.
 pub(super) struct Reading<'a> {
     pub(super) dialect: &'a Dialect,
-    /// See [`Schema::sources`].
+    /// For each declared column, the message's columns that may supply its value. See [`Schema::sources`].
     sources: &'a [Vec<usize>],
     states: Vec<ColumnState>,
 }
@@ -75,7 +75,7 @@ impl<'a> Reading<'a> {
     }
 }
 
-/// The declared columns of one record.
+/// The values that one record has for the columns that the manifest declares.
 #[derive(Default)]
 struct Row<'a> {
     members: Map<String, Json>,
@@ -98,7 +98,8 @@ struct LostPart {
 }
 
 impl LostPart {
-    /// Creates a lost part that may have contained any column, and labels beyond the known ones.
+    /// Creates a `LostPart` for data that may have included any column, and may have had more labels than
+    /// `labels`.
     fn any(fault: RowFault, labels: Labels) -> Self {
         Self { fault, labels, has_all_labels: false, columns: None }
     }
@@ -121,7 +122,7 @@ impl<'a> Collector<'a> {
         Self { schema, message, decoded, timeline, untimed, has_values: false }
     }
 
-    /// Returns true if no row so far had a declared value and none was unreadable.
+    /// Returns true if no row so far had a value for a declared column, and no row was unreadable.
     pub(super) fn lacks_values(&self) -> bool {
         !self.has_values && self.decoded.unreadable == 0
     }

@@ -76,11 +76,11 @@ pub struct Decoded {
     pub unreadable: usize,
     /// The position and the reason for the first few unreadable rows.
     pub faults: Vec<Cause>,
-    /// The first field names that occurred in the rows. It is filled only if no row had a declared value and
-    /// none was unreadable.
+    /// The first few field names that occurred in the rows. The list is filled only if no row had a value for
+    /// a declared column, and no row was unreadable.
     pub fields: Vec<String>,
-    /// A sentence that reports that no row had a declared value, and lists the declared names and `fields`.
-    /// It is set in the same case as `fields`.
+    /// A message for the user that reports that no row had a value for a declared column. It lists the
+    /// declared columns and `fields`, and is set under the same condition as `fields`.
     pub notice: Option<String>,
     /// Whether the message was line protocol.
     pub is_line_protocol: bool,
@@ -109,7 +109,8 @@ impl From<Refused> for MessageProblem {
 /// Reads the messages of one source.
 pub struct Decoder {
     schema: Schema,
-    /// The result of [`Schema::sources`] for all messages that are not delimited tables.
+    /// The mapping from declared columns to message columns (see [`Schema::sources`]), computed once for all
+    /// messages that are not delimited tables.
     sources: Vec<Vec<usize>>,
 }
 

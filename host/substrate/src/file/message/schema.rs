@@ -43,7 +43,8 @@ pub(super) struct Declared {
     pub(super) info: ColumnInfo,
     /// Whether the column is neither a time nor a label.
     pub(super) is_value: bool,
-    /// Whether this column is `time` or `timestamp`. A row may use either name for it, or omit it.
+    /// Whether this is the row's time column, named `time` or `timestamp`. A row may use either name for it,
+    /// or omit it.
     pub(super) is_own_time: bool,
 }
 

@@ -1,9 +1,9 @@
-//! Reads rows in InfluxDB's line protocol. A point is a row with the columns `measurement` and `time`, its
-//! tags and its fields.
+//! Reads rows in InfluxDB's line protocol. Each point becomes a row with the columns `measurement` and
+//! `time`, and a column for each tag and field.
 //!
-//! A sender such as Telegraf mixes the points of many inputs. Therefore, if a point cannot be read, its
-//! record states which values and labels the point may have had. A point without a value for any column
-//! becomes an empty row.
+//! A sender such as Telegraf mixes the points of many inputs. So if a point cannot be read, its record states
+//! which values and labels the point may have had, to limit the loss to those. A point without a value for
+//! any column becomes an empty row.
 
 mod syntax;
 
@@ -34,7 +34,8 @@ pub(super) struct PointRows {
     /// The unit of a point's time, in nanoseconds. If it is `None`, the number is passed on unchanged, and
     /// the time parser (`Clock`) interprets it.
     unit: Option<i64>,
-    /// The number of following lines that are inside a string, although they look like points.
+    /// The number of upcoming lines that look like points but were parsed as part of a quoted string,
+    /// probably because of stray quotes.
     swallowed: usize,
 }
 
@@ -139,7 +140,8 @@ fn fill(
         match (field, kind) {
             (None, _) => {}
             (Some(field), Kind::Number) => members.put_number(record, field, text),
-            // A point that has only labels does not count as a row.
+            // Use `set` instead of `put`, so that the label is not marked as a value of the row. A point that
+            // has only labels does not count as a row.
             (Some(field), Kind::Tag) if !members.values.contains(&field) => {
                 record.set(field, text.as_bytes());
             }
@@ -157,8 +159,8 @@ fn lose(record: &mut Record, point: &Point<'_>, members: &Members, problem: Poin
     let strings = names_of_strings(unparsed).filter_map(|name| members.position(&name));
     let mut lost: BTreeSet<usize> =
         values.filter(|field| members.values.contains(field)).chain(strings).filter(is_wanted).collect();
-    // The parser cannot tell which series these values belong to. A space may lack its backslash, or the line
-    // break between two points may be missing.
+    // If the unparsed rest of the line names any value, that value may belong to any series. For example, an
+    // unescaped space may have cut the tags short, or a missing line break may have merged two points.
     let is_of_any_series = !lost.is_empty();
     let mut after_series = point.text.iter().skip_while(|byte| **byte != b' ');
     let ends_before_fields = !is_of_any_series && !point.has_field && !after_series.any(|byte| *byte == b'=');

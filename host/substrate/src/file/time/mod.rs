@@ -30,8 +30,8 @@ pub(super) const COUNTS: [(&str, i64); 7] = [
 /// The range of plausible Unix times, in seconds: from 2001 to about 2100.
 const EPOCHS: Range<f64> = 1e9..4.1e9;
 
-/// Returns the entry of [`COUNTS`] whose unit makes `number` a Unix time in this century. No number fits two
-/// entries.
+/// Returns the entry of [`COUNTS`] whose unit makes `number` a Unix time in this century. At most one entry
+/// can fit.
 pub(super) fn epoch(number: f64) -> Option<(&'static str, i64)> {
     COUNTS[..4].iter().copied().find(|(_, unit)| EPOCHS.contains(&(number * *unit as f64 / SECOND as f64)))
 }
@@ -64,7 +64,8 @@ impl Format {
         }
     }
 
-    /// The value of `timestamp_format`; `None` for the default.
+    /// Returns the value of the `timestamp_format` parameter that selects this format, or `None` for the
+    /// default format.
     pub(super) fn name(&self) -> Option<&str> {
         match self {
             Self::Written => None,
@@ -82,7 +83,7 @@ pub(super) struct Clock {
     pub(super) order: Option<DateOrder>,
     /// The time zone for times that have no offset. If this is `None`, such times are rejected.
     pub(super) zone: Option<NamedZone>,
-    /// The moment from which times are counted.
+    /// The start from which numeric times are counted, in nanoseconds since the Unix epoch.
     pub(super) since: i64,
 }
 
@@ -151,7 +152,7 @@ impl Clock {
         }
     }
 
-    /// Converts the local time `shown` to a moment, using the clock's zone.
+    /// Converts the local time `shown` to nanoseconds since the Unix epoch, using the clock's time zone.
     pub(super) fn place(&self, shown: i64, history: &mut History) -> Result<i64, CellProblem> {
         let Some(zone) = &self.zone else { return Err(CellProblem::NoOffset) };
         history.0.place(zone, shown).map_err(|unplaced| match unplaced {
@@ -185,8 +186,8 @@ impl Clock {
     }
 }
 
-/// Returns whether digits that can also be read as a date are really a Unix time, such as `1772010112345`. No
-/// record is assumed to be from before 1970.
+/// Returns whether digits that can also be read as a date are really a Unix time, such as `1772010112345`.
+/// They are if they lie in the range of Unix times, and the date would be invalid or before 1970.
 fn is_unix_time(text: &[u8], written: Written) -> bool {
     text.iter().all(u8::is_ascii_digit)
         && super::value::number(text).and_then(epoch).is_some()

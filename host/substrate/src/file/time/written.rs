@@ -37,7 +37,7 @@ pub(in crate::file) struct Date {
 }
 
 impl Date {
-    /// Whether it is written like `02.03.2026`.
+    /// Returns whether the date has dots and ends with a four-digit year, like `02.03.2026`.
     pub(in crate::file) fn is_dotted(self) -> bool {
         self.has_dots && self.ends_with_year
     }
@@ -278,7 +278,7 @@ impl<'a> Cursor<'a> {
             self.skip(b" .,");
         }
         let Some((first, length)) = self.digits(4) else {
-            // `Mar 2, 2026`, or `Mar 2 08:00:00 2026`.
+            // The date begins with a month name, as in `Mar 2, 2026` or `Mar 2 08:00:00 2026`.
             let (month, (day, _)) = (self.month()?, self.digits(2)?);
             self.word();
             self.skip(b" ,-/");

@@ -1,4 +1,4 @@
-//! Parses time zones as files and manifests name them, and converts local times to moments.
+//! Parses the time zones that files and manifests name, and converts local times to absolute timestamps.
 
 use jiff::Timestamp;
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
@@ -70,7 +70,7 @@ pub fn time_zone(name: &str) -> Option<TimeZone> {
     NamedZone::parse(name).map(|named| named.zone)
 }
 
-/// Why a local time cannot be converted to a moment.
+/// The reason that a local time cannot be converted to an absolute timestamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Unplaced {
     Skipped,
@@ -78,8 +78,8 @@ pub(super) enum Unplaced {
     OutOfRange,
 }
 
-/// Converts the local times of consecutive rows to moments. In the hour that repeats when clocks go back, the
-/// preceding rows decide which moment is meant.
+/// Converts the local times of consecutive rows to absolute timestamps. A local time in the hour that repeats
+/// when clocks go back is ambiguous, and is resolved from the preceding rows.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Placer {
     /// A cached local day on which the UTC offset does not change, with that offset in nanoseconds. The cache

@@ -35,7 +35,7 @@ pub(crate) fn open_text(
     (folder, source)
 }
 
-/// One column of an export, as an instrument reads it.
+/// One column of a logger's exported file, as an instrument reads it.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Log {
     /// Each row as `time value`, with the time in UTC. An absent time or value is shown as `-`.

@@ -57,8 +57,8 @@ pub(super) fn transition(
             )
         }
         // An inquiry that has been taken over cannot close an alarm, because its successor's limits apply. If
-        // a reading closes the alarm, the closing must be later than the alarm's last transition. A closing
-        // without a reading may have any time.
+        // a reading closes the alarm, the closing time must be later than the alarm's last transition. This
+        // check does not apply to an alarm that is closed without a reading.
         (Transition::Close(_, closing), Some(latest))
             if latest.standing.is_open
                 && link.successor.is_none()
@@ -143,8 +143,8 @@ pub(super) fn remove(rows: &mut RowWriter, lineage: &str, passes: impl Fn(&Alarm
         for table in [Table::Alarms, Table::Attention, Table::Outbox] {
             rows.delete(table, &alarm.id.to_be_bytes())?;
         }
-        // Delete only an existing row. Every deletion changes the state hash, which must stay equal to that
-        // of members on older releases.
+        // Delete the row only if it exists. Even the deletion of a missing row changes the state hash, which
+        // must match the hash on members that run older releases.
         if rows.has(Table::Receipts, &alarm.id.to_be_bytes())? {
             rows.delete(Table::Receipts, &alarm.id.to_be_bytes())?;
         }

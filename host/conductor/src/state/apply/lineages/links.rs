@@ -1,4 +1,4 @@
-//! Adds inquiries to a lineage, and removes data that a lineage no longer keeps.
+//! Adds inquiries to a lineage, and removes a lineage's data when they expire or their inquiry is removed.
 
 use inquisitor_journal::lineage::{Link, Takeover};
 use inquisitor_values::{InquiryId, Timestamp};

@@ -52,8 +52,9 @@ pub(super) fn close(rows: &mut RowWriter, id: &str, closed: &ClosedPeriod) -> Re
             lineage.open_readings.saturating_sub(decode::<Chunk>("a chunk", &chunk)?.readings);
         rows.delete(Table::Chunks, &key)?;
     }
-    // Store the leftover readings in `rest` under the highest chunk number that was just freed. They are
-    // older than the chunks that were added meanwhile, so they must sort before those chunks.
+    // `rest` is the chunk of readings that are left over after the period was closed. Store it under the
+    // highest chunk number that was just freed. Its readings are older than the chunks that were added
+    // meanwhile, so it must sort before those chunks.
     if let Some(number) = chunks_until.checked_sub(1) {
         rows.put_row(Table::Chunks, &numbered_key(&[id], number), rest)?;
         lineage.open_readings += rest.readings;
