@@ -40,10 +40,10 @@ use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
 use crate::sandbox::{Running, Sandbox};
 
-/// Sets the memory budget for data that continuous inquiries keep between rounds: the budget is the memory
-/// for instruments divided by this number. Buffered broker messages get a second budget of the same size.
-/// Both budgets are in addition to the memory for instruments, because they may stay in use for months and
-/// would otherwise make instruments wait.
+/// The memory for instruments is divided by this number to size two extra budgets: one for data that
+/// continuous inquiries keep between rounds, and one for buffered broker messages.
+///
+/// Such data may be held for months. If they used the memory for instruments, instruments would have to wait.
 const RETAINED_DIVISOR: usize = 8;
 
 /// The number of concurrent calls that each tenant may always make. This guarantee is needed because other

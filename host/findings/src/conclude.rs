@@ -56,8 +56,11 @@ pub fn conclude_running(
     running(plan, observed, failures, clock, carryover, &NEVER)
 }
 
-/// Like [`conclude_running`], but can be stopped. Without a `clock` it acts like [`conclude`], and
-/// `carryover` holds only the losses. Returns `None` if `stop` was set before the finding was complete.
+/// Computes a finding and the next carryover. Returns `None` if `stop` was set before the finding was
+/// complete.
+///
+/// For a continuous inquiry, pass a `clock`. For an inquiry that runs once, pass `None`, and a `carryover`
+/// that holds only the inquiry's losses.
 pub fn conclude_unless(
     stop: &AtomicBool,
     plan: &Plan,

@@ -32,8 +32,10 @@ pub struct Assignment {
     pub crashes: u32,
     /// State that the instrument kept in an earlier step.
     pub state: Option<KeptState>,
-    /// The inquiry that this inquiry replaced, if the attempt may continue that inquiry's open session. Serde
-    /// skips this field. It is sent separately after the encoded assignment, where older members ignore it.
+    /// The replaced inquiry whose open session this attempt may take over.
+    ///
+    /// It is not serialized here, so that older hosts can still decode an assignment. A worker receives it in
+    /// `Order::predecessor`, in the `leases` crate.
     #[serde(skip)]
     pub predecessor: Option<InquiryId>,
     /// The tracing span that the attempt belongs to, as serialized by [`Propagation`].

@@ -1,13 +1,13 @@
 //! The rules for texts. Each rule checks a text, explains what is wrong with an invalid one, and can be
 //! written as JSON Schema.
 
-use inquisitor_values::serial_port::is_port_name;
+use inquisitor_values::serial_port::{PORT_NAME_RULE, is_port_name};
 
 use crate::diagnostic::{list_all, nearest, quote};
 use crate::shape::{MAX_NAME, TextRule};
 use crate::spec::{
-    AMAZON, BROKERS, CharacterFormat, DATABASES, FORMAT_RULE, HTTP, PORT_NAME_RULE, Schemes, authority,
-    server, time_zone_named,
+    AMAZON, BROKERS, CharacterFormat, DATABASES, FORMAT_RULE, HTTP, Schemes, authority, server,
+    time_zone_named,
 };
 use crate::{secret, units};
 

@@ -140,8 +140,8 @@ impl Item {
         format!("{pages}/alarms/{}", self.alarm().id)
     }
 
-    /// Returns the name of the alarm's sensor. The sensor's name appears alone if it equals the name of the
-    /// requirement or of the watch. Otherwise the name of the watch is put in front.
+    /// Returns the alarm's label in a message: `<watch>, <subject>`, such as `Lab 2, fridge-1`. The watch is
+    /// left out if the subject has the name of the watch or of a requirement, as it does in the sensor forms.
     pub(super) fn name(&self) -> String {
         let topic = &self.alarm().incident.topic;
         let watch = &self.inquiry.plan.name;

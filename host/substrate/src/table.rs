@@ -35,8 +35,8 @@ pub enum Format {
     Workbook,
 }
 
-/// The result of choosing a sheet. It is written as JSON on the first line of the text that a workbook or a
-/// PDF is converted to.
+/// Which sheets of a workbook, or which attachments of a PDF, were chosen. Both kinds of file are converted
+/// to text before they are read. The first line of that text is this struct, as JSON.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SheetChoice {
     /// The sheets that are equally good candidates. If there is only one, its rows follow this line, one row

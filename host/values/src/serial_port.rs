@@ -4,6 +4,10 @@
 /// host name have the same limit.
 const MAX_PORT_NAME: usize = 63;
 
+/// The rule for serial port names, as shown in error messages.
+pub const PORT_NAME_RULE: &str =
+    "a name begins with a lower-case letter, and has up to 63 lower-case letters, digits, `-` and `_`";
+
 /// Whether a text can be the name of a serial port.
 pub fn is_port_name(text: &str) -> bool {
     text.len() <= MAX_PORT_NAME

@@ -63,7 +63,7 @@ fn member(status: MemberStatus) -> Member {
 
 /// The disk space and the last backup of this member.
 pub struct Storage {
-    /// Its size and its free space.
+    /// The size and free space of the volume that holds this member's Raft log.
     pub volume: Volume,
     /// When this member last finished a backup, in seconds since the Unix epoch.
     pub last_backup: Option<u64>,

@@ -1,5 +1,6 @@
-//! Adapts an inquiry's combined plan for the finding of a range, optionally limiting it to one instrument.
-//! This module does no I/O.
+//! Prepares the plan for a report on a range of time. The plan asks for a compliance report, and has no
+//! belief or analysis. If the report is about one instrument, the other instruments are removed from the
+//! plan.
 
 use inquisitor_codec::archive::Archive;
 use inquisitor_findings::revisions::Combined;

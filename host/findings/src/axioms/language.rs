@@ -67,8 +67,9 @@ pub const OWN_NAMES: [&str; 11] = [
     "others",
 ];
 
-/// The variables that describe a reading's context and not its measured value. If an expression names
-/// quantities and otherwise uses only these variables, it applies only to readings of those quantities.
+/// The built-in variables that do not widen an expression to all readings. For example, `temperature < 30 &&
+/// unit == "Cel"` applies only to readings of `temperature`. An expression applies to every reading if it
+/// uses any other built-in variable, such as `value`.
 const PLACING_NAMES: [&str; 5] = ["unit", "time", "instrument", "step", "attributes"];
 
 /// Checks that an axiom's expression is valid.

@@ -231,7 +231,8 @@ fn a_consensus_follows_its_instruments_if_they_give_one_answer() {
     assert!(
         (greatest.value - 6.45).abs() < 1e-9 && (greatest.expanded_uncertainty.unwrap() - 0.4).abs() < 1e-3
     );
-    // The clocks of the loggers are three hours apart.
+    // Both loggers record the same warm hour, but their clocks are three hours apart (18 readings of 10
+    // minutes). The excursions do not overlap, but each logger fails alone, so the consensus fails too.
     let finding = consensus(&[record(50, &[(10, 6, 12.0)]), record(50, &[(28, 6, 12.0)])], 0);
     assert_verdict(&finding, Falsified);
     assert_eq!(

@@ -185,8 +185,7 @@ impl<'a> Compiler<'a> {
         if measured.contains(ANY_QUANTITY) {
             return; // The parameters of an instrument decide what it measures.
         }
-        let axioms = self.field(&[Manifest::FALSIFICATION, Falsification::AXIOMS]);
-        for (index, axiom) in axioms.into_iter().flat_map(At::items).enumerate() {
+        for (index, axiom) in self.items(&[Manifest::FALSIFICATION, Falsification::AXIOMS]).enumerate() {
             if let Some(at) = axiom.get(Axiom::QUANTITY) {
                 self.quantity(at, &format!("falsification.axioms[{index}].quantity"), &measured);
             }

@@ -20,8 +20,8 @@ pub struct Limits {
     /// A deterministic budget, which roughly counts instructions.
     #[field(value = integer(1..=i64::MAX as u64))]
     pub fuel: Option<u64>,
-    /// The wall-clock time limit, as a duration such as `10s` or a number of seconds. The default is 30 s,
-    /// and the maximum is 10 min.
+    /// The wall-clock time limit, as a duration such as `10s` or a number of seconds. The default is
+    /// `execution.retry_policy.timeout`, or else 30 s. The maximum is 10 min.
     #[field(value = duration())]
     pub wall: Option<TimeSpan>,
 }
@@ -146,8 +146,7 @@ pub struct Trust {
     pub to: String,
     /// The trusted certificates as PEM. If empty, the public certificate authorities are trusted.
     pub certificates: String,
-    /// The client certificate and private key that the host presents to the server. Secret references are not
-    /// resolved yet.
+    /// The client certificate and private key that the host presents to the server, as a secret reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub identity: Option<String>,
 }

@@ -61,7 +61,7 @@ pub(crate) struct WrittenExecution {
     #[field(value = whole_seconds())]
     timeout: Option<u64>,
     /// How many observations of each step a continuous inquiry keeps and evaluates. The default is 256, or
-    /// more if a `frozen` axiom needs more.
+    /// more if a `frozen` axiom or very different probe intervals need more.
     #[field(value = integer(1..=MAX_HISTORY))]
     history: Option<u32>,
 }
@@ -70,7 +70,7 @@ pub(crate) struct WrittenExecution {
 #[derive(Default, Declared)]
 pub(crate) struct Concurrency {
     /// The maximum number of steps that run at once. The default is 1 in a sequential protocol, and otherwise
-    /// as many as possible.
+    /// 100.
     #[field(value = integer(1..=MAX_WORKERS))]
     pub(crate) max_workers: Option<u32>,
 }

@@ -65,8 +65,8 @@ pub struct Calibration {
     /// instrument.
     #[field(value = TextRule::Name)]
     pub quantity: Option<String>,
-    /// The unit of the points, the drift and the resolution, as a UCUM code. The default is the unit of the
-    /// reading.
+    /// The unit of the offset, the points, the drift and the resolution, as a UCUM code. The default is the
+    /// unit of the reading.
     #[field(value = TextRule::Unit)]
     pub unit: Option<String>,
     /// Number of the certificate.

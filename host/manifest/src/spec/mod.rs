@@ -15,10 +15,10 @@
 //!    pub wait: Option<TimeSpan>,
 //!    ```
 //!
-//! `value` names a kind of value from `declare/`, with its constraints. A `bool`, an `f64` and a type that
-//! derives `Declared` need no `value`. A field is required unless it is an `Option` or has a `default`. The
-//! `serde` line keeps the stored plan unchanged for manifests that do not use the field.
-//! `host/manifest-derive/src/lib.rs` lists all settings.
+//!    `value` names a kind of value from `declare/`, with its constraints. A `bool`, an `f64` and a type that
+//!    derives `Declared` need no `value`. A field is required unless it is an `Option` or has a `default`. The
+//!    `serde` line keeps the stored plan unchanged for manifests that do not use the field.
+//!    `host/manifest-derive/src/lib.rs` lists all settings.
 //! 2. Use it. `compile/` carries the fields of the body, of instruments and of steps into the plan; the other
 //!    sections are copied into the plan unchanged. A check against other fields belongs in `rules/`, which
 //!    finds the field's position in the text by its constant, here `Step::WAIT`. A default that depends on

@@ -67,8 +67,9 @@ impl From<WrittenMonitoring> for Monitoring {
 #[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize, Declared)]
 #[object(name = "alarm")]
 pub struct AlarmRule {
-    /// How long an excursion or a silence must last before its alarm opens. The default is the
-    /// `per_excursion` of an allowance, or else no delay.
+    /// How long an excursion or a silence must last before its alarm opens. For an excursion, the default is
+    /// the duration of the allowance that covers it, or else no delay. A silence must also outlast `max_gap`
+    /// and three probe intervals.
     #[field(value = duration_at_least(TimeSpan::ZERO))]
     pub delay: Option<TimeSpan>,
     /// How far a value must be back within the limit to close the alarm. The default is the guard band.

@@ -105,7 +105,7 @@ pub struct Step {
         name = "repeatable",
         value = converted(|repeatable: bool| !repeatable),
         default,
-        about = "Whether the step may run again after an attempt failed or was lost with its host; true."
+        about = "Whether the step may run again after an attempt failed or was lost with its host. The default is true."
     )]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub at_most_once: bool,

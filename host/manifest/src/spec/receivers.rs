@@ -96,7 +96,11 @@ impl Route {
 #[serde(default, deny_unknown_fields)]
 pub struct Receiver {
     /// The service that delivers the notices.
-    #[field(name = "type", default, about = "The service; webhook.")]
+    #[field(
+        name = "type",
+        default,
+        about = "The service that delivers the notices. The default is `webhook`."
+    )]
     #[serde(rename = "type")]
     pub kind: ReceiverKind,
     /// The address of the service.

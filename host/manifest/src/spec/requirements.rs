@@ -171,7 +171,7 @@ pub enum DecisionRule {
     /// A requirement is declared met or violated only if the probability that this decision is wrong is at
     /// most `risk`.
     GuardBand {
-        /// The highest acceptable probability of a wrong decision. It is above 0 and below 0.5.
+        /// The highest acceptable probability of a wrong decision. It is above 0 and at most 0.5.
         risk: f64,
     },
     /// Readings are taken as exact.

@@ -3,14 +3,10 @@
 use std::fmt;
 use std::str::FromStr;
 
-use inquisitor_values::serial_port::is_port_name;
+use inquisitor_values::serial_port::{PORT_NAME_RULE, is_port_name};
 use serde::{Deserialize, Serialize};
 
 use crate::declare::{At, Declared, Shape, TextRule, integer};
-
-/// The rule for serial port names, as shown in error messages.
-pub const PORT_NAME_RULE: &str =
-    "a name begins with a lower-case letter, and has up to 63 lower-case letters, digits, `-` and `_`";
 
 /// The rule for character formats, as shown in error messages.
 pub(crate) const FORMAT_RULE: &str =

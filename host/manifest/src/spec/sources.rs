@@ -275,8 +275,8 @@ impl Substrate {
     }
 }
 
-/// A webhook that is notified when the verdict changes. The host sends a signed POST request in the Standard
-/// Webhooks format.
+/// A webhook that is notified when the verdict changes. The host sends a POST request in the Standard
+/// Webhooks format, which is signed if `secret` is set.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Declared)]
 pub struct Notice {
     /// The address to post to.

@@ -64,7 +64,7 @@ impl Audit {
         self.pinned(path, digest, named_by).ok()
     }
 
-    /// Records a difference for a member. Only the first difference of each member is kept.
+    /// Records that the bundle's file `member` failed a check. Only the first failure of each file is kept.
     pub(super) fn differs(&mut self, member: &str, message: impl std::fmt::Display) {
         let differences = &mut self.found.differences;
         if differences.len() < MAX_DIFFERENCES && differences.iter().all(|known| known.member != member) {

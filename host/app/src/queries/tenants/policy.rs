@@ -6,11 +6,11 @@
 use std::path::{Component, Path};
 
 use inquisitor_api_types::policy::Policy;
-use inquisitor_manifest::spec::PORT_NAME_RULE;
 use inquisitor_manifest::{show_duration as duration, show_size as size};
 use inquisitor_net::policy::secret_entry;
 use inquisitor_policy as stored;
 use inquisitor_values::TimeSpan;
+use inquisitor_values::serial_port::PORT_NAME_RULE;
 use inquisitor_values::serial_port::is_port_name;
 use serde_json::json;
 
