@@ -312,6 +312,7 @@ impl InquiryDetails {
             message: step.message.clone(),
             readings: step.readings,
             files: step.files.clone(),
+            is_cleanup: false,
         };
         steps.map(outcome).collect()
     }

@@ -292,7 +292,7 @@ impl LocalExecutor {
                 Action::Observe { instrument, parameters, .. } => (instrument, Some(parameters)),
                 // These steps call no instrument. Their records only note in the ledger that their phase was
                 // reached. The finding is computed after the last step.
-                Action::Analyze | Action::Report | Action::Close => {
+                Action::Ask { .. } | Action::Analyze | Action::Report | Action::Close => {
                     return Ok(StepRecord::without_call(
                         StepResult::Inline(Observation::default()),
                         started,

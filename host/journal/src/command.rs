@@ -292,6 +292,9 @@ impl Command {
     pub fn format(&self) -> DataFormat {
         match self {
             Self::Authorized { change, .. } => change.format(),
+            Self::Submit { plan, .. } if plan.needs_format_10() => DataFormat::V10,
+            Self::Abort { reason: Abort::Interrupted, .. }
+            | Self::Save { kind: SavedKind::FailedCleanup, .. } => DataFormat::V10,
             Self::CreateKey { key, .. } if key.push_to.is_some() || key.role == Role::Responder => {
                 DataFormat::V9
             }

@@ -20,6 +20,29 @@ pub enum Event {
         /// The number of steps that were already recorded.
         recorded: usize,
     },
+    /// The inquiry waits for a device that another inquiry holds.
+    WaitingForDevice {
+        /// The device, such as ``the device `10.0.0.5:5025` ``.
+        device: String,
+        /// The inquiry that holds the device. `None` if it belongs to another tenant.
+        holder: Option<InquiryId>,
+    },
+    /// A step waits for the operator's answer.
+    Asked {
+        /// Name of the step.
+        step: String,
+        /// What the operator is asked to do.
+        question: String,
+    },
+    /// A cleanup step has failed for good, so a device may still be on.
+    CleanupFailed {
+        /// Name of the step.
+        step: String,
+        /// Id of its instrument.
+        instrument: String,
+        /// Why the step failed.
+        failure: String,
+    },
     /// An attempt at a step starts.
     StepStarted {
         /// Name of the step.
@@ -149,7 +172,7 @@ pub enum Ending {
 }
 
 impl Ending {
-    /// A short name, for metrics: the verdict, `cancelled`, `timed-out`, `preflight` or `broken`.
+    /// A short name, for metrics: the verdict, `cancelled`, `timed-out`, `interrupted`, `preflight` or `broken`.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Concluded { verdict: Verdict::Verified } => "verified",
@@ -158,6 +181,7 @@ impl Ending {
             Self::Concluded { verdict: Verdict::Falsified } => "falsified",
             Self::Aborted { reason: Abort::Cancelled } => "cancelled",
             Self::Aborted { reason: Abort::TimedOut } => "timed-out",
+            Self::Aborted { reason: Abort::Interrupted } => "interrupted",
             Self::Aborted { reason: Abort::Preflight { .. } } => "preflight",
             Self::Aborted { reason: Abort::Broken { .. } | Abort::NoFinding { .. } } => "broken",
         }

@@ -130,6 +130,10 @@ impl Status {
     }
 }
 
+/// The sentence for [`Abort::Interrupted`].
+pub const INTERRUPTED: &str =
+    "the procedure was interrupted, and is not resumed because another unit may be connected now";
+
 /// Why an inquiry ended without a finding.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "abort", rename_all = "snake_case")]
@@ -138,6 +142,8 @@ pub enum Abort {
     Cancelled,
     /// The time limit of the whole inquiry was reached.
     TimedOut,
+    /// The host stopped or the leader changed during a procedure that does not resume.
+    Interrupted,
     /// A preflight check did not pass.
     Preflight {
         /// The check that failed, and the reason.
@@ -163,6 +169,7 @@ impl Abort {
         match self {
             Self::Cancelled => "cancelled",
             Self::TimedOut => "timed-out",
+            Self::Interrupted => "interrupted",
             Self::Preflight { .. } => "preflight",
             Self::Broken { .. } => "broken",
             Self::NoFinding { .. } => "no-finding",
@@ -175,6 +182,7 @@ impl std::fmt::Display for Abort {
         match self {
             Self::Cancelled => write!(formatter, "the inquiry was cancelled"),
             Self::TimedOut => write!(formatter, "the inquiry reached its time limit (execution.timeout)"),
+            Self::Interrupted => formatter.write_str(INTERRUPTED),
             Self::Preflight { message } => write!(formatter, "a preflight check did not pass: {message}"),
             Self::NoFinding { message } => write!(formatter, "no finding can be drawn: {message}"),
             Self::Broken { step, message } => {

@@ -12,6 +12,7 @@ pub mod events;
 pub mod execution;
 mod inquiry;
 pub mod lineage;
+mod procedure;
 mod record;
 pub mod recording;
 mod reports;
@@ -21,7 +22,8 @@ mod traits;
 
 pub use self::call::{LogLevel, LogLine, Transcript, Usage};
 pub use self::command::{Applied, Command, Refusal};
-pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
+pub use self::inquiry::{Abort, INTERRUPTED, Inquiry, Interim, Outline, Status, StepState, Token};
+pub use self::procedure::{OpenQuestion, OperatorAnswer};
 pub use self::record::{Attached, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult};
 pub use self::reports::{BASIS, InlineReports};
 pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError, LineageStore};

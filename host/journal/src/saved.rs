@@ -31,6 +31,8 @@ pub enum SavedKind {
     Draft,
     /// A sample message from a sensor that is being added.
     Sample,
+    /// See [`FailedCleanup`]. It needs data format 10.
+    FailedCleanup,
 }
 
 impl SavedKind {
@@ -45,6 +47,7 @@ impl SavedKind {
             Self::Outage => "outages",
             Self::Draft => "drafts of sensors",
             Self::Sample => "samples",
+            Self::FailedCleanup => "failed cleanups",
         }
     }
 }
@@ -106,4 +109,24 @@ pub struct VerdictNotice {
 
 impl Savable for VerdictNotice {
     const KIND: SavedKind = SavedKind::Verdict;
+}
+
+/// A cleanup step that failed, so that a device may still be on. It is kept until the same cleanup succeeds in a
+/// later inquiry, or a person says that the device is safe.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedCleanup {
+    /// The inquiry.
+    pub inquiry: InquiryId,
+    /// The name of the inquiry's manifest.
+    pub manifest: String,
+    /// The name of the step.
+    pub step: String,
+    /// The id of the step's instrument.
+    pub instrument: String,
+    /// Why the step failed.
+    pub failure: String,
+}
+
+impl Savable for FailedCleanup {
+    const KIND: SavedKind = SavedKind::FailedCleanup;
 }

@@ -117,7 +117,11 @@ impl Checker<'_> {
     }
 
     fn text(&mut self, at: At<'_>, path: &Path<'_>, rule: TextRule) {
-        let text = if rule == TextRule::CharacterFormat { at.written() } else { at.text() };
+        let text = if matches!(rule, TextRule::CharacterFormat | TextRule::Scalar) {
+            at.written()
+        } else {
+            at.text()
+        };
         let Some(text) = text else {
             return self.wrong_type(at, path, Expected::Text);
         };

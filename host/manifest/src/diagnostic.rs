@@ -154,6 +154,12 @@ codes! {
     DuplicateInstrument = "duplicate-instrument", Warning;
     /// An axiom states a limit that was probably meant as a requirement.
     LimitAsAxiom = "limit-as-axiom", Warning;
+    /// An input has no default, and no value was given.
+    MissingInput = "missing-input", Error;
+    /// A value does not fit its input, or the manifest has no such input.
+    InvalidInput = "invalid-input", Error;
+    /// A placeholder names neither an input nor a variable.
+    UnknownPlaceholder = "unknown-placeholder", Warning;
     /// A unit that is not a UCUM code.
     InvalidUnit = "invalid-unit", Error;
     /// An expression that cannot be compiled.

@@ -31,6 +31,10 @@ pub struct Parsed {
     layout: Layout,
     /// The files that each pattern matches, in order.
     matches: BTreeMap<String, Vec<String>>,
+    /// The values of the inputs, as they were typed.
+    given_inputs: BTreeMap<String, String>,
+    /// Whether an input without a value is a mistake.
+    needs_inputs: bool,
 }
 
 /// A location in a manifest's text.
@@ -108,7 +112,17 @@ pub fn parse(name: &str, text: &str) -> Parsed {
         Rules { manifest, diagnostics: &mut diagnostics }.check(body, &layout.body_path());
     }
     diagnostics.sort();
-    Parsed { manifest, diagnostics, digest, source, tree, layout, matches: BTreeMap::new() }
+    Parsed {
+        manifest,
+        diagnostics,
+        digest,
+        source,
+        tree,
+        layout,
+        matches: BTreeMap::new(),
+        given_inputs: BTreeMap::new(),
+        needs_inputs: true,
+    }
 }
 
 impl Parsed {
@@ -116,7 +130,40 @@ impl Parsed {
         diagnostics.sort();
         let tree = Tree::default();
         let matches = BTreeMap::new();
-        Self { manifest: None, diagnostics, digest, source, tree, layout: Layout::Bare, matches }
+        Self {
+            manifest: None,
+            diagnostics,
+            digest,
+            source,
+            tree,
+            layout: Layout::Bare,
+            matches,
+            given_inputs: BTreeMap::new(),
+            needs_inputs: true,
+        }
+    }
+
+    /// Sets the values of the manifest's inputs. They are checked when the manifest is compiled.
+    #[must_use]
+    pub fn with_inputs(mut self, given: BTreeMap<String, String>) -> Self {
+        self.given_inputs = given;
+        self
+    }
+
+    /// Allows inputs without a value, so that a manifest can be validated before anybody has a unit to test. The
+    /// plan then keeps their placeholders, so it must not be run.
+    #[must_use]
+    pub fn allow_missing_inputs(mut self) -> Self {
+        self.needs_inputs = false;
+        self
+    }
+
+    pub(crate) fn given_inputs(&self) -> &BTreeMap<String, String> {
+        &self.given_inputs
+    }
+
+    pub(crate) fn needs_inputs(&self) -> bool {
+        self.needs_inputs
     }
 
     /// Finds the files that the manifest's patterns match. Unless this method is called, no pattern matches

@@ -9,8 +9,8 @@ use serde_json::Value;
 
 use crate::spec::{
     Analysis, Arbitration, ArtifactFormat, Axiom, Belief, Calendar, Calibration, Capabilities, Derived,
-    Execution, Falsification, Limits, Monitoring, Notice, Parameters, PreflightCheck, Reporting, Requirement,
-    Route, SETTLING_ROUNDS, SentContent, Substrate,
+    Execution, Falsification, InputValue, Limits, Monitoring, Notice, Parameters, Point, PreflightCheck,
+    Reporting, Requirement, Route, SETTLING_ROUNDS, SentContent, Stable, Substrate,
 };
 
 /// A compiled inquiry.
@@ -31,6 +31,12 @@ pub struct Plan {
     pub kind: Option<String>,
     /// Tags for search.
     pub tags: Vec<String>,
+    /// The values of the inputs, in the manifest's order. They are already written into the parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub inputs: Vec<InputValue>,
+    /// The points of all phases with `for_each`, in the order in which they run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub points: Vec<Point>,
     /// Instruments by id.
     pub instruments: BTreeMap<String, PlannedInstrument>,
     /// Steps in a topological order: a step depends only on steps before it.
@@ -235,6 +241,9 @@ impl Plan {
     /// The interval at which a step is observed again; `None` if it is observed once.
     pub fn probe_interval(&self, step: &PlannedStep) -> Option<TimeSpan> {
         let Action::Observe { instrument, .. } = &step.action else { return None };
+        if step.is_cleanup {
+            return None;
+        }
         self.instruments.get(instrument)?.probe_interval.filter(|interval| *interval > TimeSpan::ZERO)
     }
 
@@ -363,7 +372,7 @@ impl PlannedInstrument {
 pub const ANY_QUANTITY: &str = "*";
 
 /// A step of the plan.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct PlannedStep {
     /// The step's name, which is unique in the plan.
     pub name: String,
@@ -382,10 +391,23 @@ pub struct PlannedStep {
     /// Whether the step is attempted at most once per round. A manifest sets this with `repeatable: false`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub at_most_once: bool,
+    /// The index in [`Plan::points`] of the point that the step belongs to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub point: Option<usize>,
+    /// How long to wait before the step's first round.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait: Option<TimeSpan>,
+    /// The condition until which the step is repeated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stable: Option<Stable>,
+    /// Whether the step leaves a device safe. Such a step runs last, however the inquiry ends. Its action is an
+    /// [`Action::Observe`] whose readings do not count.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_cleanup: bool,
 }
 
 /// What a step does.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(tag = "action", rename_all = "snake_case")]
 pub enum Action {
     /// Open and calibrate the instrument, to check that it is able to measure.
@@ -403,12 +425,18 @@ pub enum Action {
         /// are only recorded.
         counts: bool,
     },
+    /// Ask the operator to do something, and wait for the answer.
+    Ask {
+        /// The request, with its placeholders replaced.
+        question: String,
+    },
     /// Run the analysis section; its result is part of the finding.
     Analyze,
     /// Write the artifacts.
     Report,
     /// Close the instruments. Sessions already end with their step, so this action only marks the phase in
     /// the ledger.
+    #[default]
     Close,
 }
 
@@ -417,7 +445,7 @@ impl Action {
     pub fn instrument(&self) -> Option<&str> {
         match self {
             Self::SelfTest { instrument } | Self::Observe { instrument, .. } => Some(instrument),
-            Self::Analyze | Self::Report | Self::Close => None,
+            Self::Ask { .. } | Self::Analyze | Self::Report | Self::Close => None,
         }
     }
 }

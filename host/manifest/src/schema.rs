@@ -192,6 +192,9 @@ fn text(rule: TextRule) -> Value {
         | TextRule::PortName
         | TextRule::Device
         | TextRule::Authority => {}
+        TextRule::Scalar => {
+            schema = json!({ "anyOf": [schema, { "type": "number" }, { "type": "boolean" }] })
+        }
         TextRule::CharacterFormat => schema = json!({ "anyOf": [schema, { "type": "number" }] }),
     }
     schema

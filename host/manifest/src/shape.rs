@@ -88,6 +88,8 @@ pub(crate) enum TextRule {
     /// A serial character format such as `8N1`. YAML reads `8E1` as a number, so the scalar's source text is
     /// used.
     CharacterFormat,
+    /// Any string, number or boolean. The scalar's source text is used.
+    Scalar,
     /// A unit. Whether the unit exists is checked by the catalogue.
     Unit,
     /// An expression. Whether the expression is valid is checked by the catalogue.

@@ -111,6 +111,7 @@ impl TextRule {
                 fault("has a comma", "write the speed as `baud`, and the bits as `format`")
             }
             Self::Device => check_absolute(text),
+            Self::Scalar => Ok(()),
             Self::CharacterFormat if CharacterFormat::parse(text).is_some() => Ok(()),
             Self::CharacterFormat => fault("is not a character format", FORMAT_RULE),
         }
@@ -126,6 +127,7 @@ impl TextRule {
     pub(crate) fn pattern(self) -> Option<&'static str> {
         match self {
             Self::Any
+            | Self::Scalar
             | Self::Name
             | Self::Location
             | Self::Key

@@ -14,6 +14,9 @@ pub struct StepOutcome {
     pub phase: String,
     /// The id of the step's instrument, if it has one.
     pub instrument: Option<String>,
+    /// Whether the step is a cleanup that calls an instrument.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_cleanup: bool,
     /// The number of attempts that were made.
     pub attempts: u32,
     /// The outcome of the step's last round.
@@ -31,6 +34,11 @@ impl StepOutcome {
     /// Whether the step completed.
     pub fn is_completed(&self) -> bool {
         self.outcome == StepStatus::Completed
+    }
+
+    /// Returns whether the step is a cleanup that was tried and failed, so that a device may still be on.
+    pub fn is_failed_cleanup(&self) -> bool {
+        self.is_cleanup && matches!(self.outcome, StepStatus::Failed(_))
     }
 
     /// Returns whether the step is known to have ended without success.

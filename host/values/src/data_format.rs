@@ -29,8 +29,10 @@ impl DataFormat {
     pub const V8: Self = Self(8);
     /// Adds series, rounds without their own lease, push-only keys, and file parameters in a `push` source.
     pub const V9: Self = Self(9);
+    /// Adds procedures: inputs, sweeps, cleanup steps that call an instrument, and questions for the operator.
+    pub const V10: Self = Self(10);
     /// The newest format that this program reads.
-    pub const NEWEST: Self = Self::V9;
+    pub const NEWEST: Self = Self::V10;
 }
 
 impl std::fmt::Display for DataFormat {

@@ -156,6 +156,7 @@ fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
             after: Vec::new(),
             needs: Vec::new(),
             break_on_failure: false,
+            ..PlannedStep::default()
         }],
         substrate: None,
         execution: Default::default(),
@@ -167,6 +168,8 @@ fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
         reporting: Default::default(),
         limits: Default::default(),
         capabilities: Default::default(),
+        inputs: Vec::new(),
+        points: Vec::new(),
     };
     Command::Submit {
         inquiry,

@@ -17,6 +17,7 @@ pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
                 step: step.name.clone(),
                 phase: step.phase.clone(),
                 instrument: step.action.instrument().map(str::to_owned),
+                is_cleanup: step.is_cleanup,
                 attempts: state.map_or(0, |state| state.token.attempt),
                 outcome,
                 message,

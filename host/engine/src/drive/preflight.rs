@@ -41,6 +41,7 @@ async fn instruments_open(
             needs: Vec::new(),
             break_on_failure: false,
             at_most_once: false,
+            ..PlannedStep::default()
         };
         // The serial port may be on another host, or another host may schedule access to the device. In those
         // cases the check is skipped, and the instrument's own steps show whether it opens.

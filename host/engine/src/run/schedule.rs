@@ -190,6 +190,7 @@ mod tests {
             needs: needs.to_vec(),
             break_on_failure: false,
             at_most_once: false,
+            ..PlannedStep::default()
         }
     }
 

@@ -10,6 +10,7 @@ mod derived;
 pub mod detail;
 mod estimate;
 mod exclusion;
+mod point;
 mod reason;
 mod remark;
 mod requirement;
@@ -18,6 +19,7 @@ mod statistics;
 mod subject_reason;
 mod unjudged;
 
+use inquisitor_manifest::spec::InputValue;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -28,6 +30,7 @@ pub use self::belief::*;
 pub use self::derived::*;
 pub use self::estimate::*;
 pub use self::exclusion::*;
+pub use self::point::*;
 pub use self::reason::*;
 pub use self::remark::*;
 pub use self::requirement::{
@@ -64,6 +67,12 @@ pub struct Finding {
     pub estimates: Vec<Estimate>,
     /// Quantities that have readings but no estimate, with the reason.
     pub undetermined: Vec<Undetermined>,
+    /// The values of the manifest's inputs, such as the serial number of the unit under test.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub inputs: Vec<InputValue>,
+    /// The results at each point of the manifest's sweeps.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub points: Vec<PointFinding>,
     /// The answers to the manifest's requirements, in its order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub requirements: Vec<RequirementFinding>,

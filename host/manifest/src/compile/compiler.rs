@@ -4,7 +4,7 @@ use crate::catalogue::Catalogue;
 use crate::diagnostic::{Code, Diagnostic, Diagnostics};
 use crate::parsed::Parsed;
 use crate::path::Key;
-use crate::spec::{Manifest, Substrate};
+use crate::spec::{InputValue, MAX_POINTS, Manifest, Point, Substrate, points_of};
 use crate::tree::At;
 
 /// The help text for an invalid unit.
@@ -23,12 +23,38 @@ pub(crate) struct Compiler<'a> {
     pub(crate) manifest: &'a Manifest,
     pub(crate) catalogue: &'a dyn Catalogue,
     pub(crate) diagnostics: Diagnostics,
+    /// The inputs that have a valid value.
+    pub(crate) inputs: Vec<InputValue>,
+    /// The points of all phases.
+    pub(crate) points: Vec<PhasePoint>,
     /// The total bytes of the expressions and formulas checked so far.
     pub(crate) judged: usize,
     /// For each declared instrument, the instruments of the plan that it expands to.
     pub(crate) members: Vec<Vec<Member>>,
     /// The bytes of memory used by the instruments that file patterns expand to.
     pub(crate) copied: usize,
+}
+
+/// A point, with the index of its phase.
+pub(crate) struct PhasePoint {
+    pub(super) phase: usize,
+    pub(super) point: Point,
+}
+
+impl PhasePoint {
+    /// Returns the points of all phases, up to [`MAX_POINTS`].
+    pub(super) fn all(manifest: &Manifest) -> Vec<Self> {
+        let mut all = Vec::new();
+        for (index, phase) in manifest.protocol.phases.iter().enumerate() {
+            if phase.for_each.is_empty() || all.len() == MAX_POINTS {
+                continue;
+            }
+            for variables in points_of(&phase.for_each).into_iter().take(MAX_POINTS - all.len()) {
+                all.push(Self { phase: index, point: Point { phase: phase.name.clone(), variables } });
+            }
+        }
+        all
+    }
 }
 
 /// One instrument of the plan. An instrument that the manifest declares expands to a single `Member`, or to

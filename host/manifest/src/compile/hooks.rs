@@ -10,8 +10,8 @@ use crate::diagnostic::Code;
 use crate::path::Key;
 use crate::problem::ParameterProblem;
 use crate::spec::{
-    Analysis, Axiom, Calibration, Derived, Falsification, Instrument, Manifest, Reporting, Requirement,
-    StateRange, WrittenBelief, WrittenSubstrate,
+    Analysis, Axiom, Calibration, Derived, Falsification, Instrument, Manifest, Phase, Protocol, Reporting,
+    Requirement, StateRange, Sweep, WrittenBelief, WrittenSubstrate,
 };
 use crate::tree::At;
 
@@ -50,6 +50,12 @@ impl<'a> Compiler<'a> {
         {
             for (index, at) in self.items(&[section]).enumerate() {
                 self.unit(at, unit, &format!("{section}[{index}]"), &mut judged);
+            }
+        }
+        for (index, phase) in self.items(&[Manifest::PROTOCOL, Protocol::PHASES]).enumerate() {
+            for sweep in phase.get(Phase::FOR_EACH).into_iter().flat_map(At::entries) {
+                let path = format!("protocol.phases[{index}].for_each.{}", sweep.key_text());
+                self.unit(sweep, Sweep::UNIT, &path, &mut judged);
             }
         }
         for (index, instrument) in self.items(&[Manifest::INSTRUMENTS]).enumerate() {

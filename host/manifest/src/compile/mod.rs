@@ -8,14 +8,18 @@ mod broker;
 mod columns;
 pub(crate) mod compiler;
 mod hooks;
+mod inputs;
 mod instruments;
 mod order;
 mod parameters;
+mod points;
 mod questions;
 mod sources;
 mod steps;
 
-use self::compiler::Compiler;
+use std::borrow::Cow;
+
+use self::compiler::{Compiler, PhasePoint};
 use self::instruments::Resolved;
 use crate::catalogue::Catalogue;
 use crate::diagnostic::{Code, Diagnostics};
@@ -29,13 +33,23 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
     let Some(written) = &parsed.manifest else {
         return (None, Diagnostics::default());
     };
+    let mut diagnostics = Diagnostics::default();
+    let mut written = Cow::Borrowed(written);
+    let mut inputs = Vec::new();
+    let has_variables = written.protocol.phases.iter().any(|phase| !phase.for_each.is_empty());
+    if has_variables || !written.inputs.is_empty() || !parsed.given_inputs().is_empty() {
+        inputs = inputs::bind(written.to_mut(), parsed, catalogue, &mut diagnostics);
+    }
+    let written = written.as_ref();
     let with_columns = columns::with_columns(written, catalogue);
     let manifest = with_columns.as_deref().unwrap_or(written);
     let mut compiler = Compiler {
         parsed,
         manifest,
         catalogue,
-        diagnostics: Diagnostics::default(),
+        diagnostics,
+        inputs,
+        points: PhasePoint::all(manifest),
         judged: 0,
         members: Vec::new(),
         copied: 0,
@@ -91,6 +105,7 @@ impl Compiler<'_> {
             // The version is not needed, because all versions that the checker accepts have the same meaning.
             version: _,
             // The earlier stages have already converted these fields into this function's arguments.
+            inputs: _,
             protocol: _,
             substrate: _,
             instruments: _,
@@ -111,6 +126,8 @@ impl Compiler<'_> {
             author: Some(metadata.author.clone()).filter(|author| !author.is_empty()),
             kind: kind.clone(),
             tags: metadata.tags.clone(),
+            inputs: self.inputs.clone(),
+            points: self.points.iter().map(|one| one.point.clone()).collect(),
             instruments: self.planned(resolved),
             steps,
             substrate,

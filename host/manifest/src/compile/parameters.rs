@@ -14,9 +14,9 @@ use crate::catalogue::PluginInfo;
 use crate::diagnostic::{Code, Diagnostic, list, list_all, nearest, quote};
 use crate::path::Key;
 use crate::schema_guard::Guarded;
-use crate::secret;
 use crate::spec::{Instrument, Manifest, Parameters, Phase, Protocol, Step};
 use crate::tree::At;
+use crate::{placeholder, secret};
 
 /// The work budget for checking all parameters of a manifest. The work is roughly the number of parameter
 /// values times the number of JSON values in their schema. For scale, ten thousand steps with ten parameters
@@ -46,8 +46,8 @@ struct Schemas<'a> {
 }
 
 /// Parameters and their location in the manifest.
-struct Subject<'a> {
-    parameters: &'a Parameters,
+struct Subject<'a, 'p> {
+    parameters: &'p Parameters,
     /// The instrument or the step that has the parameters.
     owner: Option<At<'a>>,
     /// The field of `owner` that holds the parameters.
@@ -87,25 +87,27 @@ impl<'a> Compiler<'a> {
                 .and_then(|phases| phases.item(phase_index))
                 .and_then(|phase| phase.get(Phase::STEPS));
             for (index, step) in phase.steps.iter().flatten().enumerate() {
-                if !matches!(Work::of_step(step), Work::Observe { .. }) {
+                if !matches!(Work::of_step(step), Work::Observe { .. } | Work::Cleanup) {
                     continue;
                 }
-                let subject = Subject {
-                    parameters: &step.parameters,
-                    owner: steps_at.and_then(|steps| steps.item(index)),
-                    key: Step::PARAMETERS,
-                    path: format!("protocol.phases[{phase_index}].steps[{index}]"),
+                let plugins: Vec<&Arc<PluginInfo>> = match &step.instrument {
+                    Some(id) => plugins.get(id.as_str()).copied().into_iter().collect(),
+                    None => every.values().copied().collect(),
                 };
-                match &step.instrument {
-                    Some(id) => {
-                        if let Some(plugin) = plugins.get(id.as_str()) {
-                            self.check_subject(&mut schemas, plugin, Which::Step, &subject);
-                        }
+                let found_before = self.diagnostics.iter().count();
+                for parameters in self.parameters_at_points(phase_index, step) {
+                    let subject = Subject {
+                        parameters: &parameters,
+                        owner: steps_at.and_then(|steps| steps.item(index)),
+                        key: Step::PARAMETERS,
+                        path: format!("protocol.phases[{phase_index}].steps[{index}]"),
+                    };
+                    for plugin in &plugins {
+                        self.check_subject(&mut schemas, plugin, Which::Step, &subject);
                     }
-                    None => {
-                        for plugin in every.values() {
-                            self.check_subject(&mut schemas, plugin, Which::Step, &subject);
-                        }
+                    // The other points would mostly repeat the same mistake.
+                    if self.diagnostics.iter().count() > found_before {
+                        break;
                     }
                 }
             }
@@ -117,7 +119,7 @@ impl<'a> Compiler<'a> {
         schemas: &mut Schemas<'p>,
         plugin: &'p PluginInfo,
         which: Which,
-        subject: &Subject<'a>,
+        subject: &Subject<'a, '_>,
     ) {
         let schema = match which {
             Which::Session => &plugin.parameters_schema,
@@ -153,14 +155,14 @@ impl<'a> Compiler<'a> {
             return;
         }
         for error in guarded.validator.iter_errors(&value).take(MAX_ERRORS) {
-            if !excused(&error) {
+            if !excused(&error) && !self.lacks_input(error.instance()) {
                 self.refused(plugin, schema, subject, &error);
             }
         }
     }
 
     /// Checks the units in a value. A unit is a string to which the schema gives the format `ucum`.
-    fn units(&mut self, schema: &Value, value: &Value, subject: &Subject<'a>) {
+    fn units(&mut self, schema: &Value, value: &Value, subject: &Subject<'a, '_>) {
         let mut found = Vec::new();
         collect_units(schema, schema, value, String::new(), &mut found);
         for (pointer, code) in
@@ -175,7 +177,16 @@ impl<'a> Compiler<'a> {
         }
     }
 
-    fn invalid_schema(&mut self, plugin: &PluginInfo, which: Which, subject: &Subject<'a>, reason: &str) {
+    /// Returns whether a value has the placeholder of an input without a value. Such a value cannot be checked.
+    fn lacks_input(&self, value: &Value) -> bool {
+        let is_missing = |name: &str| {
+            self.manifest.inputs.iter().any(|(declared, _)| declared == name)
+                && self.inputs.iter().all(|input| input.name != name)
+        };
+        value.is_string() && placeholder::names_in(value).into_iter().any(is_missing)
+    }
+
+    fn invalid_schema(&mut self, plugin: &PluginInfo, which: Which, subject: &Subject<'a, '_>, reason: &str) {
         let what = match which {
             Which::Session => "parameters",
             Which::Step => "parameters of steps",
@@ -196,7 +207,7 @@ impl<'a> Compiler<'a> {
         &mut self,
         plugin: &PluginInfo,
         schema: &Value,
-        subject: &Subject<'a>,
+        subject: &Subject<'a, '_>,
         error: &ValidationError<'_>,
     ) {
         let root = subject.owner.and_then(|owner| owner.get(subject.key));

@@ -6,6 +6,7 @@ use super::compiler::{Compiler, MAX_EDGES, MAX_PARAMETERS_MIB};
 use super::order::{Cycle, Disorder, Rank, Unit, arrange};
 use crate::diagnostic::{Code, quote};
 use crate::path::Key;
+use crate::placeholder;
 use crate::plan::{Action, PlannedStep, memory_of};
 use crate::spec::{MAX_STEPS, Manifest, Phase, Protocol, ProtocolKind, Step};
 use crate::tree::At;
@@ -15,19 +16,26 @@ use crate::tree::At;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Work {
     SelfTest,
-    Observe { counts: bool },
+    Observe {
+        counts: bool,
+    },
+    Ask,
     Analyze,
     Report,
+    /// A `cleanup` step that calls an instrument.
+    Cleanup,
     Close,
 }
 
 impl Work {
     pub(super) fn of_step(step: &Step) -> Self {
         match (step.kind.as_str(), &step.instrument) {
+            _ if step.ask.is_some() => Self::Ask,
             ("calibration", _) => Self::SelfTest,
             ("diagnostic", _) => Self::Observe { counts: false },
             ("analysis", None) => Self::Analyze,
             ("reporting", _) => Self::Report,
+            ("cleanup", Some(_)) if !step.parameters.is_empty() => Self::Cleanup,
             ("cleanup", _) => Self::Close,
             _ => Self::Observe { counts: true },
         }
@@ -45,12 +53,16 @@ impl Work {
         }
     }
 
+    fn calls_instruments(self) -> bool {
+        matches!(self, Self::SelfTest | Self::Observe { .. } | Self::Cleanup)
+    }
+
     fn rank(self) -> Rank {
         match self {
-            Self::SelfTest | Self::Observe { .. } => Rank::Observe,
+            Self::SelfTest | Self::Observe { .. } | Self::Ask => Rank::Observe,
             Self::Analyze => Rank::Analyze,
             Self::Report => Rank::Report,
-            Self::Close => Rank::Close,
+            Self::Cleanup | Self::Close => Rank::Close,
         }
     }
 }
@@ -63,6 +75,8 @@ struct Source<'a> {
     /// The step with its position in the phase.
     step: Option<(usize, &'a Step)>,
     work: Work,
+    /// The index of the point among the points of all phases, if the phase has `for_each`.
+    point: Option<usize>,
 }
 
 impl Source<'_> {
@@ -78,9 +92,43 @@ impl Source<'_> {
         }
     }
 
+    /// Returns whether the step prepares the later steps of its point.
+    fn prepares(&self) -> bool {
+        matches!(self.work, Work::Ask | Work::Observe { counts: false })
+            || self.step.is_some_and(|(_, step)| step.stable.is_some())
+    }
+
     /// The instrument that the step names, if any.
     fn instrument(&self) -> Option<&str> {
         self.step.and_then(|(_, step)| step.instrument.as_deref())
+    }
+}
+
+/// Returns a planned step that has the options of `step`, but no name, action or order yet.
+fn step_template(step: &Step, work: Work) -> PlannedStep {
+    // Destructure every field, so that a new field cannot be forgotten here. The ignored fields determine the
+    // planned step's name, action and order.
+    let Step {
+        break_on_failure,
+        at_most_once,
+        wait,
+        stable,
+        name: _,
+        kind: _,
+        instrument: _,
+        parameters: _,
+        depends_on: _,
+        ask: _,
+    } = step;
+    let is_cleanup = work == Work::Cleanup;
+    PlannedStep {
+        // An operator who refuses a request wants the procedure to stop.
+        break_on_failure: (*break_on_failure && !is_cleanup) || work == Work::Ask,
+        at_most_once: *at_most_once && work.calls_instruments() && !is_cleanup,
+        wait: *wait,
+        stable: stable.clone(),
+        is_cleanup,
+        ..PlannedStep::default()
     }
 }
 
@@ -92,27 +140,11 @@ impl<'a> Compiler<'a> {
             self.note_ignored(source);
         }
         self.note_late(&sources);
-        let names: HashMap<&str, usize> = sources
-            .iter()
-            .enumerate()
-            .filter(|(_, source)| source.step.is_some())
-            .map(|(index, source)| (source.name(), index))
-            .collect();
-        let units: Vec<Unit> = sources
-            .iter()
-            .map(|source| Unit {
-                rank: source.work.rank(),
-                phase: source.phase_index,
-                parts: self.parts(source),
-                after: source
-                    .step
-                    .iter()
-                    .flat_map(|(_, step)| &step.depends_on)
-                    .filter_map(|name| names.get(name.as_str()).copied())
-                    .collect(),
-            })
-            .collect();
-        self.check_size(&sources);
+        if !self.check_size(&sources) {
+            return None;
+        }
+        let sources = self.at_points(&sources);
+        let units = self.units_to_order(&sources);
         let arranged = match arrange(&units, self.manifest.protocol.kind) {
             Ok(arranged) => arranged,
             Err(disorder) => {
@@ -130,43 +162,81 @@ impl<'a> Compiler<'a> {
         let mut owners = Vec::new();
         for &unit in &arranged.units {
             let source = &sources[unit];
-            let (break_on_failure, at_most_once) = match source.step.map(|(_, step)| step) {
-                // Destructure every field, so that a new field cannot be forgotten here. The fields that are
-                // ignored here were already used for the planned step's name, action and order.
-                Some(&Step {
-                    break_on_failure,
-                    at_most_once,
-                    name: _,
-                    kind: _,
-                    instrument: _,
-                    parameters: _,
-                    depends_on: _,
-                }) => (break_on_failure, at_most_once),
-                None => (false, false),
-            };
+            let template = source.step.map(|(_, step)| step_template(step, source.work)).unwrap_or_default();
             for (name, action) in self.expand(source) {
                 owners.push(unit);
-                let at_most_once = at_most_once && action.instrument().is_some();
+                let needs = needs.next().unwrap_or_default();
                 steps.push(PlannedStep {
                     name,
                     phase: source.phase.name.clone(),
                     action,
                     after: after.next().unwrap_or_default(),
-                    needs: needs.next().unwrap_or_default(),
-                    break_on_failure,
-                    at_most_once,
+                    // No failure of another step may keep a cleanup from running.
+                    needs: if template.is_cleanup { Vec::new() } else { needs },
+                    point: source.point,
+                    ..template.clone()
                 });
             }
         }
         self.unique(&sources, &steps, &owners).then_some(steps)
     }
 
-    /// Returns the number of plan steps that `source` expands to.
+    /// Repeats the steps of each phase with `for_each`, once for each of its points.
+    fn at_points(&self, sources: &[Source<'a>]) -> Vec<Source<'a>> {
+        let mut repeated = Vec::new();
+        for phase in sources.chunk_by(|one, other| one.phase_index == other.phase_index) {
+            let points = self.points_of_phase(phase[0].phase_index);
+            if points.is_empty() {
+                repeated.extend_from_slice(phase);
+            }
+            for point in points {
+                repeated.extend(phase.iter().map(|source| Source { point: Some(point), ..*source }));
+            }
+        }
+        repeated
+    }
+
+    /// Returns the unit of each source, with the sources that it depends on.
+    fn units_to_order(&self, sources: &[Source<'a>]) -> Vec<Unit> {
+        let mut named: HashMap<&str, Vec<usize>> = HashMap::new();
+        for (index, source) in sources.iter().enumerate().filter(|(_, source)| source.step.is_some()) {
+            named.entry(source.name()).or_default().push(index);
+        }
+        let mut units = Vec::new();
+        let mut last_preparation: Option<usize> = None;
+        for (index, source) in sources.iter().enumerate() {
+            let is_same_point =
+                |other: &usize| source.point.is_some() && sources[*other].point == source.point;
+            let mut after = Vec::new();
+            for name in source.step.iter().flat_map(|(_, step)| &step.depends_on) {
+                // Within a sweep, a name means the step of the same point. Elsewhere it means all its repetitions.
+                let candidates = named.get(name.as_str()).map_or(&[][..], Vec::as_slice);
+                match candidates.iter().copied().find(is_same_point) {
+                    Some(own) => after.push(own),
+                    None => after.extend(candidates),
+                }
+            }
+            // If a point could not be prepared, its readings would belong to another setpoint, so they are skipped.
+            after.extend(last_preparation.filter(is_same_point));
+            if source.prepares() {
+                last_preparation = Some(index);
+            }
+            units.push(Unit {
+                rank: source.work.rank(),
+                phase: source.phase_index,
+                parts: self.parts(source),
+                after,
+            });
+        }
+        units
+    }
+
+    /// Returns the number of plan steps that `source` expands to at one point.
     fn parts(&self, source: &Source<'_>) -> usize {
-        match (source.work.rank(), source.instrument()) {
-            (Rank::Observe, None) => self.members.iter().map(Vec::len).sum(),
-            (Rank::Observe, Some(id)) => self.members_of(id).len(),
-            _ => 1,
+        match (source.work.calls_instruments(), source.instrument()) {
+            (true, None) => self.members.iter().map(Vec::len).sum(),
+            (true, Some(id)) => self.members_of(id).len(),
+            (false, _) => 1,
         }
     }
 
@@ -179,13 +249,14 @@ impl<'a> Compiler<'a> {
                     phase_index,
                     step: Some((index, step)),
                     work: Work::of_step(step),
+                    point: None,
                 })),
                 None => {
                     let (work, known) = Work::of_phase(&phase.name);
                     if !known && !phase.name.is_empty() {
                         self.unknown_phase(phase_index, &phase.name);
                     }
-                    sources.push(Source { phase, phase_index, step: None, work });
+                    sources.push(Source { phase, phase_index, step: None, work, point: None });
                 }
             }
         }
@@ -217,6 +288,17 @@ impl<'a> Compiler<'a> {
         let Some((_, step)) = source.step else { return };
         let what = match source.work {
             Work::Observe { .. } => return,
+            Work::Cleanup => return self.note_ignored_in_cleanup(source, step),
+            Work::Close if step.instrument.is_some() || !step.parameters.is_empty() => {
+                let message =
+                    "this cleanup step sends nothing, because it lacks `instrument` or `parameters`"
+                        .to_owned();
+                let help =
+                    r#"give it both, such as `instrument: supply, parameters: { commands: ["OUTP OFF"] }`"#;
+                let at = self.at(source);
+                return self.complain(at, &source.path(), Code::IgnoredField, message, Some(help.to_owned()));
+            }
+            Work::Ask => "a question",
             Work::SelfTest => "a calibration",
             Work::Analyze => "an analysis of the host",
             Work::Report => "a reporting step",
@@ -237,6 +319,19 @@ impl<'a> Compiler<'a> {
                 source,
                 Step::AT_MOST_ONCE,
                 &format!("{what} is the host's work and calls no instrument"),
+            );
+        }
+    }
+
+    fn note_ignored_in_cleanup(&mut self, source: &Source<'a>, step: &Step) {
+        if step.at_most_once {
+            self.ignored(source, Step::AT_MOST_ONCE, "a cleanup is repeated until it is known to have run");
+        }
+        if step.break_on_failure {
+            self.ignored(
+                source,
+                Step::BREAK_ON_FAILURE,
+                "every cleanup step runs, even if another one fails",
             );
         }
     }
@@ -350,12 +445,13 @@ impl<'a> Compiler<'a> {
         self.complain(at, &path, Code::DependencyCycle, message, Some(help));
     }
 
-    /// Reports an error if the expanded steps would be too many or too large.
-    fn check_size(&mut self, sources: &[Source<'a>]) {
+    /// Reports an error if the expanded steps would be too many or too large. Returns whether they fit.
+    fn check_size(&mut self, sources: &[Source<'a>]) -> bool {
         let mut steps = 0_usize;
         let mut memory = 0_usize;
         for source in sources {
-            let parts = self.parts(source);
+            let repetitions = self.points_of_phase(source.phase_index).len().max(1);
+            let parts = self.parts(source).saturating_mul(repetitions);
             let parameters = source.step.and_then(|(_, step)| serde_json::to_vec(&step.parameters).ok());
             steps = steps.saturating_add(parts);
             memory = memory.saturating_add(memory_of(&parameters.unwrap_or_default()).saturating_mul(parts));
@@ -369,31 +465,42 @@ impl<'a> Compiler<'a> {
                     "the parameters of the steps would take {mib} MiB of memory; at most {MAX_PARAMETERS_MIB} are accepted"
                 )
             }
-            _ => return,
+            _ => return true,
         };
         let help = "a step without `instrument` becomes one for each instrument".to_owned();
         let phases = self.field(&[Manifest::PROTOCOL, Protocol::PHASES]);
         self.complain(phases, "protocol.phases", Code::PlanTooLarge, message, Some(help));
+        false
     }
 
     /// Returns the name and action of each plan step that `source` expands to.
     fn expand(&self, source: &Source<'a>) -> Vec<(String, Action)> {
+        let step = source.step.map(|(_, step)| step);
+        let observe = |instrument: &str, counts: bool| Action::Observe {
+            instrument: instrument.to_owned(),
+            parameters: self.step_parameters(step, instrument, source.point),
+            counts,
+        };
         let action = |instrument: &str| match source.work {
             Work::SelfTest => Action::SelfTest { instrument: instrument.to_owned() },
-            Work::Observe { counts } => Action::Observe {
-                instrument: instrument.to_owned(),
-                parameters: source.step.map(|(_, step)| step.parameters.clone()).unwrap_or_default(),
-                counts,
-            },
+            Work::Observe { counts } => observe(instrument, counts),
+            Work::Cleanup => observe(instrument, false),
+            Work::Ask => {
+                let question = step.and_then(|step| step.ask.as_deref()).unwrap_or_default();
+                Action::Ask { question: placeholder::fill_text(question, &self.values_at(source.point)) }
+            }
             Work::Analyze => Action::Analyze,
             Work::Report => Action::Report,
             Work::Close => Action::Close,
         };
-        let name = source.name();
-        let ids = match (source.work.rank(), source.instrument()) {
-            (Rank::Observe, None) => self.members.iter().flatten().map(|member| member.id.as_str()).collect(),
-            (Rank::Observe, Some(id)) => self.members_of(id),
-            _ => return vec![(name.to_owned(), action(""))],
+        let name = &match source.point {
+            Some(point) => format!("{}[{}]", source.name(), point + 1),
+            None => source.name().to_owned(),
+        };
+        let ids = match (source.work.calls_instruments(), source.instrument()) {
+            (true, None) => self.members.iter().flatten().map(|member| member.id.as_str()).collect(),
+            (true, Some(id)) => self.members_of(id),
+            (false, _) => return vec![(name.to_owned(), action(""))],
         };
         match ids.as_slice() {
             [only] if source.instrument().is_some() => vec![(name.to_owned(), action(only))],

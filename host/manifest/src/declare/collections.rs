@@ -92,17 +92,25 @@ impl<Item: ValueKind> ValueKind for OneOrMany<Item> {
 
 /// Returns the value kind for an object with up to `max` fields whose names the manifest's author chooses.
 /// Each field's value has the kind `value`.
-pub(crate) fn map_of<Item: ValueKind>(value: Item, max: usize) -> MapOf<Item> {
-    MapOf { value, max }
+pub(crate) fn map_of<Item: ValueKind>(
+    value: Item,
+    max: usize,
+) -> impl ValueKind<Value = BTreeMap<String, Item::Value>> {
+    entries_of(value, max).map(BTreeMap::from_iter)
 }
 
-pub(crate) struct MapOf<Item> {
+/// Like [`map_of`], but keeps the fields in the order in which they are written.
+pub(crate) fn entries_of<Item: ValueKind>(value: Item, max: usize) -> Entries<Item> {
+    Entries { value, max }
+}
+
+pub(crate) struct Entries<Item> {
     value: Item,
     max: usize,
 }
 
-impl<Item: ValueKind> ValueKind for MapOf<Item> {
-    type Value = BTreeMap<String, Item::Value>;
+impl<Item: ValueKind> ValueKind for Entries<Item> {
+    type Value = Vec<(String, Item::Value)>;
 
     fn shape(&self) -> Shape {
         Shape::Map { value: Box::new(self.value.shape()), max: self.max }

@@ -75,6 +75,11 @@ impl<T> ValueKind for Scalar<T> {
     }
 }
 
+/// A string, a number or a boolean, read as the text that the author wrote.
+pub(crate) fn scalar_as_text() -> impl ValueKind<Value = String> {
+    Scalar { shape: Shape::Text(TextRule::Scalar), read: |at| at.written().map(str::to_owned) }
+}
+
 /// A whole number in this range.
 pub(crate) fn integer<T: Into<u64> + TryFrom<u64>>(range: RangeInclusive<T>) -> impl ValueKind<Value = T> {
     let (min, max) = range.into_inner();

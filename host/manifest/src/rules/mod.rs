@@ -3,6 +3,7 @@
 mod access;
 mod belief;
 mod monitoring;
+mod procedure;
 mod requirements;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -35,6 +36,7 @@ impl<'m> Rules<'m> {
     pub(crate) fn check(&mut self, body: At<'_>, path: &Path<'_>) {
         self.instruments(body, path);
         self.protocol(body, path);
+        self.procedure(body, path);
         if let Some(axioms) = body.at(&[Manifest::FALSIFICATION, Falsification::AXIOMS]) {
             let path = path.field(Manifest::FALSIFICATION);
             let path = path.field(Falsification::AXIOMS);

@@ -22,6 +22,14 @@ pub struct Execution {
     /// How many observations of each step a continuous inquiry keeps and evaluates, from 1 to
     /// [`MAX_HISTORY`]. For older observations, only the digests remain in the ledger.
     pub history: u32,
+    /// Whether the inquiry continues after an interruption, if the manifest says so. Use `Plan::resumes`, which
+    /// applies the default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resume: Option<bool>,
+    /// Whether the inquiry holds its devices, if the manifest says so. Use `Plan::holds_devices`, which applies
+    /// the default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold_devices: Option<bool>,
 }
 
 /// The largest `execution.concurrency.max_workers`.
@@ -43,6 +51,8 @@ impl Default for Execution {
             attempt_timeout: None,
             timeout: None,
             history: DEFAULT_HISTORY,
+            resume: None,
+            hold_devices: None,
         }
     }
 }
@@ -64,6 +74,12 @@ pub(crate) struct WrittenExecution {
     /// more if a `frozen` axiom or very different probe intervals need more.
     #[field(value = integer(1..=MAX_HISTORY))]
     history: Option<u32>,
+    /// Whether the inquiry continues after a crash or a change of leader. The default is false for a procedure,
+    /// because another unit may be connected by then, and true for any other inquiry.
+    resume: Option<bool>,
+    /// Whether other inquiries wait for this inquiry's devices until it ends. The default is true for a
+    /// procedure, and false for any other inquiry.
+    hold_devices: Option<bool>,
 }
 
 /// How many steps run at once.
@@ -94,7 +110,14 @@ impl WrittenExecution {
     /// Converts the section and fills in the defaults. `defaults.rs` raises the defaults of `max_workers` and
     /// `history` if the rest of the manifest needs higher values.
     pub(super) fn into_execution(self) -> Execution {
-        let Self { concurrency: Concurrency { max_workers }, retry_policy, timeout, history } = self;
+        let Self {
+            concurrency: Concurrency { max_workers },
+            retry_policy,
+            timeout,
+            history,
+            resume,
+            hold_devices,
+        } = self;
         let RetryPolicy { max_attempts, backoff_factor, timeout: attempt_timeout } = retry_policy;
         let default = Execution::default();
         Execution {
@@ -104,6 +127,8 @@ impl WrittenExecution {
             attempt_timeout,
             timeout,
             history: history.unwrap_or(default.history),
+            resume,
+            hold_devices,
         }
     }
 }

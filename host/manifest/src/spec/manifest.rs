@@ -11,13 +11,14 @@ use super::axioms::Falsification;
 use super::belief::{Belief, WrittenBelief};
 use super::execution::{Execution, PreflightCheck, Validation, WrittenExecution};
 use super::grants::WrittenCapabilities;
+use super::inputs::{Input, MAX_INPUTS};
 use super::instruments::Instrument;
 use super::monitoring::{Monitoring, WrittenMonitoring};
 use super::protocol::Protocol;
 use super::reports::{Analysis, Reporting};
 use super::requirements::{Derived, MAX_REQUIREMENTS, Requirement};
 use super::sources::{Notice, Substrate, WrittenSubstrate};
-use crate::declare::{Declared, TextRule, converted, list, list_of};
+use crate::declare::{Declared, TextRule, converted, declared, entries_of, list, list_of};
 
 /// The maximum number of tags in a manifest. The number is limited because every list of inquiries shows the
 /// tags.
@@ -50,6 +51,11 @@ pub struct Manifest {
     /// Author, time, description, tags.
     #[field(default)]
     pub metadata: Metadata,
+    /// Values that are given when the inquiry starts, such as a serial number. `{{name}}` in a parameter stands
+    /// for the value.
+    #[field(value = entries_of(declared(), MAX_INPUTS), default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub inputs: Vec<(String, Input)>,
     /// The steps to run, and their order. By default, each instrument is observed once.
     #[field(default = Protocol::observe_once())]
     pub protocol: Protocol,

@@ -37,6 +37,7 @@ mod axioms;
 mod belief;
 mod execution;
 mod grants;
+mod inputs;
 mod instruments;
 mod manifest;
 mod monitoring;
@@ -46,6 +47,7 @@ mod reports;
 mod requirements;
 mod serial;
 mod sources;
+mod sweep;
 
 use serde_json::{Map, Value};
 
@@ -55,6 +57,7 @@ pub use self::axioms::*;
 pub use self::belief::*;
 pub use self::execution::*;
 pub(crate) use self::grants::*;
+pub use self::inputs::*;
 pub use self::instruments::*;
 pub use self::manifest::*;
 pub use self::monitoring::*;
@@ -64,6 +67,7 @@ pub use self::reports::*;
 pub use self::requirements::*;
 pub use self::serial::*;
 pub use self::sources::*;
+pub use self::sweep::*;
 
 /// The maximum number of steps in a plan. A step that runs on every instrument counts once for each.
 pub const MAX_STEPS: usize = 20_000;

@@ -1,10 +1,13 @@
 //! The order of work: phases and their steps.
 
+use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
 
+use super::sweep::{MAX_VARIABLES, Stable, Sweep};
 use super::{MAX_STEPS, Parameters};
 use crate::declare::{
-    Declared, Others, TextRule, ValueKind, Words, converted, list, list_of, text_or_object,
+    Declared, Others, TextRule, ValueKind, Words, converted, declared, duration, entries_of, list, list_of,
+    text_or_object,
 };
 
 /// The phases and steps to run, and their order.
@@ -49,6 +52,11 @@ pub struct Phase {
     /// The phase's name.
     #[field(value = TextRule::Name, placeholder)]
     pub name: String,
+    /// Repeats the phase for each value of a variable, or for each combination of two variables. `{{name}}` in a
+    /// step's parameters stands for the value.
+    #[field(value = entries_of(declared(), MAX_VARIABLES), default, after = steps)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub for_each: Vec<(String, Sweep)>,
     /// The steps of the phase.
     ///
     /// `None` for a phase that is given as a plain name. The name then determines what the phase does.
@@ -59,7 +67,7 @@ pub struct Phase {
 impl Phase {
     /// A phase that is given as a plain name.
     pub(crate) fn named(name: String) -> Self {
-        Self { name, steps: None }
+        Self { name, for_each: Vec::new(), steps: None }
     }
 }
 
@@ -72,7 +80,7 @@ fn phase() -> impl ValueKind<Value = Phase> {
 
 const STEP_KINDS: Words = Words {
     what: "step type",
-    known: &["measurement", "diagnostic", "calibration", "analysis", "reporting", "cleanup"],
+    known: &["measurement", "diagnostic", "calibration", "analysis", "reporting", "cleanup", "operator"],
     others: Others::Warned,
 };
 
@@ -109,4 +117,26 @@ pub struct Step {
     )]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub at_most_once: bool,
+    /// How long to wait before the step begins, such as the settling time of a supply.
+    #[field(value = duration())]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait: Option<TimeSpan>,
+    /// Repeats the step until a quantity is stable.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stable: Option<Stable>,
+    /// What an `operator` step asks the operator to do. The inquiry waits for the answer.
+    #[field(value = TextRule::Name)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ask: Option<String>,
+}
+
+impl Step {
+    /// Returns whether the step runs at the end of the inquiry, after all steps that measure.
+    pub(crate) fn is_final(&self) -> bool {
+        match self.kind.as_str() {
+            "analysis" => self.instrument.is_none(),
+            "reporting" | "cleanup" => true,
+            _ => false,
+        }
+    }
 }

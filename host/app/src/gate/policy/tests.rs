@@ -34,6 +34,7 @@ fn plan() -> Plan {
         needs: Vec::new(),
         break_on_failure: false,
         at_most_once: false,
+        ..PlannedStep::default()
     };
     Plan {
         manifest_id: "cold-chain".into(),
@@ -70,6 +71,8 @@ fn plan() -> Plan {
             files: vec![FileGrant { path: "/srv/data/probe".into(), read_only: false }],
             ..Capabilities::default()
         },
+        inputs: Vec::new(),
+        points: Vec::new(),
     }
 }
 

@@ -211,7 +211,9 @@ fn plan_step(plan: &Plan, position: usize) -> Option<PlanStep> {
     let step = plan.steps.get(position)?;
     let action = match &step.action {
         Action::SelfTest { .. } => "self_test",
+        Action::Observe { .. } if step.is_cleanup => "cleanup",
         Action::Observe { .. } => "observe",
+        Action::Ask { .. } => "ask",
         Action::Analyze => "analyze",
         Action::Report => "report",
         Action::Close => "close",

@@ -34,6 +34,7 @@ pub fn plan(name: &str, steps: usize) -> Plan {
         needs: Vec::new(),
         break_on_failure: false,
         at_most_once: false,
+        ..PlannedStep::default()
     };
     Plan {
         manifest_id: "cold-chain".into(),
@@ -59,6 +60,8 @@ pub fn plan(name: &str, steps: usize) -> Plan {
         notify: Vec::new(),
         monitoring: None,
         capabilities: Capabilities::default(),
+        inputs: Vec::new(),
+        points: Vec::new(),
     }
 }
 
@@ -340,6 +343,8 @@ pub fn finding(reason: &str) -> Finding {
         remarks: Vec::new(),
         remarks_details: Vec::new(),
         rules: None,
+        inputs: Vec::new(),
+        points: Vec::new(),
     }
 }
 

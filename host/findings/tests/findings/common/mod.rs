@@ -58,6 +58,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
                 needs: Vec::new(),
                 break_on_failure: false,
                 at_most_once: false,
+                ..PlannedStep::default()
             })
             .collect(),
         substrate: None,
@@ -74,6 +75,8 @@ pub fn plan(instruments: &[&str]) -> Plan {
         notify: Vec::new(),
         monitoring: None,
         capabilities: Capabilities::default(),
+        inputs: Vec::new(),
+        points: Vec::new(),
     }
 }
 

@@ -67,6 +67,7 @@ impl Case {
                 message: readings.is_none().then(|| MESSAGE.into()),
                 readings: readings.unwrap_or(0),
                 files: Vec::new(),
+                is_cleanup: false,
             }
         });
         let steps = steps.collect();
@@ -129,6 +130,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         needs: Vec::new(),
         break_on_failure: false,
         at_most_once: false,
+        ..PlannedStep::default()
     };
     Plan {
         manifest_id: "shipment".into(),
@@ -154,6 +156,8 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         notify: Vec::new(),
         monitoring: None,
         capabilities: Capabilities::default(),
+        inputs: Vec::new(),
+        points: Vec::new(),
     }
 }
 
