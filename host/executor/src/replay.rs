@@ -94,7 +94,7 @@ impl Replay<'_> {
             })
         };
         let tape = Tape::playing(self.tape);
-        let request = SessionRequest {
+        let mut request = SessionRequest {
             parameters: with_placeholders(&instrument.parameters)?,
             facts: Facts {
                 inquiry: self.inquiry.to_owned(),
@@ -115,6 +115,9 @@ impl Replay<'_> {
             cancel: CancellationToken::new(),
             listener: None,
         };
+        if self.step.is_cleanup {
+            plugin.description().mark_cleanup(&mut request.parameters);
+        }
         let continued = open.take().filter(|_| matches!(self.session, SessionUse::Continues(_)));
         let mut report = match &self.step.action {
             Action::Observe { parameters, .. } if self.session == SessionUse::Once => {

@@ -33,6 +33,42 @@ impl Device {
         if let Some(device) = kept.and_then(|mut device| device.connection.is_idle().then_some(device)) {
             return Ok(device);
         }
+        let mut device = Self::connect(parameters, context)?;
+        for command in &parameters.setup {
+            device.command(command, parameters, context)?;
+        }
+        Ok(device)
+    }
+
+    /// Send the setup and the commands of a cleanup. Each is sent even if an earlier one failed.
+    ///
+    /// # Errors
+    /// The first failure.
+    pub(crate) fn clean_up(
+        commands: &[Setup],
+        parameters: &Parameters,
+        context: &Context,
+    ) -> Result<(), Error> {
+        let mut first_failure = None;
+        let mut kept = None;
+        for command in parameters.setup.iter().chain(commands) {
+            let mut device = match kept.take() {
+                Some(device) => device,
+                None => Self::connect(parameters, context)?,
+            };
+            let sent = device.command(command, parameters, context);
+            // The device may have closed the connection, and then the next command needs a new one.
+            if device.connection.drain(Duration::ZERO).is_ok() && device.connection.is_idle() {
+                kept = Some(device);
+            }
+            if let Err(error) = sent {
+                first_failure.get_or_insert(error);
+            }
+        }
+        first_failure.map_or(Ok(()), Err)
+    }
+
+    fn connect(parameters: &Parameters, context: &Context) -> Result<Self, Error> {
         let mut connection = tcp::connect(context, &parameters.address, parameters.timeout())?;
         connection.end_lines_at_cr();
         if tcp::is_serial_port(&parameters.address) {
@@ -40,16 +76,18 @@ impl Device {
             context.sleep(SILENCE);
             connection.drain(Duration::ZERO)?;
         }
-        let mut device = Self { connection, is_at_line_start: false, is_silent: false };
-        for command in &parameters.setup {
-            device.set_up(command, parameters, context)?;
-        }
-        Ok(device)
+        Ok(Self { connection, is_at_line_start: false, is_silent: false })
     }
 
-    fn set_up(&mut self, command: &Setup, parameters: &Parameters, context: &Context) -> Result<(), Error> {
+    pub(crate) fn command(
+        &mut self,
+        command: &Setup,
+        parameters: &Parameters,
+        context: &Context,
+    ) -> Result<(), Error> {
         let (Setup::Plain(text) | Setup::Confirmed { send: text, .. }) = command;
-        self.send(text, parameters)?;
+        self.send(text, parameters, context)?;
+        self.is_silent = false;
         if let Setup::Confirmed { expect, .. } = command {
             self.wait_for(|line| expect.0.is_match(line), parameters, context)
                 .map_err(|why| Error::unavailable(format!("`{}` was not confirmed: {why}", shown(text))))?;
@@ -108,7 +146,7 @@ impl Device {
         if !self.is_silent {
             self.connection.drain(SILENCE).map_err(never_silent)?;
         }
-        self.send(ask, parameters)?;
+        self.send(ask, parameters, context)?;
         // Some devices and adapters echo what they are sent.
         let line = self
             .wait_for(|line| line != ask && !is_ignored(line, query, parameters), parameters, context)
@@ -138,8 +176,15 @@ impl Device {
         }
     }
 
-    fn send(&mut self, text: &str, parameters: &Parameters) -> io::Result<()> {
-        self.connection.send(format!("{text}{}", parameters.line_ending.text()))
+    /// Send one text. A cancelled call sends nothing, because a cleanup may be about to switch the device off.
+    fn send(&mut self, text: &str, parameters: &Parameters, context: &Context) -> Result<(), Error> {
+        if context.cancelled() {
+            return Err(Error::failed(format!(
+                "`{}` was not sent, because the step was cancelled",
+                shown(text)
+            )));
+        }
+        Ok(self.connection.send(format!("{text}{}", parameters.line_ending.text()))?)
     }
 
     /// The next line that `is_wanted`. Other lines do not extend the timeout.

@@ -12,11 +12,11 @@ mod tests;
 
 use inquisitor_payload::OVERLOAD;
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Capability, Context, Error, Instrument, NoParameters, Observation, Reading, log,
+    ANY_QUANTITY, About, Capability, Context, Error, Instrument, Observation, Reading, log,
 };
 
 use device::Device;
-use parameters::Parameters;
+use parameters::{Parameters, Step};
 
 struct Line {
     parameters: Parameters,
@@ -26,7 +26,7 @@ struct Line {
 
 impl Instrument for Line {
     type Parameters = Parameters;
-    type Step = NoParameters;
+    type Step = Step;
 
     fn about() -> About {
         About::new("line")
@@ -39,9 +39,20 @@ impl Instrument for Line {
         Ok(Self { parameters, device: None })
     }
 
-    fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
+    fn observe(&mut self, step: Step, context: &Context) -> Result<Observation, Error> {
+        if self.parameters.is_cleanup && !step.commands.is_empty() {
+            Device::clean_up(&step.commands, &self.parameters, context)?;
+            return Ok(context.observation());
+        }
+        if self.parameters.queries.is_empty() && step.commands.is_empty() {
+            let message = "ask for nothing: give the instrument `queries`, or give the step `commands`";
+            return Err(Error::invalid("/queries", message));
+        }
         // Take the connection out. If something fails, it is dropped.
         let mut device = Device::ready(self.device.take(), &self.parameters, context)?;
+        for command in &step.commands {
+            device.command(command, &self.parameters, context)?;
+        }
         let (mut observation, mut overloads) = (context.observation(), context.observation());
         for query in &self.parameters.queries {
             let value = match device.read(query, &self.parameters, context) {

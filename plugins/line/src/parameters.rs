@@ -11,11 +11,14 @@ use serde::Deserialize;
 /// Parameters of the instrument.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-cleanup" = true))]
 pub(crate) struct Parameters {
     /// The name of a serial port, as `address: balance`, or a network address, as `address: "10.0.0.9:4305"`.
     #[schemars(regex(pattern = tcp::ADDRESS_PATTERN))]
     pub(crate) address: String,
     /// What to read in each step, as `queries: [{ ask: S, pattern: '^S S +(?<value>\S+) +(?<unit>\S+)', quantity: mass, unit: g }]`.
+    /// Leave it out for a device that only takes commands.
+    #[serde(default)]
     #[schemars(length(min = 1, max = 100))]
     pub(crate) queries: Vec<Query>,
     /// Commands that are sent each time after connecting, as `setup: [{ send: M21 0 0, expect: ^M21 A }]`.
@@ -34,6 +37,19 @@ pub(crate) struct Parameters {
     #[serde(default = "five")]
     #[schemars(range(min = 0.01, max = 3600.0))]
     pub(crate) timeout: f64,
+    /// The host sets this for a cleanup step, because the schema has `x-inquisitor-cleanup`.
+    #[serde(default, rename = "inquisitor:cleanup")]
+    #[schemars(skip)]
+    pub(crate) is_cleanup: bool,
+}
+
+/// Parameters of a step.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Step {
+    /// Commands that are sent before the queries, as `commands: [STOP]` or `commands: [{ send: STOP, expect: ^OK }]`.
+    #[serde(default)]
+    pub(crate) commands: Vec<Setup>,
 }
 
 /// A line of the device, and the value in it.
@@ -62,7 +78,7 @@ pub(crate) struct Query {
     pub(crate) accuracy: Option<Accuracy>,
 }
 
-/// A command that prepares the device.
+/// A command that prepares or sets the device.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(
     untagged,

@@ -204,3 +204,25 @@ fn a_late_answer_is_not_left_on_a_serial_line() {
     let error = read(&json!({}), late).unwrap_err();
     assert!(error.contains("answered after more than 5 s"), "{error}");
 }
+
+/// The result of a step with commands on a bath that confirms everything but `BAD`, and the texts that the bath got.
+fn commanded(is_cleanup: bool, commands: &[&str]) -> (bool, String) {
+    let got = std::rc::Rc::new(std::cell::RefCell::new(String::new()));
+    let log = std::rc::Rc::clone(&got);
+    let parameters = json!({ "address": "bath:1", "line_ending": "lf", "inquisitor:cleanup": is_cleanup });
+    let bench = Bench::<Line>::new().parameters(parameters).tcp("bath:1", move |sent| {
+        log.borrow_mut().push_str(str::from_utf8(sent).unwrap());
+        if sent == b"BAD\n" { Answer::silence().then_closes() } else { "OK\n".into() }
+    });
+    let commands: Vec<Json> = commands.iter().map(|text| json!({ "send": text, "expect": "OK" })).collect();
+    (bench.observe(json!({ "commands": commands })).is_ok(), got.take())
+}
+
+#[test]
+fn only_a_cleanup_goes_on_after_a_failed_command() {
+    assert_eq!(commanded(false, &["SET 20", "START"]), (true, "SET 20\nSTART\n".to_owned()));
+    assert_eq!(commanded(false, &["BAD", "START"]), (false, "BAD\n".to_owned()));
+    assert_eq!(commanded(true, &["STOP"]), (true, "STOP\n".to_owned()));
+    assert_eq!(commanded(true, &["BAD", "STOP"]), (false, "BAD\nSTOP\n".to_owned()));
+    assert_eq!(commanded(false, &[]), (false, String::new()));
+}

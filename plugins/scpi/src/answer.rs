@@ -63,7 +63,7 @@ fn without_block_header(answer: &str) -> &str {
     data().unwrap_or(answer)
 }
 
-fn start_of(text: &str) -> String {
+pub(crate) fn start_of(text: &str) -> String {
     text.chars().take(100).collect()
 }
 

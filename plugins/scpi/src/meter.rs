@@ -1,9 +1,12 @@
 //! A connected device.
 
+use std::io::{self, ErrorKind};
 use std::time::Duration;
 
 use inquisitor_sdk::{Context, Error, log, tcp};
 
+use crate::answer::start_of;
+use crate::block;
 use crate::error_queue::Entry;
 use crate::parameters::{LineEnding, Parameters};
 
@@ -24,6 +27,10 @@ pub(crate) struct Meter {
     pub(crate) identification: String,
     error_query: String,
     line_ending: LineEnding,
+    /// The time on the monotonic clock after which the meter sends nothing, if it is in a hurry.
+    hurry_until: Option<Duration>,
+    /// Whether the last line did not arrive in time, so that it may still come.
+    is_answer_late: bool,
 }
 
 impl Meter {
@@ -41,65 +48,127 @@ impl Meter {
 
     /// Connect, identify the device, empty its error queue and set it up.
     fn open(parameters: &Parameters, context: &Context) -> Result<Self, Error> {
+        let mut meter = Self::connect(parameters, context)?;
+        meter.learn_identification(parameters, context)?;
+        meter.check_identification(parameters)?;
+        meter.discard_old_errors(context)?;
+        meter.command(&parameters.setup, context)?;
+        meter.check_errors(context)?;
+        Ok(meter)
+    }
+
+    /// Connect without sending anything.
+    pub(crate) fn connect(parameters: &Parameters, context: &Context) -> Result<Self, Error> {
         let mut connection = tcp::connect(context, &parameters.address, parameters.timeout())?;
         if parameters.line_ending != LineEnding::Lf {
             connection.end_lines_at_cr();
         }
-        let mut meter = Self {
+        Ok(Self {
             connection,
             identification: String::new(),
             error_query: parameters.error_query.clone(),
             line_ending: parameters.line_ending,
-        };
+            hurry_until: None,
+            is_answer_late: false,
+        })
+    }
+
+    /// Do some work that waits at most `patience` for an answer, and asks nothing more after that time.
+    pub(crate) fn in_a_hurry<T>(
+        &mut self,
+        patience: Duration,
+        parameters: &Parameters,
+        context: &Context,
+        work: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        self.hurry_until = Some(context.monotonic() + patience);
+        self.connection.set_timeout(patience);
+        let result = work(self);
+        self.hurry_until = None;
+        self.connection.set_timeout(parameters.timeout());
+        result
+    }
+
+    pub(crate) fn learn_identification(
+        &mut self,
+        parameters: &Parameters,
+        context: &Context,
+    ) -> Result<(), Error> {
         // A serial device may still be answering the previous connection, even with its identification.
         let is_serial = tcp::is_serial_port(&parameters.address);
         if is_serial {
-            meter.connection.drain(SILENCE)?;
+            self.connection.drain(SILENCE)?;
         }
-        meter.identification = meter.identify()?;
-        if is_serial && !meter.connection.drain(SILENCE)?.is_empty() {
-            meter.identification = meter.identify()?;
-        }
-        if let Some(wanted) = &parameters.identification
-            && !meter.identification.contains(wanted)
-        {
-            let message = format!("{} is `{}`, and not `{wanted}`", parameters.address, meter.identification);
-            return Err(Error::failed(message));
-        }
-        let old = meter.errors()?;
-        if !old.is_empty() {
-            log::info!("the device had errors from before: {}", old.join("; "));
-        }
-        meter.command(&parameters.setup)?;
-        meter.check_errors()?;
-        Ok(meter)
-    }
-
-    /// The device's identification. We ask twice: after a greeting, every answer would otherwise belong to the query before.
-    fn identify(&mut self) -> Result<String, Error> {
-        let mut before = self.ask("*IDN?")?;
-        self.read_until(MAX_UNASKED, |answer| std::mem::replace(&mut before, answer.to_owned()) == answer)
-    }
-
-    /// Send commands, and read what the device answers to them: `*OPC?` is a query, and some devices confirm each command. Left unread,
-    /// such an answer would pass for that to the next query.
-    pub(crate) fn command(&mut self, commands: &[String]) -> Result<(), Error> {
-        for command in commands {
-            self.send(command)?;
-        }
-        if !commands.is_empty() {
-            let identification = self.identification.clone();
-            self.read_until(commands.len() + MAX_UNASKED, |answer| answer.trim() == identification)?;
+        self.identification = self.identify(context)?;
+        if is_serial && !self.connection.drain(SILENCE)?.is_empty() {
+            self.identification = self.identify(context)?;
         }
         Ok(())
     }
 
+    /// Fail if the device is not the one that the manifest declares.
+    pub(crate) fn check_identification(&self, parameters: &Parameters) -> Result<(), Error> {
+        if let Some(wanted) = &parameters.identification
+            && !self.identification.contains(wanted)
+        {
+            let message = format!("{} is `{}`, and not `{wanted}`", parameters.address, self.identification);
+            return Err(Error::failed(message));
+        }
+        Ok(())
+    }
+
+    pub(crate) fn discard_old_errors(&mut self, context: &Context) -> Result<(), Error> {
+        let old = self.errors(context)?;
+        if !old.is_empty() {
+            log::info!("the device had errors from before: {}", old.join("; "));
+        }
+        Ok(())
+    }
+
+    /// The device's identification. We ask twice: after a greeting, every answer would otherwise belong to the query before.
+    fn identify(&mut self, context: &Context) -> Result<String, Error> {
+        let mut before = self.ask("*IDN?", context)?;
+        self.read_until(MAX_UNASKED, context, |answer| {
+            std::mem::replace(&mut before, answer.to_owned()) == answer
+        })
+    }
+
+    /// Send commands, and wait until the device has taken them.
+    pub(crate) fn command(&mut self, commands: &[String], context: &Context) -> Result<(), Error> {
+        for command in commands {
+            self.send(command, context)?;
+        }
+        self.skip_answers(commands.len(), context)
+    }
+
+    /// Read what the device answers to the last commands: `*OPC?` is a query, and some devices confirm each command. Left unread,
+    /// such an answer would pass for that to the next query.
+    pub(crate) fn skip_answers(&mut self, commands: usize, context: &Context) -> Result<(), Error> {
+        if commands > 0 {
+            let identification = self.identification.clone();
+            self.read_until(commands + MAX_UNASKED, context, |answer| answer.trim() == identification)?;
+        }
+        Ok(())
+    }
+
+    /// Wait for the answer that did not arrive in time, if there is one.
+    pub(crate) fn late_answer(&mut self) -> Result<Option<String>, Error> {
+        if !self.is_answer_late {
+            return Ok(None);
+        }
+        Ok(Some(self.line()?.trim().to_owned()))
+    }
+
     /// Ask for the identification, and read until an answer `is_it`.
-    fn read_until(&mut self, most: usize, mut is_it: impl FnMut(&str) -> bool) -> Result<String, Error> {
-        self.send("*IDN?")?;
+    fn read_until(
+        &mut self,
+        most: usize,
+        context: &Context,
+        mut is_it: impl FnMut(&str) -> bool,
+    ) -> Result<String, Error> {
+        self.send("*IDN?", context)?;
         for _ in 0..most {
-            let answer =
-                self.connection.line().map_err(|error| Error::unavailable(format!("`*IDN?`: {error}")))?;
+            let answer = self.line().map_err(|error| Error::unavailable(format!("`*IDN?`: {error}")))?;
             if is_it(&answer) {
                 return Ok(answer.trim().to_owned());
             }
@@ -107,42 +176,89 @@ impl Meter {
         Err(Error::failed("the device answers `*IDN?` with something else each time"))
     }
 
-    fn send(&mut self, command: &str) -> Result<(), Error> {
+    /// Send one line. A cancelled call sends nothing, because a cleanup may be about to switch the device off.
+    pub(crate) fn send(&mut self, command: &str, context: &Context) -> Result<(), Error> {
+        if context.cancelled() {
+            return Err(Error::failed(format!("`{command}` was not sent, because the step was cancelled")));
+        }
+        if self.hurry_until.is_some_and(|until| context.monotonic() > until) {
+            return Err(Error::unavailable("the device answers too slowly"));
+        }
         Ok(self.connection.send(format!("{command}{}", self.line_ending.text()))?)
     }
 
+    fn line(&mut self) -> io::Result<String> {
+        let line = self.connection.line();
+        self.is_answer_late = line.as_ref().is_err_and(|error| error.kind() == ErrorKind::TimedOut);
+        line
+    }
+
     /// The answer to a query of the manifest, which may hold many samples.
-    pub(crate) fn measure(&mut self, query: &str) -> Result<String, Error> {
+    pub(crate) fn measure(&mut self, query: &str, context: &Context) -> Result<String, Error> {
         let usual = self.connection.set_max_line(MAX_ANSWER);
-        let answer = self.ask(query);
+        let answer = self.ask(query, context);
         self.connection.set_max_line(usual);
         answer
     }
 
-    /// The answer to a query. If none comes, the device's error queue often has the reason.
-    fn ask(&mut self, query: &str) -> Result<String, Error> {
-        self.send(query)?;
-        self.connection.line().map_err(|error| {
-            let mut message = format!("`{query}`: {error}");
-            if error.kind() == std::io::ErrorKind::TimedOut
-                && self.connection.is_idle()
-                && let Ok(errors) = self.errors()
-                && !errors.is_empty()
-            {
-                message.push_str("; the device says ");
-                message.push_str(&errors.join("; "));
-            }
-            Error::unavailable(message)
-        })
+    /// The data of the block that answers a query. The block may have `most` bytes.
+    pub(crate) fn block(&mut self, query: &str, most: usize, context: &Context) -> Result<Vec<u8>, Error> {
+        self.send(query, context)?;
+        let header = self.connection.message(block::header_length);
+        let header = header.map_err(|error| self.explain(query, &error, context))?;
+        let Some(length) = block::data_length(&header) else {
+            return Err(Error::failed(format!(
+                "`{query}` was answered with `{}`, which begins no block of definite length; set a binary format, as in \
+                 `setup: [\":WAV:FORM WORD\"]`",
+                start_of(&header.trim_ascii().escape_ascii().to_string())
+            )));
+        };
+        if length > most {
+            return Err(Error::failed(format!(
+                "`{query}` was answered with a block of {length} bytes, and it may have at most {most}; take fewer samples"
+            )));
+        }
+        let data = self
+            .connection
+            .bytes(length)
+            .map_err(|error| Error::unavailable(format!("`{query}`: {error}")))?;
+        // Devices end a block with no, one or two line endings. Anything else means that the length was wrong.
+        let next = self.read_until(MAX_UNASKED, context, |answer| !answer.trim().is_empty())?;
+        if next != self.identification {
+            return Err(Error::failed(format!(
+                "`{query}` was answered with more than the {length} bytes that its block announced"
+            )));
+        }
+        Ok(data)
+    }
+
+    pub(crate) fn ask(&mut self, query: &str, context: &Context) -> Result<String, Error> {
+        self.send(query, context)?;
+        self.line().map_err(|error| self.explain(query, &error, context))
+    }
+
+    /// The error for a query without an answer. The device's error queue often has the reason.
+    fn explain(&mut self, query: &str, error: &io::Error, context: &Context) -> Error {
+        let mut message = format!("`{query}`: {error}");
+        if error.kind() == ErrorKind::TimedOut
+            && self.hurry_until.is_none()
+            && self.connection.is_idle()
+            && let Ok(errors) = self.errors(context)
+            && !errors.is_empty()
+        {
+            message.push_str("; the device says ");
+            message.push_str(&errors.join("; "));
+        }
+        Error::unavailable(message)
     }
 
     /// Fail if the device reports an error. After a refused command, it is not in the state that the manifest
     /// describes, so its values cannot be used. The question also shows whether each answer belonged to its query.
-    pub(crate) fn check_errors(&mut self) -> Result<(), Error> {
+    pub(crate) fn check_errors(&mut self, context: &Context) -> Result<(), Error> {
         if self.error_query.is_empty() {
-            return self.check_order();
+            return self.check_order(context);
         }
-        let errors = self.errors()?;
+        let errors = self.errors(context)?;
         if errors.is_empty() {
             return Ok(());
         }
@@ -150,8 +266,8 @@ impl Meter {
     }
 
     /// Fail unless the next answer belongs to the next query.
-    fn check_order(&mut self) -> Result<(), Error> {
-        let answer = self.read_until(1, |_| true)?;
+    fn check_order(&mut self, context: &Context) -> Result<(), Error> {
+        let answer = self.read_until(1, context, |_| true)?;
         if answer == self.identification || self.identification.is_empty() {
             return Ok(());
         }
@@ -161,14 +277,14 @@ impl Meter {
         )))
     }
 
-    fn errors(&mut self) -> Result<Vec<String>, Error> {
+    fn errors(&mut self, context: &Context) -> Result<Vec<String>, Error> {
         let mut errors = Vec::new();
         if self.error_query.is_empty() {
             return Ok(errors);
         }
         for _ in 0..MAX_ERRORS {
-            self.connection.send(format!("{}{}", self.error_query, self.line_ending.text()))?;
-            let error = self.connection.line().map_err(|error| {
+            self.send(&self.error_query.clone(), context)?;
+            let error = self.line().map_err(|error| {
                 Error::unavailable(format!(
                     "`{}`: {error}; write `error_query: \"\"` for a device that has no queue of errors",
                     self.error_query
@@ -177,7 +293,7 @@ impl Meter {
             match Entry::of(&error) {
                 Entry::End => return Ok(errors),
                 Entry::Zero if !errors.is_empty() => return Ok(errors),
-                Entry::Zero => return self.check_order().map(|()| errors),
+                Entry::Zero => return self.check_order(context).map(|()| errors),
                 Entry::Error => {}
                 Entry::Unknown => {
                     let (query, answer) =

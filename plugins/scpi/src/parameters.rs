@@ -7,9 +7,12 @@ use inquisitor_sdk::{Accuracy, Error, tcp};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::waveform::Waveform;
+
 /// Parameters of the instrument.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-cleanup" = true))]
 pub(crate) struct Parameters {
     /// Where the device is, as `address: "10.0.0.7:5025"`. 5025 is the usual port. Or the name of a serial port, as `address: meter`.
     #[schemars(regex(pattern = tcp::ADDRESS_PATTERN))]
@@ -35,6 +38,10 @@ pub(crate) struct Parameters {
     /// UCUM codes for units that the device spells in its own way, as `units: { NADC: A }`.
     #[serde(default)]
     pub(crate) units: BTreeMap<String, String>,
+    /// The host sets this for a cleanup step, because the schema has `x-inquisitor-cleanup`.
+    #[serde(default, rename = "inquisitor:cleanup")]
+    #[schemars(skip)]
+    pub(crate) is_cleanup: bool,
 }
 
 /// What ends a command.
@@ -61,7 +68,7 @@ impl LineEnding {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Step {
-    /// Commands that are sent before the queries, as `commands: ["OUTP ON"]`.
+    /// Commands that are sent before the queries, as `commands: ["OUTP ON"]`. A step may have only commands.
     #[serde(default)]
     pub(crate) commands: Vec<String>,
     /// What to ask in this step, in place of the instrument's own queries.
@@ -81,6 +88,8 @@ pub(crate) struct Query {
     /// Whether each value of the answer is a reading of this quantity, as of a meter that gives many samples at once.
     #[serde(default)]
     pub(crate) all: bool,
+    /// How to read an answer that is a binary block of samples, as `waveform: { format: i16, sample_interval: ":WAV:XINC?" }`.
+    pub(crate) waveform: Option<Waveform>,
     /// What the answer is a value of, as `quantity: voltage`.
     #[schemars(regex(pattern = r"^[a-z][a-z0-9_]{0,63}$"))]
     pub(crate) quantity: String,
@@ -121,6 +130,13 @@ pub(crate) fn check_queries(queries: &[Query]) -> Result<(), Error> {
         }
         if let Some(Err(message)) = query.accuracy.map(|accuracy| accuracy.check()) {
             return Err(Error::invalid(format!("/queries/{index}/accuracy"), message));
+        }
+        if let Some(waveform) = &query.waveform {
+            let pointer = format!("/queries/{index}/waveform");
+            if query.all || query.field.is_some() {
+                return Err(Error::invalid(pointer, "reads all samples; leave out `all` and `field`"));
+            }
+            waveform.check(&pointer)?;
         }
     }
     Ok(())

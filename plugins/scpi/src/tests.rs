@@ -1,6 +1,9 @@
+mod bench;
+
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use inquisitor_payload::OVERLOAD;
 use inquisitor_sdk::testing::{Answer, Bench, Json, json};
 
 use super::*;

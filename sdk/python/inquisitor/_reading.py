@@ -2,7 +2,7 @@
 
 import math
 import numbers
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
@@ -32,8 +32,8 @@ class Reading:
 
     quantity: str
     """What was measured: lower-case letters, digits and underscores."""
-    value: Value
-    """What the instrument found. Numbers are finite."""
+    value: Value | Sequence[float]
+    """What the instrument found, or the samples of a waveform. Numbers are finite."""
     unit: str | None = None
     """UCUM code, as `V`, `Cel` or `%`. None: the unit that the plugin declares, else `1`."""
     uncertainty: float | None = None
@@ -44,6 +44,8 @@ class Reading:
     """When the quantity had this value. One without a time zone is UTC. None: while the step ran."""
     attributes: Mapping[str, Value] = field(default_factory=dict)
     """What else belongs to it, such as a channel; at most 32."""
+    sample_interval: float | None = None
+    """The seconds between two samples, if the value is a waveform. `time` is then that of the first sample."""
 
 
 def changed(how: str = "", *, gain: float = 1, offset: float = 0, simulated: bool = False) -> dict[str, Value]:
@@ -122,11 +124,37 @@ def checked(reading: Reading) -> Reading:
         checked_time(quantity, reading.time)
     if isinstance(value, str) and unit not in (None, "1"):
         raise TypeError(f"{quantity} is the text {value!r}, and no number in {unit}: write `float(…)` around what the device answered")
-    if not isinstance(value, (str, bytes, bool)):
+    if reading.sample_interval is not None:
+        value = samples(quantity, value, reading.sample_interval)
+    elif not isinstance(value, (str, bytes, bool)):
         value = number(quantity, value)
     return replace(
         reading, value=value, uncertainty=None if uncertainty is None else float(uncertainty), confidence=float(confidence)
     )
+
+
+def samples(quantity: str, values: Any, interval: Any) -> list[float]:
+    """The samples of a waveform as numbers that a host can use."""
+    if not is_number(interval) or not 0 < interval < math.inf:
+        raise ValueError(f"the sample interval of {quantity} is {interval!r}; write the seconds between two samples, as `1e-6`")
+    if isinstance(values, (str, bytes, bytearray)) or not isinstance(values, Iterable):
+        raise TypeError(f"{quantity} has a sample interval, so its value is a list of numbers, and no {type(values).__name__}")
+    converted = list(map(float, values))
+    if not converted:
+        raise ValueError(f"the waveform of {quantity} has no samples")
+    # One sum shows that all samples are ordinary numbers, far quicker than a check of each.
+    if sum(map(abs, converted)) < OVERLOAD:
+        return converted
+    return [number(f"a sample of {quantity}", value) for value in converted]
+
+
+def sample_times(count: int, interval: float, first: datetime | None, now: int) -> list[int]:
+    """The times of a waveform's samples, in nanoseconds since the Unix epoch. Without a first time, the waveform ends `now`."""
+    step = interval * 1e9
+    start = now - round((count - 1) * step) if first is None else nanoseconds(first)
+    if not -(2**63) <= start <= start + count * step < 2**63:
+        raise ValueError(f"{count} samples at {interval} s reach beyond the years {YEARS[0]} to {YEARS[1]}")
+    return [start + round(index * step) for index in range(count)]
 
 
 def checked_time(subject: str, time: Any) -> datetime:

@@ -202,6 +202,40 @@ impl Series {
         }
     }
 
+    /// A waveform: values that were sampled every `sample_interval` seconds, the first of them at `start`, in
+    /// nanoseconds since the Unix epoch.
+    ///
+    /// The times are rounded to nanoseconds. The attribute `sample_interval` keeps the exact interval, which may be shorter.
+    ///
+    /// ```
+    /// # use inquisitor_sdk::Series;
+    /// let series = Series::waveform("voltage", vec![0.0, 1.6, 3.3], 1_000, 2e-6)?.unit("V");
+    /// assert_eq!(series.times, [1_000, 3_000, 5_000]);
+    /// # Ok::<(), inquisitor_sdk::Error>(())
+    /// ```
+    ///
+    /// # Errors
+    /// If the interval is not above zero, or is so long that the last sample has no valid time.
+    pub fn waveform(
+        quantity: impl Into<String>,
+        values: Vec<f64>,
+        start: i64,
+        sample_interval: f64,
+    ) -> Result<Self, InvalidReading> {
+        let nanoseconds = sample_interval * 1e9;
+        let end = start as f64 + values.len() as f64 * nanoseconds;
+        let is_valid = sample_interval > 0.0 && end < i64::MAX as f64;
+        if !is_valid {
+            let problem = format!(
+                "the sample interval is {sample_interval:?} s; it must be above zero, and the waveform must end before the year 2262"
+            );
+            return Err(InvalidReading { quantity: quantity.into(), problem });
+        }
+        let time_of = |index: usize| start.saturating_add((index as f64 * nanoseconds).round() as i64);
+        let times = (0..values.len()).map(time_of).collect();
+        Ok(Self::of(quantity, values).times(times).attribute("sample_interval", sample_interval))
+    }
+
     /// UCUM code of the unit, if it is not the declared one.
     #[must_use]
     pub fn unit(mut self, unit: impl Into<String>) -> Self {
@@ -554,6 +588,16 @@ mod tests {
             .attribute("inquisitor:lost-until", 20);
         let (readings, _) = observation.into_parts();
         assert_eq!((readings.len(), &readings[0]), (2, &expected));
+    }
+
+    #[test]
+    fn a_waveform_keeps_an_interval_below_a_nanosecond() {
+        let series = Series::waveform("temperature", vec![0.0; 6], 100, 4e-10).unwrap();
+        assert_eq!(series.times, [100, 100, 101, 101, 102, 102]);
+        assert_eq!(series.attributes, [("sample_interval".to_owned(), Value::Number(4e-10))]);
+        for interval in [0.0, -1.0, f64::NAN, f64::INFINITY, 1e30] {
+            assert!(Series::waveform("temperature", vec![0.0; 2], 0, interval).is_err(), "{interval}");
+        }
     }
 
     #[test]

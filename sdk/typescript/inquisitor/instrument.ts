@@ -18,9 +18,14 @@ export type Schemas = Record<string, { type: keyof Types; description?: string; 
 
 export type Parameters<S extends Schemas> = { [Name in keyof S]: Types[S[Name]["type"]] };
 
+export type Samples = number[] | Float64Array | Float32Array;
+
 export interface Reading<Quantity extends string = string> {
   quantity: Quantity;
-  value: Value;
+  /** One value, or the samples of a waveform. */
+  value: Value | Samples;
+  /** The seconds between two samples, if the value is a waveform. `time` is then that of the first sample. */
+  sampleInterval?: number;
   /** A UCUM code. The default is the declared unit. */
   unit?: string;
   /** The standard uncertainty, in the same unit. */

@@ -4,6 +4,7 @@ import json
 import logging
 import random
 import sys
+import time
 from collections.abc import Iterator
 from datetime import timedelta
 from typing import Any, Self
@@ -12,7 +13,7 @@ import inquisitor_about as about
 from componentize_py_types import Err
 from inquisitor._errors import InvalidParameter, Unavailable, explain, is_transient
 from inquisitor._host import Column, Facts
-from inquisitor._reading import EPOCH, Reading, Value, nanoseconds
+from inquisitor._reading import EPOCH, Reading, nanoseconds, sample_times
 from inquisitor._session import Session as Work
 from wit_world.exports import instrument
 from wit_world.imports import context, state, substrate
@@ -51,7 +52,7 @@ class Session(instrument.Session):
 
     def observe(self, step: instrument.Step) -> types.Observation:
         readings = answered(self.work.observe, step.name, json.loads(step.parameters))
-        return types.Observation([reading(one) for one in readings], [])
+        return answered(observation, readings)
 
     def checkpoint(self) -> bytes:
         raise Err(types.Error_Failed("state is kept between steps; there is no checkpoint"))
@@ -129,11 +130,33 @@ def pulled(function: Any, *arguments: Any) -> Any:
 def values(column: substrate.Column) -> list[Any]:
     given: list[Any] = column.values.value
     if isinstance(column.values, substrate.ColumnValues_Timestamp):
-        given = [EPOCH + timedelta(microseconds=time / 1000) for time in given]
+        given = [EPOCH + timedelta(microseconds=since / 1000) for since in given]
     present = column.present
     if present is None:
         return given
     return [value if present[row // 8] >> row % 8 & 1 else None for row, value in enumerate(given)]
+
+
+def observation(readings: list[Reading]) -> types.Observation:
+    single = [reading(one) for one in readings if one.sample_interval is None]
+    if len(single) == len(readings):
+        return types.Observation(single, [])
+    # All waveforms end at the same time, so that the samples of two channels have the same times.
+    now = time.time_ns()
+    return types.Observation(single, [series(one, float(one.sample_interval), now) for one in readings if one.sample_interval])
+
+
+def series(given: Reading, interval: float, now: int) -> types.Series:
+    assert isinstance(given.value, list)
+    return types.Series(
+        given.quantity,
+        given.unit or about.UNITS.get(given.quantity, "1"),
+        sample_times(len(given.value), interval, given.time, now),
+        given.value,
+        [] if given.uncertainty is None else [given.uncertainty],
+        given.confidence,
+        attributes({**given.attributes, "sample_interval": interval}),
+    )
 
 
 def reading(given: Reading) -> types.Reading:
@@ -148,7 +171,7 @@ def reading(given: Reading) -> types.Reading:
     )
 
 
-def variant(value: Value) -> Any:
+def variant(value: Any) -> Any:
     match value:
         case bool():
             return types.Value_Boolean(value)

@@ -47,7 +47,7 @@ function cell({ values, present }: { values: { tag: string; val: Value[] }; pres
   return Number.isSafeInteger(Number(value)) ? Number(value) : value;
 }
 
-function variant(name: string, val: Value): Variant {
+function variant(name: string, val: Reading["value"]): Variant {
   const tags: Record<string, string> = { number: "number", bigint: "integer", string: "text", boolean: "boolean" };
   const tag = val instanceof Uint8Array ? "bytes" : tags[typeof val];
   if (!tag) throw new Error(`the value of ${name} is ${JSON.stringify(val)}`);
@@ -63,8 +63,40 @@ function lowered({ quantity, value, unit = "1", uncertainty, confidence = 1, tim
     uncertainty,
     confidence,
     time: time && BigInt(time.getTime()) * 1_000_000n,
-    attributes: Object.entries(attributes).map(([name, one]) => ({ name, value: variant(name, one) })),
+    attributes: loweredAttributes(attributes),
   };
+}
+
+/** A waveform as a series. Without a time of its own, its last sample has the time `end`. */
+function series(waveform: Reading, end: bigint): object {
+  const { quantity, value, sampleInterval = 0, unit = "1", uncertainty, confidence = 1, time, attributes = {} } = waveform;
+  if (!(sampleInterval > 0 && sampleInterval < Infinity)) throw new Error(`the sample interval of ${quantity} is ${sampleInterval}, and must be above zero`);
+  if (typeof value !== "object" || value.length === 0) throw new Error(`${quantity} has a sample interval, so its value is an array of at least one number`);
+  const step = sampleInterval * 1e9;
+  const start = time ? BigInt(time.getTime()) * 1_000_000n : end - BigInt(Math.round((value.length - 1) * step));
+  const times = new BigInt64Array(value.length);
+  for (let index = 0; index < times.length; index++) times[index] = start + BigInt(Math.round(index * step));
+  return {
+    quantity,
+    unit,
+    times,
+    values: new Float64Array(value),
+    uncertainties: new Float64Array(uncertainty === undefined ? [] : [uncertainty]),
+    confidence,
+    attributes: loweredAttributes({ ...attributes, sample_interval: sampleInterval }),
+  };
+}
+
+function loweredAttributes(attributes: Record<string, Value>): object[] {
+  return Object.entries(attributes).map(([name, one]) => ({ name, value: variant(name, one) }));
+}
+
+function observation(all: Reading[]): object {
+  const readings = all.filter((one) => one.sampleInterval === undefined).map(lowered);
+  if (readings.length === all.length) return { readings, series: [] };
+  // All waveforms end at the same time, so that the samples of two channels have the same times.
+  const end = BigInt(Date.now()) * 1_000_000n;
+  return { readings, series: all.filter((one) => one.sampleInterval !== undefined).map((one) => series(one, end)) };
 }
 
 function failure(error: unknown): Variant {
@@ -95,9 +127,9 @@ export function exportsOf(own: Instrument, about: { name: string; version: strin
       try {
         const before = decode(kept.load() ?? encode("{}"));
         const state = JSON.parse(before);
-        const readings = observe(own, this.parameters, state, { connect, request, rows, now, sleep }).map(lowered);
+        const observed = observation(observe(own, this.parameters, state, { connect, request, rows, now, sleep }));
         if (JSON.stringify(state) !== before) kept.store(encode(JSON.stringify(state)));
-        return { readings, series: [] };
+        return observed;
       } catch (error) {
         throw failure(error);
       }

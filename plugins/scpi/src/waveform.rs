@@ -1,0 +1,208 @@
+//! Reads a binary block of samples into a series.
+
+use inquisitor_payload::OVERLOAD;
+use inquisitor_sdk::{Context, Error, Series};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::answer::start_of;
+use crate::meter::Meter;
+use crate::parameters::Query;
+
+/// Most samples of a waveform. Each takes up to 32 bytes of the sandbox's memory.
+const MAX_SAMPLES: usize = 1_000_000;
+/// A sample from this size on is an overload. 32 bits cannot hold 9.9E37 exactly.
+const LEAST_OVERLOAD: f64 = 9.895e37;
+/// The samples that stand for 9.91E37, which means "not a number".
+const NOT_A_NUMBER: std::ops::Range<f64> = 9.905e37..9.915e37;
+
+/// The samples of a binary block. A value is `(sample - reference) * scale + offset`.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Waveform {
+    /// The type of each sample: `u8`, `i8`, `u16`, `i16`, `u32`, `i32`, `f32` or `f64`.
+    format: Format,
+    /// Whether a sample begins with its most significant byte (`big`, the default) or its least significant one (`little`).
+    #[serde(default)]
+    byte_order: ByteOrder,
+    /// The seconds between two samples, as `sample_interval: 1.0e-9` or `sample_interval: ":WAV:XINC?"`.
+    sample_interval: Number,
+    /// The size of one step of a sample, in the query's unit. The default is 1.
+    scale: Option<Number>,
+    /// The value of a sample that equals `reference`, in the query's unit. The default is 0.
+    offset: Option<Number>,
+    /// The sample that stands for `offset`. The default is 0.
+    reference: Option<Number>,
+    /// The lowest and the highest sample of the device's range, as `clipped_at: [0, 255]`. A sample that reaches one is an overload.
+    clipped_at: Option<[f64; 2]>,
+}
+
+/// A number, or the query that the device answers with the number.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(untagged, expecting = "write a number, or a query such as \":WAV:XINC?\"")]
+enum Number {
+    Given(f64),
+    Asked(String),
+}
+
+/// The type of a sample.
+#[derive(Debug, Clone, Copy, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+enum Format {
+    U8,
+    I8,
+    U16,
+    I16,
+    U32,
+    I32,
+    F32,
+    F64,
+}
+
+/// The order of the bytes of a sample.
+#[derive(Debug, Clone, Copy, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+enum ByteOrder {
+    #[default]
+    Big,
+    Little,
+}
+
+impl Waveform {
+    /// Checks that the schema cannot express. `pointer` leads to the waveform in the parameters.
+    pub(crate) fn check(&self, pointer: &str) -> Result<(), Error> {
+        let invalid = |field: &str, message: &str| Err(Error::invalid(format!("{pointer}/{field}"), message));
+        for (field, number) in [
+            ("sample_interval", Some(&self.sample_interval)),
+            ("scale", self.scale.as_ref()),
+            ("offset", self.offset.as_ref()),
+            ("reference", self.reference.as_ref()),
+        ] {
+            if matches!(number, Some(Number::Asked(query)) if !query.contains('?')) {
+                return invalid(field, "is neither a number nor a query, which has a question mark");
+            }
+        }
+        if matches!(self.sample_interval, Number::Given(seconds) if seconds <= 0.0) {
+            return invalid("sample_interval", "must be above zero");
+        }
+        if self.clipped_at.is_some_and(|[lowest, highest]| lowest >= highest) {
+            return invalid("clipped_at", "must begin with the lower sample, as `clipped_at: [0, 255]`");
+        }
+        Ok(())
+    }
+
+    /// Ask for the block and its scales. The last sample gets the time `end`.
+    pub(crate) fn read(
+        &self,
+        query: &Query,
+        end: i64,
+        meter: &mut Meter,
+        context: &Context,
+    ) -> Result<Series, Error> {
+        let size = self.format.size();
+        let data = meter.block(&query.ask, MAX_SAMPLES * size, context)?;
+        let unusable = |why: String| Error::failed(format!("`{}` was answered with {why}", query.ask));
+        if data.is_empty() {
+            return Err(unusable("an empty block; has the device captured a waveform?".to_owned()));
+        }
+        if !data.len().is_multiple_of(size) {
+            return Err(unusable(format!("{} bytes, but a sample has {size}; check `format`", data.len())));
+        }
+
+        // The scales are asked after the samples, because a query for samples may capture a new waveform.
+        let interval = self.sample_interval.value(meter, context)?;
+        let mut value_or = |number: &Option<Number>, default: f64| match number {
+            Some(number) => number.value(meter, context),
+            None => Ok(default),
+        };
+        let scale = value_or(&self.scale, 1.0)?;
+        let offset = value_or(&self.offset, 0.0)?;
+        let reference = value_or(&self.reference, 0.0)?;
+        if scale == 0.0 {
+            return Err(unusable("a waveform whose scale is 0, so its samples say nothing".to_owned()));
+        }
+
+        let [lowest, highest] = self.clipped_at.unwrap_or([-LEAST_OVERLOAD, LEAST_OVERLOAD]);
+        let mut values = Vec::with_capacity(data.len() / size);
+        let mut largest = 0.0_f64;
+        for bytes in data.chunks_exact(size) {
+            let sample = self.format.decode(bytes, self.byte_order);
+            // Leaving the sample out would move all later ones in time.
+            if sample.is_nan() || NOT_A_NUMBER.contains(&sample.abs()) {
+                let position = values.len() + 1;
+                return Err(unusable(format!(
+                    "a block whose sample {position} is no number; check `format` and `byte_order`"
+                )));
+            }
+            if sample >= highest {
+                values.push(OVERLOAD * scale.signum());
+            } else if sample <= lowest {
+                values.push(-OVERLOAD * scale.signum());
+            } else {
+                let value = (sample - reference) * scale + offset;
+                largest = largest.max(value.abs());
+                values.push(value);
+            }
+        }
+
+        let duration = ((values.len() - 1) as f64 * (interval * 1e9)).round() as i64;
+        let series =
+            Series::waveform(query.quantity.as_str(), values, end.saturating_sub(duration), interval)?;
+        let series = series.unit(query.unit.as_str());
+        // All samples get the uncertainty of the largest. One number for each would double the size of the series.
+        Ok(match query.accuracy.and_then(|accuracy| accuracy.uncertainty(largest)) {
+            Some(uncertainty) => series.uncertainty(uncertainty),
+            None => series,
+        })
+    }
+}
+
+impl Number {
+    fn value(&self, meter: &mut Meter, context: &Context) -> Result<f64, Error> {
+        let query = match self {
+            Self::Given(number) => return Ok(*number),
+            Self::Asked(query) => query,
+        };
+        let answer = meter.ask(query, context)?;
+        // Some devices repeat the query's header: `:WFMOUTPRE:XINCR 4.0E-9`.
+        let text = match answer.trim().split_once(' ') {
+            Some((header, rest)) if header.starts_with(':') => rest,
+            _ => &answer,
+        };
+        match text.trim().parse::<f64>() {
+            Ok(number) if number.abs() < LEAST_OVERLOAD => Ok(number),
+            _ => Err(Error::failed(format!(
+                "`{query}` was answered with `{}`, which is no number",
+                start_of(answer.trim())
+            ))),
+        }
+    }
+}
+
+impl Format {
+    /// The bytes of one sample.
+    fn size(self) -> usize {
+        match self {
+            Self::U8 | Self::I8 => 1,
+            Self::U16 | Self::I16 => 2,
+            Self::U32 | Self::I32 | Self::F32 => 4,
+            Self::F64 => 8,
+        }
+    }
+
+    fn decode(self, bytes: &[u8], order: ByteOrder) -> f64 {
+        let append = |bits: u64, byte: &u8| (bits << 8) | u64::from(*byte);
+        let bits = match order {
+            ByteOrder::Big => bytes.iter().fold(0, append),
+            ByteOrder::Little => bytes.iter().rev().fold(0, append),
+        };
+        match self {
+            Self::U8 | Self::U16 | Self::U32 => bits as f64,
+            Self::I8 => f64::from(bits as i8),
+            Self::I16 => f64::from(bits as i16),
+            Self::I32 => f64::from(bits as i32),
+            Self::F32 => f64::from(f32::from_bits(bits as u32)),
+            Self::F64 => f64::from_bits(bits),
+        }
+    }
+}
