@@ -18,6 +18,7 @@ pub const SDK: &[(&str, &str)] = files!("../../python/":
     "inquisitor/_component/event_loop.py"
     "inquisitor/_component/inquisitor_component.py"
     "inquisitor/_component/instrument.py"
+    "inquisitor/_component/long_sleeps.py"
     "inquisitor/_component/no_tls.py"
     "inquisitor/_component/time_zones.py"
     "inquisitor/_component/wasi_http.py"

@@ -7,6 +7,7 @@ import sys
 from importlib import import_module
 
 import event_loop
+import long_sleeps
 import no_tls
 import time_zones
 import wasi_http
@@ -25,6 +26,7 @@ for name in ("getuid", "geteuid", "getgid", "getegid"):
         setattr(os, name, lambda: 0)
 
 event_loop.install()
+long_sleeps.install()
 time_zones.install()
 wasi_http.install()
 sys.modules["ssl"] = no_tls

@@ -10,6 +10,7 @@ from datetime import timedelta
 from typing import Any, Self
 
 import inquisitor_about as about
+import long_sleeps
 from componentize_py_types import Err
 from inquisitor._errors import InvalidParameter, Unavailable, explain, is_transient
 from inquisitor._host import Column, Facts
@@ -40,6 +41,7 @@ class Session(instrument.Session):
     def open(cls, parameters: str) -> Self:
         # The generator's state is that of the build until the host's randomness takes its place.
         random.seed()
+        long_sleeps.arm()
         return answered(cls, {**about.DEFAULTS, **json.loads(parameters)})
 
     def calibrate(self) -> instrument.Calibration:

@@ -74,14 +74,13 @@ function series(waveform: Reading, end: bigint): object {
   if (typeof value !== "object" || value.length === 0) throw new Error(`${quantity} has a sample interval, so its value is an array of at least one number`);
   const step = sampleInterval * 1e9;
   const start = time ? BigInt(time.getTime()) * 1_000_000n : end - BigInt(Math.round((value.length - 1) * step));
-  const times = new BigInt64Array(value.length);
-  for (let index = 0; index < times.length; index++) times[index] = start + BigInt(Math.round(index * step));
+  const values = Array.from(value);
   return {
     quantity,
     unit,
-    times,
-    values: new Float64Array(value),
-    uncertainties: new Float64Array(uncertainty === undefined ? [] : [uncertainty]),
+    times: values.map((_, index) => start + BigInt(Math.round(index * step))),
+    values,
+    uncertainties: uncertainty === undefined ? [] : [uncertainty],
     confidence,
     attributes: loweredAttributes({ ...attributes, sample_interval: sampleInterval }),
   };
