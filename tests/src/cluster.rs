@@ -242,6 +242,14 @@ impl Cluster {
             return;
         }
         self.signal(number, "TERM");
+        self.until_stopped(number);
+    }
+
+    /// Waits until a member that was asked to stop has ended.
+    ///
+    /// # Panics
+    /// If it does not end, or ends with an error.
+    pub fn until_stopped(&mut self, number: usize) {
         let Some(mut child) = self.members[number].child.take() else { return };
         let status = self.until("the end of a member", || child.try_wait().ok().flatten());
         assert!(status.success(), "{status}; {}", self.log(number));

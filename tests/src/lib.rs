@@ -8,6 +8,7 @@ pub mod faults;
 pub mod http;
 pub mod netns;
 pub mod peers;
+pub mod scope;
 pub mod server;
 pub mod stranger;
 pub mod usage;
@@ -141,8 +142,15 @@ pub(crate) fn settle(command: &mut Command) {
         .env("HOME", &home)
         .env("XDG_CONFIG_HOME", home.join("config"))
         .env("XDG_CACHE_HOME", home.join("cache"))
+        // Each test gets its own notes on devices, because a later test may get the same port.
+        .env("XDG_STATE_HOME", home.join("state").join(STATE_FOLDER.as_str()))
         .env("NO_COLOR", "1");
 }
+
+static STATE_FOLDER: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| {
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default();
+    format!("{}-{}", now.as_nanos(), std::process::id())
+});
 
 /// The result of a finished command.
 #[derive(Debug)]

@@ -61,6 +61,15 @@ pub(crate) fn display(quiet: bool) -> Display {
 }
 
 impl Display {
+    /// Shows a line that the user must see, even if the display is silent.
+    pub(crate) fn announce(&self, line: &str) {
+        let line = printable(line);
+        match self.0.as_ref() {
+            Kind::Bars(bars) => bars.all.suspend(|| print::note(&line)),
+            Kind::Silent | Kind::Lines(_) => print::note(&line),
+        }
+    }
+
     pub(crate) fn show(&self, progress: &Progress) {
         match self.0.as_ref() {
             Kind::Silent => {}
@@ -108,7 +117,9 @@ fn of_engine(event: Event) -> Option<Progress> {
             Progress::Note(format!("{step}: {} missed", counted(rounds, "round")))
         }
         Event::Ended { .. } => Progress::Ended,
-        Event::Called { .. } | Event::Updated { .. } | Event::StateChanged(_) => return None,
+        // `run` reports these itself, because they must show even with `--quiet`.
+        Event::Asked { .. } | Event::CleanupFailed { .. } | Event::WaitingForDevice { .. } => return None,
+        Event::StepWaiting { .. } | Event::Called { .. } | Event::Updated { .. } | Event::StateChanged(_) => return None,
     })
 }
 

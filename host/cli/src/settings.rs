@@ -191,6 +191,12 @@ pub(crate) fn default_cache_dir() -> PathBuf {
     folder.join("inquisitor")
 }
 
+/// The folder in which commands leave notes for later commands of the same user.
+pub(crate) fn state_dir() -> PathBuf {
+    let folder = etcetera::choose_base_strategy().ok().and_then(|folders| folders.state_dir());
+    folder.map_or_else(default_cache_dir, |folder| folder.join("inquisitor"))
+}
+
 /// Default folder for the state of a host.
 ///
 /// # Errors

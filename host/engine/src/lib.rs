@@ -19,7 +19,7 @@
 //! | `periods` | `Keeper` | closes each period with a finding and reports, and judges ranges |
 //! | `series` | `Archiver`, [`SeriesReader`] | archives readings, and reads any range of them |
 //! | `conclude` | `Concluder` | draws findings, delivers reports, and queues notices |
-//! | `run` | `Run` | orders the steps of one inquiry, and leases, retries and records each |
+//! | `run` | `Run` | orders the steps of one inquiry, holds its devices, and leases, retries and records each step |
 //! | `history` | `History` | holds the readings that a finding is drawn from |
 //! | `basis` | | what a continuous finding was drawn from |
 //! | [`placement`] | `Pool` | chooses the executor of an attempt |
@@ -52,6 +52,6 @@ pub use self::error::EngineError;
 pub use self::files::FileProblem;
 pub use self::history::load::outcome as observed_in;
 pub use self::periods::{DrawnPeriod, PeriodWithReport, Purpose, SeriesRange, observed_for};
-pub use self::run::next_attempt;
+pub use self::run::{Holder, device_holder, next_attempt};
 pub use self::series::{Revisions, SeriesReader, read_chunk};
 pub use self::submit::{Submission, Submitted};

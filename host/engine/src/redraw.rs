@@ -17,7 +17,7 @@ use inquisitor_report::word;
 
 pub use crate::basis::{EarlierPeriod, Edit, PeriodBasis, RoundsBasis};
 use crate::history::load::{observed, round_of};
-use crate::history::{History, Occasion, counts};
+use crate::history::{History, Occasion, counts, only_sets};
 use crate::periods::judge::{self, Judged};
 
 static NEVER: AtomicBool = AtomicBool::new(false);
@@ -82,6 +82,10 @@ pub fn once(plan: &Plan, mut records: FinalRecords) -> Result<Option<Redrawn>, R
         let FinalRecord { record, readings } =
             records.remove(&(position, 0)).ok_or_else(|| not_kept(plan, position, 0))?;
         history.push(round_of(plan, position, 0, &record, observed(step, &record, readings)));
+    }
+    for (position, _) in plan.steps.iter().enumerate().filter(|(_, step)| only_sets(plan, step)) {
+        let one = records.get(&(position, 0)).ok_or_else(|| not_kept(plan, position, 0))?;
+        history.push_setting(plan, position, &one.record);
     }
     let finding = history.conclude(plan, Occasion::default(), &NEVER);
     Ok(finding.map(|finding| Redrawn {

@@ -11,6 +11,8 @@ pub(crate) enum Stop {
     TimedOut,
     /// This host hands the inquiry back, so that a driver can continue it later.
     HandedBack,
+    /// A procedure that does not resume was interrupted, or this host is stopping.
+    Interrupted,
     /// A step with `break_on_failure` failed.
     Broken { step: String, message: String },
     /// No finding can be computed.
@@ -18,10 +20,12 @@ pub(crate) enum Stop {
 }
 
 /// The external signals that can stop the driver of an inquiry.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Signals {
     pub(crate) end: CancellationToken,
     pub(crate) hand_back: CancellationToken,
+    /// Takes the place of `hand_back` while a procedure that does not resume runs its steps.
+    pub(crate) interrupt: CancellationToken,
     /// The time at which the timeout of the whole inquiry expires.
     pub(crate) deadline: Option<tokio::time::Instant>,
 }
@@ -33,6 +37,7 @@ impl Signals {
             biased;
             () = self.end.cancelled() => Stop::Asked,
             () = past(self.deadline) => Stop::TimedOut,
+            () = self.interrupt.cancelled() => Stop::Interrupted,
             () = self.hand_back.cancelled() => Stop::HandedBack,
         }
     }
@@ -44,7 +49,13 @@ impl Signals {
 
     /// Returns the signals that still apply while the inquiry is ending. Only the hand-back signal does.
     pub(crate) fn while_ending(&self) -> Self {
-        Self { end: CancellationToken::new(), hand_back: self.hand_back.clone(), deadline: None }
+        Self { hand_back: self.hand_back.clone(), ..Self::default() }
+    }
+
+    /// Returns the signals for the steps of a procedure that does not resume. Such a procedure cannot be handed
+    /// back, so that signal ends it instead.
+    pub(crate) fn without_resuming(&self) -> Self {
+        Self { hand_back: CancellationToken::new(), interrupt: self.hand_back.clone(), ..self.clone() }
     }
 }
 

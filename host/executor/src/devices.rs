@@ -18,13 +18,17 @@ use inquisitor_values::{Failure, InquiryId};
 use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, timeout_at};
+use inquisitor_manifest::plan::Plan;
 
 /// The longest time that a call waits for a device, regardless of the manifest's attempt timeout.
 const LONGEST_WAIT: Duration = Duration::from_secs(1800);
 
+/// A device, as far as the host can tell one from another.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-enum Device {
+pub enum Device {
+    /// The serial port with this name.
     Serial(String),
+    /// The device at this `host:port`.
     Tcp(String),
 }
 
@@ -48,7 +52,7 @@ impl fmt::Display for Device {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Serial(name) => write!(formatter, "the serial port `{name}`"),
-            Self::Tcp(address) => write!(formatter, "the exclusive device `{address}`"),
+            Self::Tcp(address) => write!(formatter, "the device `{address}`"),
         }
     }
 }
@@ -56,23 +60,51 @@ impl fmt::Display for Device {
 /// The devices that an instrument may reach, each mapped to whether the instrument needs exclusive access to
 /// it.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Devices(BTreeMap<Device, bool>);
+pub struct Devices(BTreeMap<Device, bool>);
 
 impl Devices {
-    pub(crate) fn of(granted: &Capabilities) -> Self {
+    /// Returns the devices that these capabilities grant.
+    pub fn of(granted: &Capabilities) -> Self {
         let mut devices: BTreeMap<_, _> = granted.tcp.iter().map(|to| (Device::tcp(to), false)).collect();
         devices.extend(granted.exclusive.iter().map(|to| (Device::tcp(to), true)));
         devices.extend(granted.serial.iter().map(|name| (Device::Serial(name.clone()), true)));
         Self(devices)
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    /// Returns the devices of all steps of a plan. An HTTP server counts as a device only if a cleanup calls it.
+    pub fn of_plan(plan: &Plan) -> Self {
+        let mut devices = BTreeMap::new();
+        for step in &plan.steps {
+            let mut granted = plan.capabilities_of_step(step);
+            if step.is_cleanup {
+                granted.tcp.append(&mut granted.http);
+            }
+            for (device, is_exclusive) in Self::of(&granted).0 {
+                *devices.entry(device).or_default() |= is_exclusive;
+            }
+        }
+        Self(devices)
+    }
+
+    /// Returns each device, and whether it is exclusive.
+    pub fn iter(&self) -> impl Iterator<Item = (&Device, bool)> {
+        self.0.iter().map(|(device, is_exclusive)| (device, *is_exclusive))
+    }
+
+    /// Returns a device that both sets contain.
+    pub fn shared_with(&self, others: &Self) -> Option<&Device> {
+        self.0.keys().find(|device| others.0.contains_key(device))
+    }
+
+    /// Returns whether the set has no device.
+    pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Returns whether the two sets share a device that at least one of them marks as exclusive.
-    pub(crate) fn conflict_with(&self, others: &Self) -> bool {
-        self.0.iter().any(|(device, mine)| others.0.get(device).is_some_and(|theirs| *mine || *theirs))
+    /// Returns a device that both sets contain, and that at least one of them marks as exclusive.
+    pub fn conflict_with(&self, others: &Self) -> Option<&Device> {
+        let conflicts = |(device, mine): &(&Device, bool)| others.0.get(device).is_some_and(|theirs| *mine || *theirs);
+        self.iter().find(conflicts).map(|(device, _)| device)
     }
 
     pub(crate) fn has_exclusive_address(&self) -> bool {
@@ -207,9 +239,9 @@ mod tests {
             let exclusive = if is_exclusive { tcp.clone() } else { Vec::new() };
             Devices::of(&Capabilities { tcp, exclusive, ..Capabilities::default() })
         };
-        assert!(address("Meter.lab.:5025", true).conflict_with(&address("meter.lab:5025", false)));
-        assert!(address("[::ffff:10.0.0.7]:1", false).conflict_with(&address("10.0.0.7:1", true)));
-        assert!(!address("a:1", false).conflict_with(&address("a:1", false)));
-        assert!(!address("a:1", true).conflict_with(&address("a:2", true)));
+        assert!(address("Meter.lab.:5025", true).conflict_with(&address("meter.lab:5025", false)).is_some());
+        assert!(address("[::ffff:10.0.0.7]:1", false).conflict_with(&address("10.0.0.7:1", true)).is_some());
+        assert!(address("a:1", false).conflict_with(&address("a:1", false)).is_none());
+        assert!(address("a:1", true).conflict_with(&address("a:2", true)).is_none());
     }
 }

@@ -228,6 +228,17 @@ impl LocalExecutor {
         self.sources.forget(inquiry);
     }
 
+    /// Waits until the calls of an inquiry have ended, after the futures of their attempts were dropped. This takes
+    /// at most [`LONGEST_ENDING`](crate::LONGEST_ENDING).
+    pub async fn calls_ended(&self, inquiry: &InquiryId) {
+        self.sandbox.calls_ended(inquiry).await;
+    }
+
+    /// Returns the time limit of one attempt of an inquiry.
+    pub fn attempt_timeout(&self, inquiry: &Inquiry) -> Duration {
+        attempt_timeout(inquiry, &self.requests.limits.of_call(inquiry, 0))
+    }
+
     /// Transfers a step's open session, if this host has one, to the same step of the successor inquiry.
     pub fn pass_session(&self, predecessor: &InquiryId, successor: &InquiryId, step: &str) {
         self.sandbox.pass_on(predecessor, successor, step);
@@ -308,6 +319,7 @@ impl LocalExecutor {
                 Some(instrument) => {
                     let call = Call { host: self.host(), attempt, id, instrument, parameters, started };
                     let report = self.call(&call, state, &mut progress).await.unwrap_or_else(Report::failed);
+                    progress.running.turn = None;
                     attempt
                         .observer
                         .event(&attempt.inquiry.id, called(&call, &report, progress.running.since));
@@ -347,7 +359,10 @@ impl LocalExecutor {
         let of = PluginUse::new(&inquiry.bounds.tenant, instrument);
         let limits = self.requests.limits.of_call(inquiry, 0);
         let timeout = attempt_timeout(inquiry, &limits);
-        self.wait_for_breaker(instrument, &of, timeout).await?;
+        // A device may be on, so a cleanup is tried even if its plugin keeps failing.
+        if !attempt.step.is_cleanup {
+            self.wait_for_breaker(instrument, &of, timeout).await?;
+        }
 
         let secrets =
             || self.requests.secrets.redactor(&self.host().egress.resolver(&inquiry.bounds), inquiry);
@@ -370,7 +385,7 @@ impl LocalExecutor {
                     .map_err(|error| progress.failed(error, &secrets()))?,
             );
         }
-        let _turn = self.sandbox.turn(attempt, timeout).await?;
+        progress.running.turn = self.sandbox.turn(attempt, timeout).await?;
         // Count the call against its tenant's share here, unless the leader has already done so. The leader
         // never counts attempts that need a serial port or an exclusive device.
         let is_counted = attempt.is_counted && {
@@ -379,7 +394,7 @@ impl LocalExecutor {
         };
         let _slot = self.call_slots.wait((!is_counted).then_some(&of.tenant), 1).await;
         let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
-        let prepared =
+        let mut prepared =
             prepared.map_err(|_| timed_out(timeout))?.map_err(|error| progress.failed(error, &secrets()))?;
         progress.data_written = prepared.data.as_ref().and_then(|data| data.written);
 
@@ -388,6 +403,11 @@ impl LocalExecutor {
             .catalogue
             .plugin(&self.sandbox.runtime, self.host().store.as_ref(), &instrument.digest)
             .await;
+        if let Ok(plugin) = &plugin
+            && attempt.step.is_cleanup
+        {
+            plugin.description().mark_cleanup(&mut prepared.request.parameters);
+        }
         let mut report = match plugin {
             Ok(plugin) => self.sandbox.call(call, &plugin, &prepared, &mut progress.running).await,
             Err(message) => Report::failed(Failure::Host { message }),

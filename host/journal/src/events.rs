@@ -27,6 +27,13 @@ pub enum Event {
         /// The inquiry that holds the device. `None` if it belongs to another tenant.
         holder: Option<InquiryId>,
     },
+    /// A step waits before it begins, as its `wait` says.
+    StepWaiting {
+        /// Name of the step.
+        step: String,
+        /// The time that it waits, in milliseconds.
+        wait_ms: u64,
+    },
     /// A step waits for the operator's answer.
     Asked {
         /// Name of the step.

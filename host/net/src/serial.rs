@@ -66,6 +66,11 @@ impl Ports {
         self.0.get(name)
     }
 
+    /// The path of the device behind the port with this name.
+    pub fn device_of(&self, name: &str) -> Option<&str> {
+        self.0.get(name).map(|port| port.settings.device.as_str())
+    }
+
     /// The names of all ports, in ascending order.
     pub fn names(&self) -> Vec<String> {
         self.0.keys().cloned().collect()

@@ -14,6 +14,8 @@ use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use serde_json::json;
+use inquisitor_engine::outcomes;
+use inquisitor_report::failed_cleanups;
 
 use crate::batch::{Batch, Content, discard_verdict};
 use crate::due::Situation;
@@ -73,17 +75,33 @@ impl Outbox {
         for Saved { tenant, name, value: notice, .. } in [unsaved, sender.conductor.all_saved(None)?].concat()
         {
             let VerdictNotice { inquiry: id, webhook, interim, before } = notice;
-            let news = match sender.conductor.summary(&id).await?.map(|summary| summary.stage) {
-                Some(SummaryStage::Running) if interim.is_none() => continue,
-                Some(SummaryStage::Concluded { verdict, at }) => interim.or(Some((verdict, at))),
-                _ => interim,
+            let Some(stage) = sender.conductor.summary(&id).await?.map(|summary| summary.stage) else {
+                discard_verdict(&sender, &tenant, &name).await?;
+                continue;
             };
-            if let Some((verdict, at)) = news.filter(|(_, at)| Timestamp::now().since(*at) < TimeSpan::DAY)
-                && let Some(inquiry) = self.inquiry(&id).await?
-                && let Some(hook) = inquiry.plan.notify.get(webhook)
-                && (hook.verdicts.is_empty() || hook.verdicts.contains(&verdict.to_string()))
+            let (verdict, at) = match (interim, stage) {
+                (Some((verdict, at)), _) | (None, SummaryStage::Concluded { verdict, at }) => (Some(verdict), at),
+                (None, SummaryStage::Aborted { at, .. }) => (None, at),
+                (None, SummaryStage::Running) => continue,
+            };
+            let inquiry = self.inquiry(&id).await?;
+            let mut cleanup_failed = Vec::new();
+            if interim.is_none()
+                && inquiry.as_ref().is_some_and(|inquiry| inquiry.plan.has_cleanup())
+                && let Some(with_steps) = sender.conductor.inquiry(&id).await?
             {
-                let body = json!({
+                cleanup_failed = failed_cleanups(&outcomes(&with_steps));
+            }
+            // A failed cleanup is announced whatever the verdict is, and also without a verdict.
+            let is_wanted = |verdicts: &[String]| {
+                !cleanup_failed.is_empty() || verdict.is_some_and(|verdict| verdicts.is_empty() || verdicts.contains(&verdict.to_string()))
+            };
+            if Timestamp::now().since(at) < TimeSpan::DAY
+                && let Some(inquiry) = inquiry
+                && let Some(hook) = inquiry.plan.notify.get(webhook)
+                && is_wanted(&hook.verdicts)
+            {
+                let mut body = json!({
                     "type": if interim.is_some() { "inquiry.verdict" } else { "inquiry.ended" },
                     "timestamp": rfc3339(at),
                     "data": {
@@ -95,6 +113,12 @@ impl Outbox {
                         "before": before,
                     },
                 });
+                if !cleanup_failed.is_empty() {
+                    body["cleanup_failed"] = json!(cleanup_failed);
+                }
+                if !inquiry.plan.inputs.is_empty() {
+                    body["data"]["inputs"] = json!(inquiry.plan.inputs);
+                }
                 let receiver =
                     Receiver { url: hook.url.clone(), secret: hook.secret.clone(), ..Receiver::default() };
                 let to = Recipient::inline(&inquiry, &receiver).remove(0);

@@ -17,7 +17,7 @@ use crate::ticker::{Running, Ticker};
 
 /// How long a guest may continue after cancellation, so that a guest that checks `cancelled` can return by
 /// itself.
-pub(crate) const CANCEL_GRACE: Duration = Duration::from_millis(500);
+pub const CANCEL_GRACE: Duration = Duration::from_secs(2);
 
 /// The number of frames from the top of the guest's stack that a trap message lists.
 const TRAP_FRAMES: usize = 8;

@@ -6,6 +6,7 @@ mod alarms;
 mod authors;
 mod awkward;
 mod backup;
+mod bench;
 mod check;
 mod cli;
 mod client;

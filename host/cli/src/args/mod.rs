@@ -6,12 +6,14 @@ pub(crate) mod check;
 pub(crate) mod client;
 pub(crate) mod context;
 pub(crate) mod example;
+pub(crate) mod inputs;
 pub(crate) mod ledger;
 pub(crate) mod monitoring;
 pub(crate) mod plugin;
 pub(crate) mod plugin_sources;
 pub(crate) mod proof;
 pub(crate) mod remote;
+pub(crate) mod results;
 pub(crate) mod serve;
 
 use std::ffi::OsString;
@@ -25,6 +27,8 @@ use check::Check;
 use client::{InquiryArgs, KeyArgs, PolicyCommand, RaftArgs, Submit, TenantArgs};
 use context::ContextCommand;
 use example::Example;
+pub(crate) use inputs::Inputs;
+pub(crate) use results::ResultFiles;
 use ledger::Ledger;
 use monitoring::{AlarmCommand, PauseCommand, PeriodCommand, ReceiverArgs, Report};
 use plugin::Plugin;
@@ -32,6 +36,8 @@ use plugin_sources::PluginSources;
 use proof::{Export, Verify};
 use remote::Remote;
 use serve::Serve;
+
+
 
 /// Ask instruments that you don't trust; get an answer that anyone can check.
 #[derive(Debug, Parser)]
@@ -242,8 +248,18 @@ pub(crate) struct Run {
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) manifest: PathBuf,
 
+    #[command(flatten)]
+    pub(crate) inputs: Inputs,
+
+    /// Only send the manifest's cleanup steps, such as after a cleanup that failed.
+    #[arg(long, conflicts_with_all = ["bundle", "readings", "junit"])]
+    pub(crate) cleanup: bool,
+
+    #[command(flatten)]
+    pub(crate) results: ResultFiles,
+
     /// Where the ledger and all records are kept. If this folder holds an interrupted inquiry of the same
-    /// manifest, that inquiry is resumed. [default: a temporary folder]
+    /// manifest, that inquiry is resumed, unless it is a procedure. [default: a temporary folder]
     #[arg(long, value_name = "DIR", env = "DATA_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) data_dir: Option<PathBuf>,
 

@@ -8,7 +8,7 @@ use futures::StreamExt as _;
 use inquisitor_executor::LONGEST_IDLE;
 use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::Command;
-use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
+use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::{Leaving, keeps_listening};
 use inquisitor_values::Timestamp;
@@ -211,16 +211,11 @@ async fn wind_up(run: &Run<'_>, progress: &mut Progress) -> Result<Option<Stop>,
     // attempt number.
     let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
     for (position, step) in run.inquiry.plan.steps.iter().enumerate() {
-        if !is_final_step(step) && !progress.done.contains_key(&position) {
+        if !step.is_final() && !progress.done.contains_key(&position) {
             let so_far = stored.of_step(position);
             let mut recorded = run.skip(position, 0, so_far, SkipReason::InquiryStopped).await?;
             progress.note(step, &mut recorded);
         }
     }
-    run.schedule(progress, is_final_step).await
-}
-
-/// Returns whether the step runs at the end of an inquiry, as part of its analysis, reports or cleanup.
-pub(super) fn is_final_step(step: &PlannedStep) -> bool {
-    matches!(step.action, Action::Analyze | Action::Report | Action::Close)
+    run.schedule(progress, |step| step.is_final() && !step.is_cleanup).await
 }

@@ -32,7 +32,7 @@ pub(crate) async fn work(
 ) -> Result<Option<Stop>, EngineError> {
     let archiver = Archiver::new(concluder, run.inquiry).await?;
     let keeper = Keeper { concluder, inquiry: run.inquiry, archiver: &archiver };
-    let first_rounds = run.ready_steps(progress, |step| !ending::is_final_step(step));
+    let first_rounds = run.ready_steps(progress, |step| !step.is_final());
     let updates = Updates::new(run, concluder, notices);
     let stop = tokio::select! {
         biased;
@@ -43,8 +43,7 @@ pub(crate) async fn work(
     let stop = match stop {
         Stop::Asked | Stop::TimedOut => {
             // Cancel the calls in flight, because their results are not needed.
-            std::mem::take(&mut run.calls).cancel();
-            let _ends_calls = run.calls.clone().drop_guard();
+            run.end_calls().await;
             run.signals = run.signals.while_ending();
             let passed = succession::pass_on(run, progress, request).boxed().await?;
             ending::end(run, progress, &passed).boxed().await?

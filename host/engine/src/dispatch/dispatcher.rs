@@ -144,7 +144,7 @@ impl Dispatcher {
     pub fn longest_stall(&self) -> Duration {
         let state = self.0.state();
         let once = state.active.values().filter(|active| !active.continuous);
-        let stalls = once.map(|active| active.activity.last.lock().elapsed());
+        let stalls = once.filter_map(|active| active.activity.last.lock().map(|last| last.elapsed()));
         stalls.max().unwrap_or_default()
     }
 
@@ -321,7 +321,7 @@ impl Shared {
         // The spawned task cannot remove its entry from `active` before the entry is inserted, because
         // removing it needs the lock that is held here.
         let activity =
-            Arc::new(Activity { observer: self.observer.clone(), last: Mutex::new(Instant::now()) });
+            Arc::new(Activity { observer: self.observer.clone(), last: Mutex::new(Some(Instant::now())) });
         let run = Arc::clone(self).run(number, waiting, drive.clone(), activity.clone());
         let task = tokio::spawn(run).abort_handle();
         let active = Active { number, tenant, slots, continuous, resting: false, drive, activity, task };

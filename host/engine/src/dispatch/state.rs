@@ -63,13 +63,16 @@ pub(super) struct Active {
 /// `observer`.
 pub(super) struct Activity {
     pub(super) observer: Arc<dyn Observer>,
-    pub(super) last: Mutex<Instant>,
+    /// The time of the last progress. `None` while the inquiry waits on purpose, such as for its operator.
+    pub(super) last: Mutex<Option<Instant>>,
 }
 
 impl Observer for Activity {
     fn event(&self, inquiry: &InquiryId, event: Event) {
-        if !matches!(event, Event::StepLog { .. } | Event::StepProgress { .. }) {
-            *self.last.lock() = Instant::now();
+        match event {
+            Event::StepLog { .. } | Event::StepProgress { .. } => {}
+            Event::WaitingForDevice { .. } | Event::StepWaiting { .. } | Event::Asked { .. } => *self.last.lock() = None,
+            _ => *self.last.lock() = Some(Instant::now()),
         }
         self.observer.event(inquiry, event);
     }

@@ -6,9 +6,9 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::{Ending, Event, Observer};
-use inquisitor_journal::{Abort, Command, Inquiry, Journal, Status};
+use inquisitor_journal::{Abort, Command, INTERRUPTED, Inquiry, Journal, JournalError, Status};
 use inquisitor_sources::{Leaving, keeps_listening};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
@@ -20,7 +20,7 @@ use crate::continuous;
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::placement::{Pool, Suspects};
-use crate::run::{LogLines, Progress, Run};
+use crate::run::{Holder, Holds, LogLines, Progress, Run};
 use crate::signals::{Signals, Stop};
 
 /// How an inquiry is driven, and the tokens that stop it.
@@ -35,6 +35,8 @@ pub struct Drive {
     /// Cancel this token to make this host hand the inquiry back. Running steps are finished and recorded,
     /// and no new step starts. The inquiry continues when it is driven again.
     pub hand_back: CancellationToken,
+    /// Whether the inquiry counts as interrupted, whatever its manifest says. Only its cleanup then runs.
+    pub is_abandoned: bool,
 }
 
 impl Drive {
@@ -55,6 +57,7 @@ pub(crate) struct Driver {
     pub(crate) concluder: Concluder,
     pub(crate) pool: Arc<Pool>,
     pub(crate) unsaved: Arc<UnsavedNotices>,
+    holds: Holds,
     log_lines: LogLines,
     successions: continuous::Successions,
 }
@@ -65,6 +68,7 @@ impl Driver {
             concluder,
             pool: Arc::default(),
             unsaved: Arc::default(),
+            holds: Holds::default(),
             log_lines: LogLines::default(),
             successions: Default::default(),
         }
@@ -119,7 +123,21 @@ impl Driver {
         if inquiry.cancel_requested.is_some() {
             end.cancel();
         }
-        let deadline = inquiry.plan.execution.timeout.map(|seconds| {
+        let mut signals = Signals { end, hand_back: drive.hand_back, ..Signals::default() };
+        let holds_devices = inquiry.plan.holds_devices();
+        let mut _hold = None;
+        if holds_devices {
+            let waiting = |holder: &Holder| {
+                observer.event(&id, Event::WaitingForDevice { device: holder.device.clone(), holder: holder.inquiry.clone() });
+            };
+            // An inquiry that ends while it waits must not clean up, because the devices belong to another one.
+            tokio::select! {
+                biased;
+                hold = self.holds.take(self.journal(), &inquiry, waiting).boxed() => _hold = Some(hold?),
+                stop = signals.stopped() => return self.end(&id, observer.as_ref(), Some(stop.into()), Ok(())).await,
+            }
+        }
+        signals.deadline = inquiry.plan.execution.timeout.map(|seconds| {
             // The timeout starts at the first attempt, so that time in the queue does not count. For a
             // continuous inquiry it starts at submission, because such an inquiry discards the records of its
             // first attempts and spends little time in the queue.
@@ -143,12 +161,14 @@ impl Driver {
             journal: self.journal(),
             executor,
             pool: &self.pool,
+            holds: &self.holds,
             log_lines: &self.log_lines,
             clock: *clock,
             inquiry: &inquiry,
             observer: observer.clone(),
             continuous,
-            signals: Signals { end, hand_back: drive.hand_back, deadline },
+            holds_devices,
+            signals: signals.clone(),
             calls,
             memory: Mutex::default(),
             suspects: Suspects::new(&inquiry),
@@ -159,14 +179,17 @@ impl Driver {
         if let Some(interim) = inquiry.interim.as_ref().filter(|_| continuous) {
             notices.queue(Some((interim.finding.verdict, interim.at))).await?;
         }
-        let outcome = self.run(&mut run, &mut progress, &notices).await?;
-        if outcome.is_none() {
+        let (outcome, has_failed_cleanup) = self.run_and_clean_up(&mut run, &mut progress, &notices, drive.is_abandoned).boxed().await?;
+        if continuous {
+            signals = signals.while_ending();
+        }
+        if outcome.is_none() || has_failed_cleanup {
             notices.queue(None).await?;
         }
         let (outcome, delivered) = match outcome {
             None => match self
                 .concluder
-                .conclude((&id, &inquiry.bounds.tenant), progress.history, continuous, &run.signals)
+                .conclude((&id, &inquiry.bounds.tenant), progress.history, continuous, &signals)
                 .await
             {
                 Ok(stop) => (stop.map(EarlyEnd::from), Ok(())),
@@ -174,24 +197,56 @@ impl Driver {
             },
             outcome => (outcome, Ok(())),
         };
-        let delivered = match outcome {
-            Some(EarlyEnd::HandedBack) => return load(self.journal(), &id).await,
-            Some(EarlyEnd::Aborted(reason)) => self.abort(&id, reason).await,
+        self.end(&id, observer.as_ref(), outcome, delivered).await
+    }
+
+    /// Aborts the inquiry if it ends early, announces its end, and returns it. `delivered` is the result of
+    /// concluding it.
+    async fn end(&self, id: &InquiryId, observer: &dyn Observer, early: Option<EarlyEnd>, delivered: Result<(), EngineError>) -> Result<Inquiry, EngineError> {
+        let delivered = match early {
+            Some(EarlyEnd::HandedBack) => return load(self.journal(), id).await,
+            Some(EarlyEnd::Aborted(reason)) => self.abort(id, reason).await,
             None => delivered,
         };
-        if let Err(error) = &delivered
-            && !matches!(error, EngineError::Destination { .. })
-        {
-            return delivered.map(|()| inquiry);
-        }
-        let ended = load(self.journal(), &id).await?;
+        let delivered = match delivered {
+            Err(error) if !matches!(error, EngineError::Destination { .. }) => return Err(error),
+            delivered => delivered,
+        };
+        let ended = load(self.journal(), id).await?;
         if let Some(event) = ended_event(&ended) {
             if let Event::Ended { ending, took_ms } = &event {
                 self.log_lines.ended(&ended, ending, *took_ms);
             }
-            observer.event(&id, event);
+            observer.event(id, event);
         }
         delivered.map(|()| ended)
+    }
+
+    /// Runs the steps, and then the cleanup, unless the inquiry is only handed back. Returns how the inquiry ends
+    /// early, if it does, and whether a cleanup step has failed.
+    async fn run_and_clean_up(&self, run: &mut Run<'_>, progress: &mut Progress, notices: &Notices<'_>, is_abandoned: bool) -> Result<(Option<EarlyEnd>, bool), EngineError> {
+        let inquiry = run.inquiry;
+        let resumes = inquiry.plan.resumes() && !is_abandoned;
+        if !resumes {
+            run.signals = run.signals.without_resuming();
+        }
+        let steps = if !resumes && (inquiry.has_begun() || is_abandoned) && has_steps_left(inquiry) {
+            let stop = if inquiry.cancel_requested.is_some() { Stop::Asked } else { Stop::Interrupted };
+            Ok(Some(stop.into()))
+        } else {
+            self.run(run, progress, notices).await
+        };
+        run.end_calls().await;
+        let ended = match steps {
+            Ok(Some(EarlyEnd::HandedBack)) => return Ok((Some(EarlyEnd::HandedBack), false)),
+            Ok(early) => run.clean_up(is_abandoned).await.map(|has_failed| (early, has_failed)),
+            Err(error) => Err(error),
+        };
+        // After other errors the inquiry is soon driven again, perhaps by a new leader that owns the devices then.
+        if !resumes && matches!(ended, Err(EngineError::Journal(JournalError::Storage(_)))) {
+            run.clean_up_unrecorded().await;
+        }
+        ended
     }
 
     /// Runs the preflight checks and the steps. Returns `None` if the inquiry can conclude.
@@ -233,16 +288,29 @@ impl Driver {
             }
             None => {
                 run.executor.sources().leave(&run.inquiry.id, Leaving::ForGood);
-                run.schedule(progress, |_| true).boxed().await?
+                run.schedule(progress, |step| !step.is_cleanup).boxed().await?
             }
         };
         Ok(stop.map(EarlyEnd::from))
     }
 
     async fn abort(&self, id: &InquiryId, reason: Abort) -> Result<(), EngineError> {
+        let reason = match reason {
+            // Earlier formats lack this reason, and a restart alone must not rule out a rollback.
+            Abort::Interrupted if self.journal().format() < DataFormat::V10 => Abort::NoFinding { message: INTERRUPTED.to_owned() },
+            reason => reason,
+        };
         let command = Command::Abort { inquiry: id.to_owned(), reason, at: Timestamp::now() };
         commit(self.journal(), "ending the inquiry", command).await.map(|_| ())
     }
+}
+
+/// Returns whether a step that measures, sets a device or asks the operator still lacks its record. If none does, the
+/// unit was tested in full, so an interruption no longer matters.
+fn has_steps_left(inquiry: &Inquiry) -> bool {
+    inquiry.plan.steps.iter().enumerate().any(|(position, step)| {
+        !step.is_final() && inquiry.steps.get(&position).is_none_or(|state| state.record.is_none())
+    })
 }
 
 /// Returns the start time of the inquiry's earliest recorded attempt.
@@ -275,6 +343,7 @@ impl From<Stop> for EarlyEnd {
         match stop {
             Stop::Asked => Self::Aborted(Abort::Cancelled),
             Stop::TimedOut => Self::Aborted(Abort::TimedOut),
+            Stop::Interrupted => Self::Aborted(Abort::Interrupted),
             Stop::Broken { step, message } => Self::Aborted(Abort::Broken { step, message }),
             Stop::NoFinding { message } => Self::Aborted(Abort::NoFinding { message }),
             Stop::HandedBack => Self::HandedBack,

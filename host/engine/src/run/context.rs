@@ -16,11 +16,13 @@ use super::log_lines::LogLines;
 use crate::clock::Clock;
 use crate::placement::{Home, Pool, Suspects};
 use crate::signals::Signals;
+use super::holds::Holds;
 
 pub(crate) struct Run<'a> {
     pub(crate) journal: &'a dyn Journal,
     pub(crate) executor: &'a LocalExecutor,
     pub(crate) pool: &'a Arc<Pool>,
+    pub(crate) holds: &'a Holds,
     pub(crate) log_lines: &'a LogLines,
     pub(crate) clock: Clock,
     /// The inquiry as it was when the drive began. The histories of its steps are removed, except for the
@@ -29,6 +31,8 @@ pub(crate) struct Run<'a> {
     pub(crate) observer: Arc<dyn Observer>,
     /// Whether the inquiry observes in repeated rounds.
     pub(crate) continuous: bool,
+    /// Whether the inquiry holds its devices.
+    pub(crate) holds_devices: bool,
     pub(crate) signals: Signals,
     /// Cancels the calls that are in progress.
     pub(crate) calls: CancellationToken,

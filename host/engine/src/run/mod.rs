@@ -1,15 +1,21 @@
 //! Runs the steps of one inquiry: their order, their leases, their retries and their records.
 
+mod cleanup;
 mod context;
+mod holds;
 mod leases;
 mod log_lines;
 mod losses;
 mod progress;
 mod schedule;
+mod settling;
 mod slot;
 mod step;
+mod waits;
 
 pub(crate) use self::context::{Inherited, Run};
+pub(crate) use self::holds::Holds;
+pub use self::holds::{Holder, device_holder};
 pub(crate) use self::log_lines::LogLines;
 pub(crate) use self::progress::{Progress, Recorded};
 pub(crate) use self::schedule::{ReadySteps, RunningSteps, broken, skip_reason};

@@ -4,9 +4,11 @@ use inquisitor_journal::execution::is_worker;
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_sources::keeps_listening;
 use inquisitor_values::Failure;
+use inquisitor_executor::Devices;
 
 use super::context::Run;
 use crate::placement::{Affinity, OwnSlots, Slot};
+use super::holds::Holder;
 
 /// After this many consecutive attempts were lost with their executors, the next attempt runs on this host.
 const MAX_LOST: u32 = 3;
@@ -24,8 +26,20 @@ impl Run<'_> {
         if step.action.instrument().is_none() {
             return self.pool.here(tenant);
         }
-        self.executor.disk().wait_for_room().await;
+        // A cleanup does not wait for room on the disk. Nor do the steps before it, because a device may be on.
+        if !step.is_cleanup && self.executor.disk().is_full() {
+            if !self.continuous && self.inquiry.plan.has_cleanup() {
+                return self.pool.refuse(Failure::Host { message: "the disk of the host is full".to_owned() });
+            }
+            self.executor.disk().wait_for_room().await;
+        }
         let granted = self.inquiry.plan.capabilities_of_step(step);
+        if !self.holds.is_empty() && !self.holds_devices && !step.is_cleanup {
+            let patience = self.executor.attempt_timeout(self.inquiry);
+            if let Err(holder) = self.holds.wait_for_step(self.inquiry, &Devices::of(&granted), patience).await {
+                return self.pool.refuse(held_by(holder));
+            }
+        }
         if !granted.serial.is_empty() {
             return self.slot_with_ports(step, &granted.serial, lost).await;
         }
@@ -41,7 +55,8 @@ impl Run<'_> {
             let message = format!("{lost} attempts in a row were lost with the hosts that ran them");
             return self.pool.refuse(Failure::Unavailable { message, retry_after: None });
         }
-        if !granted.exclusive.is_empty() {
+        // The steps of a procedure stay on one host, so that its cleanup can tell when their calls have ended.
+        if !granted.exclusive.is_empty() || step.is_cleanup || (self.holds_devices && granted.may_connect()) {
             return self.pool.in_turn(self.own_slots()).await;
         }
         if lost >= MAX_LOST && takes_steps {
@@ -103,4 +118,12 @@ impl Run<'_> {
         }
         slot
     }
+}
+
+fn held_by(Holder { device, inquiry }: Holder) -> Failure {
+    let message = match inquiry {
+        Some(inquiry) => format!("the inquiry {inquiry} holds {device}"),
+        None => format!("another tenant holds {device}"),
+    };
+    Failure::Unavailable { message, retry_after: None }
 }

@@ -11,7 +11,7 @@ use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage,
 use inquisitor_journal::{
     Applied, Command, JournalError, KeptState, StepRecord, StepResult, StepState, Token,
 };
-use inquisitor_manifest::plan::{Plan, PlannedStep};
+use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::keeps_listening;
 use inquisitor_values::text::bounded;
@@ -21,6 +21,7 @@ use super::context::Run;
 use super::leases::is_poll;
 use super::losses::RoundLosses;
 use super::progress::{Recorded, StepProgress};
+use super::settling::Settling;
 use crate::commit::commit;
 use crate::error::EngineError;
 use crate::history::load::added;
@@ -30,6 +31,9 @@ use crate::placement::Slot;
 /// The longest wait between two attempts, whatever the backoff or the instrument asks for.
 const MAX_WAIT: Duration = Duration::from_secs(300);
 
+/// The smallest number of attempts at a cleanup step, whatever the manifest's retry policy says.
+const CLEANUP_ATTEMPTS: u32 = 4;
+
 struct Attempted {
     token: Token,
     executor: String,
@@ -37,8 +41,8 @@ struct Attempted {
 }
 
 impl Run<'_> {
-    /// Runs attempts at one round of a step until the round has its final record. No attempt begins at or
-    /// after `until`. Returns `None` if the inquiry was handed back before another attempt began.
+    /// Runs one round of a step until the round has its final record. No attempt begins at or after `until`.
+    /// Returns `None` if the inquiry was handed back before another attempt began.
     pub(crate) async fn step(
         &self,
         position: usize,
@@ -47,14 +51,34 @@ impl Run<'_> {
         state: Option<KeptState>,
         until: Option<Timestamp>,
     ) -> Result<Option<Recorded>, EngineError> {
-        let execution = &self.inquiry.plan.execution;
         let step = &self.inquiry.plan.steps[position];
         if so_far.is_spent(step, round) {
             return Box::pin(self.skip(position, round, so_far, SkipReason::Other(String::new())))
                 .await
                 .map(Some);
         }
+        if let Some(wait) = step.wait.filter(|_| round == 0) {
+            self.emit(Event::StepWaiting { step: step.name.clone(), wait_ms: wait.as_millis() });
+            if !self.pause(wait.into()).await {
+                return Ok(None);
+            }
+        }
+        let Action::Ask { question } = &step.action else {
+            return self.attempts(position, round, so_far, state, until).await;
+        };
+        let number = so_far.attempts + 1;
+        self.lease(position, round, number, self.executor.name().to_owned()).await?;
+        let Some(record) = Box::pin(self.ask(position, question)).await? else { return Ok(None) };
+        self.recorded(position, round, number, record).await.map(Some)
+    }
+
+    /// Runs attempts at a round until one is final. The arguments and the result are those of [`Self::step`].
+    async fn attempts(&self, position: usize, round: u32, so_far: StepProgress, state: Option<KeptState>, until: Option<Timestamp>) -> Result<Option<Recorded>, EngineError> {
+        let execution = &self.inquiry.plan.execution;
+        let step = &self.inquiry.plan.steps[position];
         let mut number = so_far.attempts;
+        let max_attempts = if step.is_cleanup { execution.max_attempts.max(CLEANUP_ATTEMPTS) } else { execution.max_attempts };
+        let mut settling = step.stable.as_ref().map(|stable| Settling::new(stable, tokio::time::Instant::now()));
         let (leased, failed_before) = so_far.leased;
         let mut failed = if leased == round { failed_before } else { 0 };
         let mut lost = 0;
@@ -118,9 +142,17 @@ impl Run<'_> {
                 }
             };
             lost = 0;
+            if let Some(settling) = &mut settling
+                && !Box::pin(self.is_last_reading(step, settling, &mut record)).await?
+            {
+                if self.pause(settling.interval()).await {
+                    continue;
+                }
+                return Ok(None);
+            }
             losses.carry(&mut record, round == 0 && number > failed + 1);
             let wait = match &record.result {
-                StepResult::Failed(failure) if !step.at_most_once && failed + 1 < execution.max_attempts => {
+                StepResult::Failed(failure) if !step.at_most_once && failed + 1 < max_attempts => {
                     wait_before_retry(failure, failed, execution.backoff_factor)
                 }
                 _ => None,
@@ -166,9 +198,8 @@ impl Run<'_> {
                 failure: bounded(failure.to_string()),
                 wait_ms: u64::try_from(wait.as_millis()).unwrap_or(u64::MAX),
             });
-            tokio::select! {
-                () = self.signals.handed_back() => return Ok(None),
-                () = tokio::time::sleep(wait) => {}
+            if !self.pause(wait).await {
+                return Ok(None);
             }
         }
     }

@@ -130,7 +130,8 @@ impl inquisitor_manifest::Catalogue for View {
                 .map(move |problem| (ParameterOwner::Visualization(index), in_parameters(problem)))
         });
         let artifacts = manifest.reporting.artifacts.iter().enumerate().flat_map(|(index, artifact)| {
-            let problems = inquisitor_report::check_artifact(artifact);
+            let mut problems = inquisitor_report::check_artifact(artifact);
+            problems.extend(inquisitor_report::certificate::check_setup(artifact, manifest));
             problems.into_iter().map(move |problem| (ParameterOwner::Artifact(index), in_parameters(problem)))
         });
         let destinations =

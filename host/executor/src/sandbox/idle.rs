@@ -94,7 +94,7 @@ impl IdleSessions {
     pub(super) fn make_way(&self, owner: &Owner, devices: &Devices) -> bool {
         let mut sessions = self.sessions();
         let before = sessions.len();
-        sessions.retain(|other, kept| other == owner || !devices.conflict_with(&kept.idle.devices));
+        sessions.retain(|other, kept| other == owner || devices.conflict_with(&kept.idle.devices).is_none());
         sessions.len() < before
     }
 

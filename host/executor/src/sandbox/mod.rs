@@ -1,5 +1,6 @@
 //! Calls an instrument once the host has enough memory and file descriptors for the call.
 
+mod grace;
 mod idle;
 mod small_first;
 
@@ -15,6 +16,8 @@ use inquisitor_runtime::request::{Limits, Report, SessionRequest};
 use inquisitor_runtime::{Plugin, Runtime, Session};
 use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 
+use self::grace::EndingCalls;
+pub use self::grace::LONGEST_ENDING;
 use self::idle::{Idle, IdleSessions, Owner};
 use self::small_first::SmallFirst;
 use crate::attempt::Attempt;
@@ -44,6 +47,7 @@ pub(crate) struct Sandbox {
     small_first: SmallFirst,
     idle: Arc<IdleSessions>,
     turns: Turns,
+    ending: EndingCalls,
 }
 
 /// The values that a sandbox call returns to its attempt in addition to the report.
@@ -52,6 +56,8 @@ pub(crate) struct Running {
     /// The memory reservation of the call. It is held until the readings are stored, because they occupy
     /// memory too.
     memory: Option<Share>,
+    /// The call's turn at its exclusive devices.
+    pub(crate) turn: Option<Turn>,
     /// When the plugin was called. Time spent waiting before the call does not count as the plugin's time.
     pub(crate) since: Option<Instant>,
     /// The tape of the call, or `None` if the plugin was not called.
@@ -72,6 +78,7 @@ impl Sandbox {
             small_first: SmallFirst::default(),
             idle: IdleSessions::new(idle_sessions),
             turns: Turns::default(),
+            ending: EndingCalls::default(),
         }
     }
 
@@ -147,6 +154,11 @@ impl Sandbox {
         }
     }
 
+    /// Waits until the cancelled calls of an inquiry have ended.
+    pub(crate) async fn calls_ended(&self, inquiry: &InquiryId) {
+        self.ending.ended(inquiry).await;
+    }
+
     /// Closes the sessions that an inquiry keeps open between its rounds.
     pub(crate) fn forget(&self, inquiry: &InquiryId) {
         self.idle.close(inquiry);
@@ -177,7 +189,8 @@ impl Sandbox {
         running.since.get_or_insert_with(Instant::now);
         let timeout = attempt_timeout(attempt.inquiry, &limits);
         let memory = limits.memory;
-        let request = SessionRequest { tape: new_tape(&limits), limits, ..prepared.request.clone() };
+        let cancel = attempt.cancel.child_token();
+        let request = SessionRequest { tape: new_tape(&limits), limits, cancel: cancel.clone(), ..prepared.request.clone() };
         let plugin = plugin.clone();
         let parameters = prepared.step_parameters.clone();
         let rounds = kept_rounds(attempt);
@@ -203,10 +216,23 @@ impl Sandbox {
                 (None, _) => (plugin.self_test(request).await, None),
             }
         };
-        let call = host.threads.run(host.threads.in_turns(tenant, call));
+        let call = host.threads.in_turns(tenant, call);
+        let call = async {
+            // A call that reaches nothing outside the sandbox has nothing to put in order when it is cancelled.
+            if prepared.request.grants.is_empty() {
+                return host.threads.run(call).await.map_err(|error| error.to_string());
+            }
+            // The call keeps its memory and its turn while it ends.
+            let reserved = (running.memory.take(), running.turn.take());
+            let call = async move { (call.await, reserved) };
+            let ended = self.ending.run(host.threads.handle(), &attempt.inquiry.id, cancel, call).await;
+            let (done, reserved) = ended.map_err(|error| format!("the work was broken off: {error}"))?;
+            (running.memory, running.turn) = reserved;
+            Ok(done)
+        };
         let (mut report, open) = match tokio::time::timeout(timeout, call).await {
             Ok(Ok(done)) => done,
-            Ok(Err(error)) => (Report::failed(Failure::Host { message: error.to_string() }), None),
+            Ok(Err(message)) => (Report::failed(Failure::Host { message }), None),
             Err(_) => (Report::failed(timed_out(timeout)), None),
         };
         if let (Some(open), Some(rounds)) = (open, rounds) {

@@ -12,6 +12,7 @@ mod common;
 mod defaults;
 mod diagnostics;
 mod json_schema;
+mod procedures;
 mod properties;
 mod sources;
 mod spellings;

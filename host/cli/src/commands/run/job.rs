@@ -1,0 +1,103 @@
+//! Everything that a command needs to call the instruments of a manifest, in a form that can be saved.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use inquisitor_executor::AllowedSecrets;
+use inquisitor_executor::catalogue::Catalogue;
+use inquisitor_manifest::Validated;
+use inquisitor_manifest::spec::SerialPort;
+use inquisitor_runtime::Runtime;
+use serde::{Deserialize, Serialize};
+
+use crate::args::Run;
+use crate::args::plugin_sources::PluginSources;
+use crate::commands::validate;
+use crate::settings::Settings;
+use crate::{host, input, registry, shipped};
+
+/// A manifest with the options of its run. Paths are absolute, so a later command can repeat the run's cleanup
+/// from any folder. Secrets are only named.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Job {
+    pub(super) name: String,
+    pub(super) text: String,
+    pub(super) folder: PathBuf,
+    pub(super) inputs: BTreeMap<String, String>,
+    pub(super) data_dir: Option<PathBuf>,
+    pub(super) serial_ports: Vec<SerialPort>,
+    plugins: Vec<PathBuf>,
+    plugin_dirs: Vec<PathBuf>,
+    cache_dir: Option<PathBuf>,
+    allowed_secrets: Vec<String>,
+    secret_dir: Option<PathBuf>,
+}
+
+/// A job's manifest after compiling, with the plugins that it uses.
+pub(super) struct Compiled {
+    pub(super) runtime: Runtime,
+    pub(super) catalogue: Arc<Catalogue>,
+    pub(super) validated: Validated,
+}
+
+impl Job {
+    /// # Errors
+    /// If an option is wrong.
+    pub(super) fn new(args: &Run, settings: &Settings, manifest: input::Text) -> anyhow::Result<Self> {
+        let mut plugins = Vec::new();
+        for plugin in &args.sources.plugin {
+            plugins.push(if registry::reference(plugin)?.is_some() { plugin.clone() } else { absolute(plugin) });
+        }
+        let folder = |path: &PathBuf| if shipped::is_meant_by(path) { path.clone() } else { absolute(path) };
+        Ok(Self {
+            name: manifest.name,
+            text: manifest.text,
+            folder: manifest.folder,
+            inputs: args.inputs.values()?,
+            data_dir: args.data_dir.as_deref().or(settings.data_dir.as_deref()).map(absolute),
+            serial_ports: args.serial_port.clone(),
+            plugins,
+            plugin_dirs: args.sources.plugin_dir.iter().map(folder).collect(),
+            cache_dir: args.sources.cache_dir.as_deref().map(absolute),
+            allowed_secrets: args.allow_secret.iter().chain(&settings.allow_secret).cloned().collect(),
+            secret_dir: args.secret_dir.as_deref().or(settings.secret_dir.as_deref()).map(absolute),
+        })
+    }
+
+    /// Loads the plugins and compiles the manifest. Mistakes in the manifest are part of the result.
+    ///
+    /// # Errors
+    /// If the sandbox does not start, or a plugin that the options name cannot be used.
+    pub(super) async fn compile(&self, settings: &Settings) -> anyhow::Result<Compiled> {
+        let sources = PluginSources {
+            plugin: self.plugins.clone(),
+            plugin_dir: self.plugin_dirs.clone(),
+            cache_dir: self.cache_dir.clone(),
+        };
+        let runtime = host::runtime(self.cache_dir.as_deref(), settings)?;
+        let catalogue = host::catalogue(&runtime, &sources, settings).await?;
+        let manifest = input::Text { name: self.name.clone(), text: self.text.clone(), folder: self.folder.clone() };
+        let validated = validate::checked(&runtime, &catalogue, &manifest, Some(&self.inputs)).await;
+        Ok(Compiled { runtime, catalogue, validated })
+    }
+
+    pub(super) fn secrets(&self) -> AllowedSecrets {
+        AllowedSecrets {
+            allowed: self.allowed_secrets.iter().cloned().collect(),
+            directory: self.secret_dir.clone(),
+            ..AllowedSecrets::default()
+        }
+    }
+
+    /// Names the job for the user, such as `supply.yaml (serial=SN13)`.
+    pub(super) fn title(&self) -> String {
+        let inputs: Vec<String> = self.inputs.iter().map(|(name, value)| format!("{name}={value}")).collect();
+        if inputs.is_empty() { self.name.clone() } else { format!("{} ({})", self.name, inputs.join(", ")) }
+    }
+}
+
+/// Makes a path absolute. If that fails, the path is kept, so that its use reports the problem.
+fn absolute(path: &Path) -> PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
+}

@@ -1,0 +1,87 @@
+//! Asks the person at the terminal the questions of `operator` steps.
+
+use std::io::IsTerminal as _;
+
+use anyhow::Context as _;
+use inquisitor_conductor::Conductor;
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::{AttemptStore as _, Journal as _, OperatorAnswer};
+use inquisitor_values::InquiryId;
+use tokio::sync::{Notify, oneshot};
+
+use crate::progress::Display;
+
+/// Shows the progress of an inquiry, and notices when the inquiry asks a question.
+pub(super) struct Operator {
+    display: Display,
+    asked: Notify,
+}
+
+impl Observer for Operator {
+    fn event(&self, inquiry: &InquiryId, event: Event) {
+        if matches!(event, Event::Asked { .. }) {
+            self.asked.notify_one();
+        }
+        self.display.event(inquiry, event);
+    }
+}
+
+impl Operator {
+    pub(super) fn new(display: Display) -> Self {
+        Self { display, asked: Notify::new() }
+    }
+
+    /// Shows a line even if progress is not shown.
+    pub(super) fn announce(&self, line: &str) {
+        self.display.announce(line);
+    }
+
+    /// Asks each question of an inquiry, and records the answer. Returns only if the journal fails.
+    pub(super) async fn serve(&self, conductor: &Conductor, id: &InquiryId) -> anyhow::Error {
+        loop {
+            self.asked.notified().await;
+            if let Err(error) = self.ask_open_questions(conductor, id).await {
+                return error;
+            }
+        }
+    }
+
+    async fn ask_open_questions(&self, conductor: &Conductor, id: &InquiryId) -> anyhow::Result<()> {
+        let inquiry = conductor.inquiry(id).await?.with_context(|| format!("there is no inquiry {id}"))?;
+        for question in inquiry.open_questions() {
+            let is_done = self.confirm(question.question).await;
+            let by = std::env::var("USER").unwrap_or_else(|_| "the operator".to_owned());
+            // The journal refuses the answer only if the inquiry has ended, and then it no longer matters.
+            conductor.propose(inquiry.answer(&question, OperatorAnswer { is_done, by })).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether the person confirms. The end of standard input counts as a refusal.
+    async fn confirm(&self, question: &str) -> bool {
+        if std::io::stdin().is_terminal() {
+            // Discard keys that were pressed earlier, such as a scanner's Enter. They answer no question.
+            let _ = rustix::termios::tcflush(std::io::stdin(), rustix::termios::QueueSelector::IFlush);
+        }
+        loop {
+            self.announce(&format!("{question} [Enter: done, n: stop]"));
+            let Some(line) = read_line().await else {
+                self.announce("standard input has ended, so nobody can answer");
+                return false;
+            };
+            match line.trim().to_lowercase().as_str() {
+                "" | "y" | "yes" => return true,
+                "n" | "no" => return false,
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Reads a line of standard input. A plain thread does the reading, because Tokio would wait for a blocked task of
+/// its own before the process can exit.
+async fn read_line() -> Option<String> {
+    let (sender, line) = oneshot::channel();
+    std::thread::spawn(move || sender.send(std::io::stdin().lines().next().and_then(Result::ok)));
+    line.await.ok().flatten()
+}

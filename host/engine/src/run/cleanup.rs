@@ -1,0 +1,157 @@
+//! Leaves the devices safe when an inquiry ends, however it ends.
+
+use std::collections::BTreeMap;
+
+use inquisitor_executor::{Attempt, LONGEST_ENDING};
+use inquisitor_findings::loss::SkipReason;
+use inquisitor_journal::events::Event;
+use inquisitor_journal::saved::{FailedCleanup, SavedKind};
+use inquisitor_journal::{Applied, Command, Inquiry, StepResult};
+use inquisitor_manifest::plan::{Plan, PlannedStep};
+use inquisitor_values::Digest;
+use inquisitor_values::text::bounded;
+
+use super::context::Run;
+use super::progress::Progress;
+use crate::commit::load;
+use crate::error::EngineError;
+use crate::history::HistoryLocation;
+use crate::signals::Signals;
+
+impl Run<'_> {
+    /// Cancels the calls in progress, and waits until those on this host have ended. The futures of their
+    /// attempts must have been dropped.
+    pub(crate) async fn end_calls(&mut self) {
+        std::mem::take(&mut self.calls).cancel();
+        self.executor.calls_ended(&self.inquiry.id).await;
+    }
+
+    /// Runs each cleanup step that has no record yet, in the order of the plan. No signal stops this, and a step
+    /// that fails does not stop the next. Returns whether any cleanup step has failed.
+    ///
+    /// An inquiry that never began has changed no device, so it cleans up only if `is_forced`.
+    pub(crate) async fn clean_up(&mut self, is_forced: bool) -> Result<bool, EngineError> {
+        let inquiry = self.inquiry;
+        if !inquiry.plan.has_cleanup() {
+            return Ok(false);
+        }
+        self.signals = Signals::default();
+        let stored = load(self.journal, &inquiry.id).await?;
+        if !stored.has_begun() && !is_forced {
+            return Ok(false);
+        }
+        // A call on another host could otherwise switch a device on again after its cleanup.
+        if self.may_run_elsewhere(&stored) {
+            tokio::time::sleep(LONGEST_ENDING).await;
+        }
+        let has_successor = match self.journal.lineages() {
+            Ok(lineages) if self.continuous => lineages.lineage(&inquiry.id).await?.0.successor.is_some(),
+            _ => false,
+        };
+        let mut progress = Progress::new(&stored, HistoryLocation::Stored);
+        for (position, step) in cleanup_steps(&inquiry.plan) {
+            let so_far = progress.of_step(position);
+            if progress.done.contains_key(&position) {
+                continue;
+            }
+            if has_successor {
+                let reason = SkipReason::Other("the watch was edited, and goes on".to_owned());
+                self.skip(position, 0, so_far, reason).await?;
+            } else if let Some(mut recorded) = self.step(position, 0, so_far, progress.state(step), None).await? {
+                progress.note(step, &mut recorded);
+            }
+        }
+        self.publish_cleanups(&load(self.journal, &inquiry.id).await?).await
+    }
+
+    /// Calls the cleanup steps on this host without recording them, because the journal cannot store anything. The
+    /// next driver runs and records them again.
+    pub(crate) async fn clean_up_unrecorded(&self) {
+        for (_, step) in cleanup_steps(&self.inquiry.plan) {
+            let attempt = Attempt {
+                inquiry: self.inquiry,
+                step,
+                number: 1,
+                round: 0,
+                crashes: 0,
+                state: None,
+                is_counted: false,
+                cancel: self.calls.clone(),
+                observer: self.observer.clone(),
+            };
+            // An error only means that the result could not be stored, which is expected here.
+            if let Ok(record) = self.executor.run(&attempt).await
+                && let StepResult::Failed(failure) = record.result
+            {
+                self.report_failed_cleanup(step, &bounded(failure.to_string()));
+            }
+        }
+    }
+
+    /// Returns whether an instrument was leased to another host, and has no record.
+    fn may_run_elsewhere(&self, stored: &Inquiry) -> bool {
+        stored.steps.iter().any(|(position, state)| {
+            let calls_instrument = stored.plan.steps[*position].action.instrument().is_some();
+            // A poll keeps its lease, so its next round may be running although the last one has a record.
+            let may_run = state.record.is_none() || self.continuous;
+            calls_instrument && may_run && state.executor != self.executor.name()
+        })
+    }
+
+    /// Saves each failed cleanup for the page "Now", and discards the earlier failures of those that succeeded.
+    /// Returns whether any has failed.
+    async fn publish_cleanups(&self, stored: &Inquiry) -> Result<bool, EngineError> {
+        let tenant = &stored.bounds.tenant;
+        let mut commands = BTreeMap::new();
+        let mut has_failed = false;
+        for (position, step) in cleanup_steps(&stored.plan) {
+            let name = name_of_cleanup(&stored.plan, step);
+            match stored.steps.get(&position).and_then(|state| state.record.as_ref()).map(|record| &record.result) {
+                Some(StepResult::Failed(failure)) => {
+                    let failed = FailedCleanup {
+                        inquiry: stored.id.clone(),
+                        manifest: stored.plan.name.clone(),
+                        step: step.name.clone(),
+                        instrument: step.action.instrument().unwrap_or_default().to_owned(),
+                        failure: bounded(failure.to_string()),
+                    };
+                    self.report_failed_cleanup(step, &failed.failure);
+                    has_failed = true;
+                    commands.insert(name.clone(), Command::save(tenant, &name, &failed));
+                }
+                Some(result) if result.is_completed() => {
+                    commands.insert(name.clone(), Command::discard(SavedKind::FailedCleanup, tenant, &name));
+                }
+                _ => {}
+            }
+        }
+        for command in commands.into_values() {
+            if let Applied::Refused(refusal) = self.journal.propose(command).await? {
+                tracing::warn!(%refusal, "the result of a cleanup cannot be saved");
+            }
+        }
+        Ok(has_failed)
+    }
+
+    fn report_failed_cleanup(&self, step: &PlannedStep, failure: &str) {
+        let instrument = step.action.instrument().unwrap_or_default();
+        tracing::warn!(step = step.name, instrument, failure, "a cleanup failed, so a device may still be on");
+        self.emit(Event::CleanupFailed {
+            step: step.name.clone(),
+            instrument: instrument.to_owned(),
+            failure: failure.to_owned(),
+        });
+    }
+}
+
+fn cleanup_steps(plan: &Plan) -> impl Iterator<Item = (usize, &PlannedStep)> {
+    plan.steps.iter().enumerate().filter(|(_, step)| step.is_cleanup)
+}
+
+/// Returns a name that is the same for cleanup steps that send the same parameters to the same device. Another
+/// cleanup of that device proves nothing about a failed one, because it may switch off another channel.
+fn name_of_cleanup(plan: &Plan, step: &PlannedStep) -> String {
+    let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
+    let identity = serde_json::json!([step.action, instrument.map(|one| &one.parameters), plan.capabilities_of_step(step)]);
+    Digest::of(identity.to_string()).to_string()
+}

@@ -1,0 +1,106 @@
+//! Procedures: inputs, sweeps and cleanup steps.
+
+use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_manifest::{Validated, parse, validate_parsed};
+use serde_json::{Value, json};
+
+use crate::common::Installed;
+
+fn validated(text: &str, inputs: &[(&str, &str)]) -> Validated {
+    let given = inputs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+    validate_parsed(parse("m.yaml", text).with_inputs(given), &Installed::new())
+}
+
+fn plan(text: &str, inputs: &[(&str, &str)]) -> Plan {
+    let validated = validated(text, inputs);
+    validated.plan.unwrap_or_else(|| panic!("{:?}", validated.diagnostics))
+}
+
+fn messages(text: &str, inputs: &[(&str, &str)]) -> String {
+    validated(text, inputs).diagnostics.iter().map(|one| format!("{}\n", one.message)).collect()
+}
+
+fn parameters(plan: &Plan, step: usize) -> Value {
+    let Action::Observe { parameters, .. } = &plan.steps[step].action else { panic!("no instrument") };
+    json!(parameters)
+}
+
+fn with_phases(phases: &str) -> String {
+    format!("instruments: [{{ type: rfid, id: a }}]\nprotocol: {{ type: sequential, phases: [{phases}] }}\n")
+}
+
+const SWEEP: &str = r#"
+  { name: sweep, for_each: { t: { values: [1, 2.5, 1], unit: Cel } }, steps: [
+    { name: set, type: diagnostic, instrument: a, parameters: { commands: ["T {{t}}"] } },
+    { name: read, type: measurement, instrument: a, wait: 1s } ] },
+  { name: end, steps: [{ name: "off", type: cleanup, instrument: a, parameters: { commands: ["OFF"] }, depends_on: [read] }] }"#;
+
+#[test]
+fn a_sweep_repeats_its_steps_and_each_reading_needs_its_own_setting() {
+    let plan = plan(&with_phases(SWEEP), &[]);
+    let steps: Vec<_> = plan.steps.iter().map(|step| (step.name.as_str(), step.point, step.needs.clone())).collect();
+    let expected = [
+        ("set[1]", Some(0), vec![]),
+        ("read[1]", Some(0), vec![0]),
+        ("set[2]", Some(1), vec![]),
+        ("read[2]", Some(1), vec![2]),
+        ("set[3]", Some(2), vec![]),
+        ("read[3]", Some(2), vec![4]),
+        ("off", None, vec![]),
+    ];
+    assert_eq!(steps, expected);
+    assert_eq!(parameters(&plan, 2), json!({ "commands": ["T 2.5"] }));
+    assert!(plan.steps[6].is_cleanup && plan.holds_devices() && !plan.resumes() && plan.needs_format_10());
+}
+
+#[test]
+fn a_released_manifest_keeps_its_braces_and_its_format() {
+    let text = with_phases(r#"{ name: p, steps: [{ name: s, type: measurement, parameters: { text: "{{x}}" } }] }, cleanup"#);
+    assert_eq!(messages(&text, &[]), "");
+    let plan = plan(&text, &[]);
+    assert_eq!(parameters(&plan, 0), json!({ "text": "{{x}}" }));
+    assert!(plan.resumes() && !plan.holds_devices() && !plan.needs_format_10());
+}
+
+#[test]
+fn a_script_gets_inputs_as_values_and_never_as_code_or_secrets() {
+    let text = "inputs: { note: { type: string } }\ninstruments: [{ type: python, parameters: { script: 'x = \"{{note}}\"' } }]";
+    let plan = plan(text, &[("note", "\"; ${KEY}")]);
+    assert_eq!(plan.instruments["python"].parameters["script"], "x = \"{{note}}\"");
+    assert_eq!(parameters(&plan, 0), json!({ "note": "\"; $${KEY}" }));
+}
+
+#[test]
+fn an_input_is_checked_against_the_plugin_once_it_has_a_value() {
+    let text = "inputs: { slot: { type: integer } }\ninstruments: [{ type: thermal, parameters: { channel: '{{slot}}' } }]";
+    assert!(validate_parsed(parse("m.yaml", text).allow_missing_inputs(), &Installed::new()).plan.is_some());
+    assert_eq!(messages(text, &[]), "the input `slot` has no value\n");
+    assert!(messages(text, &[("slot", "-1")]).contains("the plugin `thermal` refuses it"));
+    assert_eq!(plan(text, &[("slot", "3")]).instruments["thermal"].parameters["channel"], 3);
+}
+
+#[test]
+fn mistakes_are_named() {
+    let step = |fields: &str| with_phases(&format!("{{ name: p, steps: [{{ name: s, {fields} }}] }}"));
+    let sweep = |variable: &str| with_phases(&SWEEP.replace("{ values: [1, 2.5, 1], unit: Cel }", variable));
+    let with_serial = step("type: measurement, parameters: { commands: ['ID {{serial}}'] }") + "inputs: { serial: { type: string } }";
+    for (text, serial, expected) in [
+        (with_serial.clone(), Some("1;OUTP ON"), "has the character `;`"),
+        (with_serial.clone(), Some("1\nOUTP ON"), "has a line break"),
+        (with_serial.replace("{{serial}}", "{{seriall}}"), Some("1"), "`{{seriall}}` is neither an input nor a variable"),
+        (step("type: measurement"), Some("1"), "the manifest has no input `serial`"),
+        (sweep("{ from: 0, to: 1, step: 0.3 }"), None, "the steps end at 0.9, and never reach 1"),
+        (sweep("{ from: 0, to: 1 }"), None, "either `values`, or all of"),
+        (sweep("{ from: 0, to: 1e12, step: 1 }"), None, "more than 1000 points"),
+        (sweep("{ values: [1], unit: volt }"), None, "`volt` is not a UCUM code"),
+        (with_phases(&SWEEP.replace("OFF", "T {{t}}")), None, "has a value only in the phase `sweep`"),
+        (with_phases(SWEEP).replace("sequential", "hybrid"), None, "one after another"),
+        (with_phases(&SWEEP.replace("type: diagnostic", "type: cleanup")), None, "`for_each` cannot repeat it"),
+        (step("type: cleanup, parameters: { commands: [X] }"), None, "this cleanup step sends nothing"),
+        (step("type: operator, ask: Go, instrument: a"), None, "calls no instrument"),
+        (step("type: diagnostic, stable: { quantity: t, within: 1, for: 2s, timeout: 1s }"), None, "would time out"),
+    ] {
+        let found = messages(&text, &Vec::from_iter(serial.map(|serial| ("serial", serial))));
+        assert!(found.contains(expected), "{text}\n{found}");
+    }
+}

@@ -1,0 +1,9 @@
+//! Procedures on a bench of simulated instruments.
+
+mod certificate;
+mod devices;
+mod findings;
+mod report;
+mod safety;
+mod simulator;
+mod units;
