@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use inquisitor_folder::Folder;
-use inquisitor_manifest::Parsed;
-use inquisitor_manifest::spec::Parameters;
+use inquisitor_manifest::spec::{Calibration, Parameters};
+use inquisitor_manifest::{CertificateError, Parsed};
+use inquisitor_report::certificate;
 
 /// The maximum number of bytes to read from a file or from standard input.
 const MAX_TEXT_BYTES: u64 = 64 << 20;
@@ -20,11 +21,20 @@ pub(crate) struct Text {
 
 impl Text {
     /// Parses the text as a manifest. The manifest's file patterns are matched against the files on this
-    /// machine.
+    /// machine, and its certificates are read.
     pub(crate) fn parsed(&self) -> Parsed {
         let names = |folder: &str| Folder::open(&self.folder.join(folder)).and_then(|folder| folder.names());
         inquisitor_manifest::parse(&self.name, &self.text)
             .with_files(|folder| names(folder).unwrap_or_default())
+            .with_certificates(|path| self.certificate(path))
+    }
+
+    /// Reads a certificate. Like a data file, it must be in or below the manifest's folder.
+    fn certificate(&self, path: &str) -> Result<Calibration, CertificateError> {
+        match Folder::open(&self.folder).and_then(|folder| folder.file(Path::new(path))) {
+            Ok(file) => certificate::read(file),
+            Err(error) => Err(CertificateError::Unreadable(format!("it {error}"))),
+        }
     }
 }
 

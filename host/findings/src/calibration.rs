@@ -73,6 +73,19 @@ impl<'p> Calibrations<'p> {
         }
         for (rank, id) in (0..).zip(&table.instruments) {
             let Some(planned) = plan.instruments.get(*id) else { continue };
+            let given: Vec<&str> = shown
+                .range((rank, 0)..=(rank, u32::MAX))
+                .map(|((_, quantity), _)| table.quantities[*quantity as usize])
+                .collect();
+            let from_files = planned.calibrations.iter().filter(|one| one.file.is_some());
+            for quantity in from_files.filter_map(|one| one.quantity.as_deref()) {
+                if !given.is_empty() && !given.contains(&quantity) {
+                    all.notes.push(NotApplied::CertificateWithoutReadings {
+                        instrument: (*id).to_owned(),
+                        quantity: quantity.to_owned(),
+                    });
+                }
+            }
             for (quantity, name) in (0..).zip(&table.quantities) {
                 let Some(calibration) = of_quantity(&planned.calibrations, name) else { continue };
                 let Some(unit) = units[quantity as usize] else { continue };

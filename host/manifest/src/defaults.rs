@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use crate::declare::{At, Declared, Key};
 use crate::pattern::{self, unique};
 use crate::spec::{
-    Concurrency, Instrument, MAX_HISTORY, MAX_WORKERS, Manifest, Phase, ProtocolKind, Requirement, Substrate,
-    WrittenExecution, WrittenMonitoring,
+    Artifact, ArtifactFormat, ArtifactKind, Concurrency, Instrument, MAX_HISTORY, MAX_WORKERS, Manifest,
+    Phase, ProtocolKind, Requirement, Substrate, WrittenExecution, WrittenMonitoring,
 };
 
 /// The number of hex digits of the text's digest that appear in a manifest's default id.
@@ -21,6 +21,7 @@ pub(crate) fn fill(manifest: &mut Manifest, body: At<'_>, resource_name: Option<
     fill_requirement_ids(&mut manifest.requirements, body);
     fill_id_and_name(manifest, body, resource_name, digest);
     fill_execution(manifest, body);
+    fill_artifact_formats(&mut manifest.reporting.artifacts);
     if !asks_for_monitoring(body) {
         manifest.monitoring = None;
     }
@@ -75,6 +76,13 @@ fn fill_requirement_ids(requirements: &mut [Requirement], body: At<'_>) {
         if text(at, Requirement::ID).is_none() {
             requirement.id = unique(&requirement.quantity, &mut taken);
         }
+    }
+}
+
+/// A calibration certificate is a PDF, whereas any other artifact is Markdown by default.
+fn fill_artifact_formats(artifacts: &mut [Artifact]) {
+    for artifact in artifacts.iter_mut().filter(|one| one.kind == ArtifactKind::CalibrationCertificate) {
+        artifact.format = ArtifactFormat::Pdf;
     }
 }
 

@@ -160,6 +160,8 @@ codes! {
     InvalidInput = "invalid-input", Error;
     /// A placeholder names neither an input nor a variable.
     UnknownPlaceholder = "unknown-placeholder", Warning;
+    /// The file of a calibration is missing or damaged, or is not the certificate of this instrument.
+    InvalidCertificate = "invalid-certificate", Error;
     /// A unit that is not a UCUM code.
     InvalidUnit = "invalid-unit", Error;
     /// An expression that cannot be compiled.

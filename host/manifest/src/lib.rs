@@ -12,6 +12,7 @@
 //! mistake, so that an author sees all mistakes at once.
 
 mod catalogue;
+mod certificate;
 mod changes;
 mod check;
 mod compile;
@@ -45,6 +46,9 @@ mod yaml;
 pub use catalogue::{
     Catalogue, ParameterOwner, PluginInfo, PluginReference, Quantity, ReferenceError, ResolveError, Selector,
     WantedCapability, resolve_among,
+};
+pub use certificate::{
+    CertificateError, CertificateOrigin, MAX_CERTIFICATE_MIB, MAX_CERTIFICATES, ReferenceStandard,
 };
 pub use changes::changes;
 pub use compile::compiler::MAX_EDGES;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sha2::{Digest, Sha256};
 
+use crate::certificate::{CertificateError, MAX_CERTIFICATES};
 use crate::check::Checker;
 use crate::diagnostic::{Code, Diagnostic, Diagnostics};
 use crate::document::{Layout, Spelling};
@@ -11,7 +12,7 @@ use crate::path::Path;
 use crate::rules::Rules;
 use crate::shape::{Form, Object, Shape};
 use crate::source::{Source, Span};
-use crate::spec::{Instrument, Manifest, Phase, Protocol, Step, Substrate};
+use crate::spec::{Calibration, Instrument, Manifest, Phase, Protocol, Step, Substrate};
 use crate::tree::{At, Document, Tree};
 use crate::{pattern, secret, yaml};
 
@@ -31,6 +32,8 @@ pub struct Parsed {
     layout: Layout,
     /// The files that each pattern matches, in order.
     matches: BTreeMap<String, Vec<String>>,
+    /// The result of reading each certificate, by its path.
+    certificates: BTreeMap<String, Result<Calibration, CertificateError>>,
     /// The values of the inputs, as they were typed.
     given_inputs: BTreeMap<String, String>,
     /// Whether an input without a value is a mistake.
@@ -120,6 +123,7 @@ pub fn parse(name: &str, text: &str) -> Parsed {
         tree,
         layout,
         matches: BTreeMap::new(),
+        certificates: BTreeMap::new(),
         given_inputs: BTreeMap::new(),
         needs_inputs: true,
     }
@@ -138,6 +142,7 @@ impl Parsed {
             tree,
             layout: Layout::Bare,
             matches,
+            certificates: BTreeMap::new(),
             given_inputs: BTreeMap::new(),
             needs_inputs: true,
         }
@@ -186,17 +191,43 @@ impl Parsed {
         self
     }
 
+    /// Reads the certificates that the manifest's calibrations name. Unless this method is called, a
+    /// calibration with a `file` is a mistake.
+    ///
+    /// The callback `read` receives the path as written in the manifest.
+    #[must_use]
+    pub fn with_certificates(
+        mut self,
+        mut read: impl FnMut(&str) -> Result<Calibration, CertificateError>,
+    ) -> Self {
+        let paths: BTreeSet<String> = self.certificate_files().take(MAX_CERTIFICATES).cloned().collect();
+        for path in paths {
+            let result = read(&path);
+            self.certificates.insert(path, result);
+        }
+        self
+    }
+
+    pub(crate) fn certificate_files(&self) -> impl Iterator<Item = &String> {
+        let instruments = self.manifest.iter().flat_map(|manifest| &manifest.instruments);
+        instruments.flat_map(|instrument| &instrument.calibrations).filter_map(|one| one.file.as_ref())
+    }
+
+    pub(crate) fn certificate(&self, path: &str) -> Option<&Result<Calibration, CertificateError>> {
+        self.certificates.get(path)
+    }
+
     /// Returns the files that `path` matches if it is a pattern, or else the path itself. Returns `None` for
     /// a pattern that [`Parsed::with_files`] has not looked up.
     pub(crate) fn files_of(&self, path: &str) -> Option<Vec<String>> {
         if pattern::is_pattern(path) { self.matches.get(path).cloned() } else { Some(vec![path.to_owned()]) }
     }
 
-    /// The path of every file that the manifest's sources read.
+    /// The path of every file that the manifest's sources and calibrations read.
     pub fn files(&self) -> BTreeSet<String> {
         let named = self.manifest.iter().flat_map(Manifest::sources).flat_map(Substrate::files);
         let named = named.map(|file| file.path).filter(|path| !pattern::is_pattern(path));
-        named.chain(self.matched_files().cloned()).collect()
+        named.chain(self.matched_files().chain(self.certificate_files()).cloned()).collect()
     }
 
     /// The paths of the files that the manifest's patterns match.

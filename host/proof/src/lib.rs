@@ -21,4 +21,4 @@ mod verify;
 
 pub use self::archive::{ArchiveError, Bundle, MAX_BUNDLE_BYTES, MAX_MEMBERS};
 pub use self::export::{ExportError, Wanted, export};
-pub use self::verify::{Auditor, Difference, Outcome, Subject, Verification, verify};
+pub use self::verify::{Auditor, Difference, HeldFile, Outcome, Subject, Verification, verify};

@@ -1,12 +1,16 @@
-//! The data files that a client sends with a manifest.
+//! The data files and certificates that a client sends with a manifest.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use bytes::Bytes;
 use inquisitor_api_types::inquiries::BroughtFile;
+use inquisitor_folder::confine::substrate_file;
+use inquisitor_manifest::CertificateError;
 use inquisitor_manifest::pattern::{folder_of, name_of};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::{SentContent, Substrate};
+use inquisitor_manifest::spec::{Calibration, SentContent, Substrate};
+use inquisitor_report::certificate;
 use inquisitor_sources::blob_of_tenant;
 use inquisitor_values::Digest;
 use sha2::{Digest as _, Sha256};
@@ -27,11 +31,30 @@ impl SentFiles {
         self.0.keys().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
     }
 
+    /// Reads a certificate. If it was not sent, it must be a file of the host that the tenant may read.
+    pub(super) fn certificate(
+        &self,
+        path: &str,
+        base_dir: Option<&Path>,
+        allowed: &BTreeSet<String>,
+    ) -> std::result::Result<Calibration, CertificateError> {
+        if let Some(content) = self.0.get(path) {
+            return certificate::read(content.as_ref());
+        }
+        let why = "it did not come with the manifest, and the host has no such file that the tenant may read";
+        let file = substrate_file(path, base_dir, Some(allowed));
+        certificate::read(file.map_err(|_| CertificateError::Unreadable(why.to_owned()))?)
+    }
+
     /// Makes the plan read these files instead of the files on the host. Returns, for each file, the bytes to
     /// store before the plan is submitted, and the file's description for the client.
-    pub(super) fn attach(self, plan: &mut Plan, tenant: &str) -> Result<Vec<(Vec<u8>, BroughtFile)>> {
+    pub(super) fn attach(mut self, plan: &mut Plan, tenant: &str) -> Result<Vec<(Vec<u8>, BroughtFile)>> {
         let named: BTreeSet<String> =
             plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();
+        // A certificate is not stored, because the plan has its numbers and its digest.
+        for (path, _) in plan.calibrations_from_files().filter(|(path, _)| !named.contains(*path)) {
+            self.0.remove(path);
+        }
         if let Some(other) = self.0.keys().find(|path| !named.contains(*path)) {
             let other = shortened(other);
             return Err(AppError::invalid(match named.first() {

@@ -1,5 +1,6 @@
 //! `inquisitor validate`: reports all mistakes in a manifest at once, each with its location.
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use inquisitor_executor::catalogue::Catalogue;
@@ -58,7 +59,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Validate) -
                 continue;
             }
         };
-        let validated = checked(&runtime, &catalogue, &manifest).await;
+        let validated = checked(&runtime, &catalogue, &manifest, None).await;
         let diagnostics = &validated.diagnostics;
         if diagnostics.has_errors() {
             code = code.max(exit::ERROR);
@@ -77,9 +78,19 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Validate) -
     Ok(ExitCode::from(code))
 }
 
-/// Validates a manifest against the plugins of this machine.
-pub(crate) async fn checked(runtime: &Runtime, catalogue: &Catalogue, manifest: &input::Text) -> Validated {
-    let mut validated = validate_parsed(manifest.parsed(), catalogue);
+/// Validates a manifest against the plugins of this machine. `inputs` has the values of the manifest's inputs.
+/// With `None`, an input needs no value, and the plan must not be run.
+pub(crate) async fn checked(
+    runtime: &Runtime,
+    catalogue: &Catalogue,
+    manifest: &input::Text,
+    inputs: Option<&BTreeMap<String, String>>,
+) -> Validated {
+    let parsed = match inputs {
+        Some(inputs) => manifest.parsed().with_inputs(inputs.clone()),
+        None => manifest.parsed().allow_missing_inputs(),
+    };
+    let mut validated = validate_parsed(parsed, catalogue);
     if validated.diagnostics.has(Code::PluginNotLoaded) {
         host::load_used(catalogue, runtime, &validated).await;
         validated = validate_parsed(validated.parsed, catalogue);

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use inquisitor_proof::timestamp::Certificates;
-use inquisitor_proof::{Auditor, Bundle, MAX_BUNDLE_BYTES, Outcome, Verification, verify};
+use inquisitor_proof::{Auditor, Bundle, HeldFile, MAX_BUNDLE_BYTES, Outcome, Verification, verify};
 use inquisitor_report::printable;
 
 use crate::args::Global;
@@ -51,7 +51,7 @@ fn read(args: &Verify) -> anyhow::Result<(Bundle, Auditor<'static>)> {
     let reports = args
         .reports
         .iter()
-        .map(|path| Ok((path.display().to_string(), Auditor::digest_of(&whole(path)?, MAX_BUNDLE_BYTES))));
+        .map(|path| Ok(HeldFile::new(path.display().to_string(), &whole(path)?, MAX_BUNDLE_BYTES)));
     let auditor = Auditor {
         signer: args.signer.clone(),
         reports: reports.collect::<anyhow::Result<_>>()?,

@@ -5,6 +5,7 @@
 //! Only a manifest without mistakes produces a plan.
 
 mod broker;
+mod certificates;
 mod columns;
 pub(crate) mod compiler;
 mod hooks;
@@ -16,6 +17,7 @@ mod points;
 mod questions;
 mod sources;
 mod steps;
+mod swept;
 
 use std::borrow::Cow;
 
@@ -39,6 +41,9 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
     let has_variables = written.protocol.phases.iter().any(|phase| !phase.for_each.is_empty());
     if has_variables || !written.inputs.is_empty() || !parsed.given_inputs().is_empty() {
         inputs = inputs::bind(written.to_mut(), parsed, catalogue, &mut diagnostics);
+    }
+    if parsed.certificate_files().next().is_some() {
+        certificates::fill(written.to_mut(), parsed);
     }
     let written = written.as_ref();
     let with_columns = columns::with_columns(written, catalogue);
@@ -64,6 +69,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
     let substrate = compiler.expand_sources();
     let resolved = compiler.instruments();
     compiler.check_parameters(&resolved);
+    compiler.check_certificates(&resolved);
     compiler.ask_catalogue();
     compiler.check_quantities(&resolved);
     compiler.questions(&resolved);

@@ -2,6 +2,7 @@
 
 mod access;
 mod belief;
+mod certificates;
 mod monitoring;
 mod procedure;
 mod requirements;
@@ -62,6 +63,7 @@ impl<'m> Rules<'m> {
         self.requirements(body, path);
         self.monitoring(body, path);
         self.calibrations(body, path);
+        self.calibration_certificates(body, path);
         if let Some(at) = body.get(Manifest::BELIEF) {
             self.belief(at, &path.field(Manifest::BELIEF));
         }
@@ -368,7 +370,9 @@ impl<'m> Rules<'m> {
                 let mut seen = BTreeSet::new();
                 for (index, one) in at.items().enumerate() {
                     let path = path.index(index);
-                    if !seen.insert(one.get(Calibration::QUANTITY).and_then(At::text)) {
+                    // The quantity of a file is known only after the file is read.
+                    let has_file = one.get(Calibration::FILE).is_some();
+                    if !has_file && !seen.insert(one.get(Calibration::QUANTITY).and_then(At::text)) {
                         let message = "there is another calibration for this quantity".to_owned();
                         let help = Some("name the `quantity` of each, and give each once".to_owned());
                         self.push(one, Code::DuplicateName, &path, message, help);
@@ -382,6 +386,9 @@ impl<'m> Rules<'m> {
     }
 
     fn calibration(&mut self, at: At<'_>, path: &Path<'_>) {
+        if at.get(Calibration::FILE).is_some() {
+            return self.calibration_from_file(at, path);
+        }
         let mut shown = BTreeSet::new();
         for (index, point) in at.items_of(Calibration::POINTS).enumerate() {
             let Some((at, value)) = point.get(CalibrationPoint::AT).and_then(|at| Some((at, at.number()?)))

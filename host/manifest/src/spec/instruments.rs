@@ -7,6 +7,7 @@ use super::Parameters;
 use super::access::Capabilities;
 use super::grants::Network;
 use super::sources::{Substrate, source};
+use crate::certificate::CertificateOrigin;
 use crate::declare::{
     Declared, TextRule, ValueKind, converted, date, declared, drift, duration_at_least, list, not_negative,
     one_or_many, positive,
@@ -61,6 +62,10 @@ pub struct Instrument {
 /// Figures are in `unit`.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, Declared)]
 pub struct Calibration {
+    /// The path of a calibration certificate that Inquisitor wrote. The calibration's data come from this file.
+    #[field(value = TextRule::Location)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
     /// The quantity that the calibration applies to. By default, it applies to all quantities of the
     /// instrument.
     #[field(value = TextRule::Name)]
@@ -101,6 +106,10 @@ pub struct Calibration {
     /// The reference standard of the calibration. Instruments that name the same standard share its error.
     #[field(value = TextRule::Name)]
     pub shared: Option<String>,
+    /// The digest of `file` and its chain of references. The compiler sets this field.
+    #[field(skip)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<CertificateOrigin>,
 }
 
 /// One line of a calibration certificate.

@@ -97,7 +97,7 @@ pub struct Artifact {
     #[field(name = "type")]
     #[serde(rename = "type")]
     pub kind: ArtifactKind,
-    /// The format of the report. The default is `markdown`.
+    /// The format of the report. The default is `markdown`. A calibration certificate is always `pdf`.
     #[field(default = ArtifactFormat::Markdown)]
     pub format: ArtifactFormat,
     /// Parameters of the report, such as `title`.
@@ -118,6 +118,8 @@ pub enum ArtifactKind {
     ConsoleSummary,
     /// The compliance question, its answer and the evidence.
     ComplianceReport,
+    /// The errors of an instrument against a reference at each point of a sweep, as a PDF.
+    CalibrationCertificate,
 }
 
 /// Format of a report.

@@ -3,7 +3,9 @@
 use std::io::{self, Read as _};
 
 use inquisitor_ledger::VerifierKey;
+use inquisitor_manifest::spec::Calibration;
 use inquisitor_report::appendix::Attached;
+use inquisitor_report::certificate;
 
 use crate::timestamp::Certificates;
 
@@ -11,8 +13,8 @@ use crate::timestamp::Certificates;
 pub struct Auditor<'a> {
     /// The key that must have signed the bundle. If `None`, the keys in the bundle are used.
     pub signer: Option<VerifierKey>,
-    /// The name and SHA-256 of each file that the auditor wants to verify as a report of the finding.
-    pub reports: Vec<(String, String)>,
+    /// The files that the auditor wants to verify as reports of the finding, or as its calibration certificates.
+    pub reports: Vec<HeldFile>,
     /// The certificates of the time-stamping authority that must have stamped the checkpoint.
     pub certificates: Option<Certificates>,
     /// A function that decides whether the plugin with a given SHA-256 may be compiled and run on this
@@ -20,14 +22,23 @@ pub struct Auditor<'a> {
     pub may_run: &'a (dyn Fn(&str) -> bool + Sync),
 }
 
-impl Auditor<'_> {
-    /// Returns the SHA-256 of a report file. If a bundle of up to `limit` bytes is attached to the report,
-    /// the digest covers only the report.
-    pub fn digest_of(file: &[u8], limit: u64) -> String {
+/// A file that the auditor holds.
+pub struct HeldFile {
+    pub(super) name: String,
+    /// The SHA-256 of the file without an attached bundle.
+    pub(super) digest: String,
+    /// The file's data, if it is a calibration certificate.
+    pub(super) calibration: Option<Calibration>,
+}
+
+impl HeldFile {
+    /// Examines a file. It may have an attached bundle of up to `limit` bytes.
+    pub fn new(name: String, file: &[u8], limit: u64) -> Self {
         let bare = Attached::find(file).and_then(|mut attached| {
             io::copy(&mut attached.bundle.by_ref().take(limit), &mut io::sink()).ok()?;
             attached.is_all().then_some(attached.report)
         });
-        inquisitor_manifest::digest(bare.unwrap_or(file))
+        let digest = inquisitor_manifest::digest(bare.unwrap_or(file));
+        Self { name, digest, calibration: certificate::read(file).ok() }
     }
 }

@@ -8,8 +8,8 @@ use inquisitor_findings::finding::RequirementFinding;
 use inquisitor_findings::format::{elapsed, time, whole_second};
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::revisions::Replaced;
-use inquisitor_manifest::plan::{Action, Plan};
-use inquisitor_manifest::spec::Subject;
+use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
+use inquisitor_manifest::spec::{Stable, Subject};
 use inquisitor_report::changes::{changes, joined, parameters_in_words, plugin_in_words, ranges};
 use inquisitor_report::wording::{Scale, answer, rule};
 use inquisitor_report::{StepOutcome, Times};
@@ -22,7 +22,12 @@ pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
     let plugins =
         BTreeSet::from_iter(found.plugins.drain(..).chain(plan.instruments.values().map(plugin_in_words)));
     found.plugins.extend(plugins);
-    let settings = plan.steps.iter().filter_map(|step| {
+    // The points of a sweep differ only in their variables, so the first point stands for all of them.
+    let is_repeated = |index: usize| {
+        let phase = |index: usize| plan.points.get(index).map(|point| &point.phase);
+        index > 0 && phase(index) == phase(index - 1)
+    };
+    let settings = plan.steps.iter().filter(|step| !step.point.is_some_and(is_repeated)).filter_map(|step| {
         let Action::Observe { instrument: id, parameters, counts } = &step.action else { return None };
         let planned = plan.instruments.get(id)?;
         let source = plan.source_of_id(id);
@@ -31,10 +36,15 @@ pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
         let source = source
             .and_then(|source| parameters_in_words(source.parameters()))
             .map(|given| format!("; source with {given}"));
-        let counts = if *counts { "" } else { "; the readings of this step do not count" };
         Some((
             id.clone(),
-            format!("{}{}{}{counts}", planned.plugin, own.unwrap_or_default(), source.unwrap_or_default()),
+            format!(
+                "{}{}{}{}",
+                planned.plugin,
+                own.unwrap_or_default(),
+                source.unwrap_or_default(),
+                role(step, *counts)
+            ),
         ))
     });
     for line in joined(settings) {
@@ -42,6 +52,23 @@ pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
             found.settings.push(format!("{when}{line}"));
         }
     }
+}
+
+/// Returns the clauses that say when a step runs, and whether its readings count.
+fn role(step: &PlannedStep, counts: bool) -> String {
+    let mut clauses = String::new();
+    if step.point.is_some() {
+        clauses += &format!("; at the first point of {}", step.phase);
+    }
+    if let Some(Stable { quantity, within, length, .. }) = &step.stable {
+        clauses += &format!("; repeated until {quantity} stays within {within} for {}", elapsed(*length));
+    }
+    if step.is_cleanup {
+        clauses += "; as a cleanup";
+    } else if !counts {
+        clauses += "; the readings of this step do not count";
+    }
+    clauses
 }
 
 /// Returns a line for each edit of the manifest that changed something. The lines are derived by comparing

@@ -6,6 +6,7 @@
 
 mod audit;
 mod auditor;
+mod chain;
 mod commitments;
 mod compare;
 mod describe;
@@ -14,6 +15,7 @@ mod finding;
 mod inputs;
 mod ledger;
 mod period;
+mod procedure;
 mod question;
 mod replay;
 mod reports;
@@ -27,7 +29,7 @@ use inquisitor_findings::format::counted;
 use inquisitor_runtime::Runtime;
 
 use self::audit::{Audit, Result};
-pub use self::auditor::Auditor;
+pub use self::auditor::{Auditor, HeldFile};
 use self::finding::Recorded;
 pub use self::verification::{Difference, Outcome, Subject, Verification};
 use crate::archive::{Bundle, Carrier};
@@ -42,14 +44,14 @@ pub fn verify<'a>(
     Box::pin(async move {
         let carrier = bundle.carrier.clone();
         let mut audit = Audit::new(bundle);
-        let checked = check(&mut audit, carrier, auditor, runtime).await;
+        let checked = check(&mut audit, carrier.as_ref(), auditor, runtime).await;
         audit.finish(checked)
     })
 }
 
 async fn check(
     audit: &mut Audit,
-    carrier: Option<Carrier>,
+    carrier: Option<&Carrier>,
     auditor: &Auditor<'_>,
     runtime: &Runtime,
 ) -> Result<()> {
@@ -67,10 +69,12 @@ async fn check(
         signed.origin(),
     ));
     let recorded = Recorded::read(audit, &entries)?;
-    reports::check(audit, &entries.concluded.said.artifacts, carrier, &auditor.reports);
+    let certificates = reports::check(audit, &entries.concluded.said.artifacts, carrier, &auditor.reports);
     let Some(mut question) = question::check(audit, auditor, runtime, &entries.submitted).await? else {
         return Ok(());
     };
+    procedure::tell(&mut audit.found, &question.plan);
+    chain::check(audit, &question.plan, &certificates);
     audit.found.subject = Some(Subject {
         inquiry: entries.inquiry.clone(),
         name: question.plan.name.clone(),

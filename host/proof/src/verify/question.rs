@@ -7,7 +7,7 @@ use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_manifest::pattern::{folder_of, name_of};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_manifest::{parse_bytes, validate_parsed};
+use inquisitor_manifest::{CertificateError, Parsed, parse_bytes, validate_parsed};
 use inquisitor_runtime::{Plugin, Runtime};
 use inquisitor_values::Digest;
 
@@ -76,16 +76,26 @@ pub(super) async fn check(
     let catalogue = Catalogue::of_all(
         plugins.iter().map(|(digest, plugin)| (plugin.clone(), PathBuf::from(layout::plugin(digest)))),
     );
+    let mismatch = match validate_parsed(as_submitted(&manifest, &plan), &catalogue).plan {
+        Some(compiled) => first_difference(&unsent(plan.clone()), &unsent(compiled), "the manifest"),
+        None => Some(format!("{MANIFEST} is not a valid manifest")),
+    };
+    Ok(Some(Question { plan, plugins, mismatch }))
+}
+
+/// Parses the manifest, and gives it what the submission gave it: the names of its files, the values of its
+/// inputs and the data of its certificates. All of these come from the plan, and the verification prints them.
+fn as_submitted(manifest: &[u8], plan: &Plan) -> Parsed {
     let paths: BTreeSet<String> = plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();
     let names_in = |folder: &str| {
         paths.iter().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
     };
-    let mismatch =
-        match validate_parsed(parse_bytes(MANIFEST, &manifest).with_files(names_in), &catalogue).plan {
-            Some(compiled) => first_difference(&unsent(plan.clone()), &unsent(compiled), "the manifest"),
-            None => Some(format!("{MANIFEST} is not a valid manifest")),
-        };
-    Ok(Some(Question { plan, plugins, mismatch }))
+    let certificate = |path: &str| {
+        let found = plan.calibrations_from_files().find(|(file, one)| *file == path && one.origin.is_some());
+        found.map(|(_, calibration)| calibration.clone()).ok_or(CertificateError::Foreign)
+    };
+    let inputs = plan.inputs.iter().map(|input| (input.name.clone(), input.text())).collect();
+    parse_bytes(MANIFEST, manifest).with_files(names_in).with_certificates(certificate).with_inputs(inputs)
 }
 
 /// Removes the parts of a plan that cannot be derived from its manifest. These are the digests of the files

@@ -8,7 +8,7 @@ use inquisitor_executor::{Replay, Replayed};
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::recording::{KeptFile, MAX_TAPE_BYTES, Recording, SessionUse};
 use inquisitor_journal::{Attached, StepRecord, StepResult};
-use inquisitor_manifest::plan::PlannedStep;
+use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_report::{Audience, cause_in_words};
@@ -61,6 +61,10 @@ pub(super) async fn replay(
     open: &mut Option<Session>,
 ) -> Result<Shown> {
     let Attempted { attempt, step, record, readings } = *attempted;
+    // The record of a question has the operator's confirmation, which is no part of the finding.
+    if matches!(step.action, Action::Ask { .. }) {
+        return Ok(Shown::NoCall);
+    }
     let instrument = step.action.instrument().and_then(|id| question.plan.instruments.get(id));
     let Some(plugin) = instrument.and_then(|instrument| question.plugins.get(&instrument.digest)) else {
         let is_empty = readings.is_none_or(Observation::is_empty);

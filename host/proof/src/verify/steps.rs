@@ -117,6 +117,7 @@ pub(super) async fn check(
         if entry.is_none_or(|entry| entry.said.is_final) {
             let round = (attempt.step, attempt.round);
             let outcome = StepOutcome {
+                instrument: step.action.instrument().map(str::to_owned),
                 readings: record.result.readings(),
                 files: record.files.clone(),
                 ..StepOutcome::default()

@@ -66,6 +66,15 @@ pub struct Verification {
     pub is_signer_given: bool,
     /// The limits that the inquiry checked, and every setting that relaxes them.
     pub question: Vec<String>,
+    /// The value of each of the manifest's inputs, such as a serial number.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub given: Vec<String>,
+    /// The points of each sweep.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub points: Vec<String>,
+    /// The calibration certificate of each instrument, followed by its references and their certificates.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub chain: Vec<String>,
     /// Each source, and each file with its digest.
     pub inputs: Vec<String>,
     /// Each plugin, with its origin and its digest.
@@ -132,12 +141,15 @@ impl Verification {
         filled([
             ("inquiry", of(|subject| Some(format!("{} ({})", subject.name, subject.inquiry)))),
             ("period", of(|subject| subject.period.clone())),
+            ("given", self.given.clone()),
             ("question", self.question.clone()),
             ("finding", answer.flatten().collect()),
             ("signer", Vec::from_iter(self.signer.iter().map(|signer| format!("{signer} ({whose})")))),
             ("inputs", self.inputs.clone()),
             ("plugins", self.plugins.clone()),
             ("settings", self.settings.clone()),
+            ("points", self.points.clone()),
+            ("chain", self.chain.clone()),
             ("reports", self.reports.clone()),
             ("readings", self.readings.clone()),
             ("changes", changes.unwrap_or_default()),

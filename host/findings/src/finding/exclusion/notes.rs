@@ -40,6 +40,13 @@ pub enum NotApplied {
         /// The conversion error.
         error: UnitError,
     },
+    /// An instrument gave readings, but none of the quantity that the file of its certificate names.
+    CertificateWithoutReadings {
+        /// Id of the instrument.
+        instrument: String,
+        /// The quantity of the certificate.
+        quantity: String,
+    },
 }
 
 /// A calibration that was overdue when its instrument last gave a reading.

@@ -126,6 +126,9 @@ pub fn not_applied(note: &NotApplied, reader: Reader<'_>) -> String {
             }
             format!("{fact}, so write under `calibration` which `quantity` it is of")
         }
+        NotApplied::CertificateWithoutReadings { instrument, quantity } => format!(
+            "the certificate of {instrument} was not applied: it is for {quantity}, which {instrument} did not read"
+        ),
         NotApplied::CalibrationInWrongUnit { instrument, quantity, error } => {
             format!("the calibration of {instrument} was not applied to {quantity}: {error}")
         }
