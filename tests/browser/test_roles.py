@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 pytestmark = pytest.mark.slow
 
-WATCH = {"/", "/sensors", "/alarms", "/inquiries", "/verify"}
+WATCH = {"/", "/sensors", "/alarms", "/procedures", "/inquiries", "/verify"}
 READ = WATCH | {"/receivers", "/plugins"}
 
 # The role, whether the key belongs to a tenant, its pages, and its other rights.
@@ -31,7 +31,7 @@ def test_a_key_is_offered_what_it_may_do_and_is_refused_the_rest(visitor, host, 
     expect(page).to_have_url("/" if reads_inquiries else "/plugins")
     links = page.get_by_role("navigation", name="Pages", exact=True).get_by_role("link")
     assert {link.get_attribute("href") for link in links.all()} == pages
-    for path in ["/sensors", "/alarms", "/receivers", "/people", "/inquiries", "/check", "/host", "/plugins"]:
+    for path in ["/sensors", "/alarms", "/receivers", "/people", "/procedures", "/inquiries", "/check", "/host", "/plugins"]:
         assert page.goto(path).status == (200 if path in pages else 403), path
     expect(page.locator("#upload")).to_have_count(int("upload" in rights))
 

@@ -35,6 +35,10 @@ pub struct InquirySummary {
     pub kind: Option<String>,
     /// The manifest's tags.
     pub tags: Vec<String>,
+    /// The values of the manifest's inputs as text, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(example = json!({"serial": "SN13"}))]
+    pub inputs: BTreeMap<String, String>,
     /// The origin of the submission.
     pub origin: InquiryOrigin,
     /// When it was submitted (RFC 3339).
@@ -50,8 +54,8 @@ pub struct InquirySummary {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "ok")]
     pub state: Option<State>,
-    /// Why the inquiry was aborted, if it was: `cancelled`, `timed-out`, `preflight`, `broken` or
-    /// `no-finding`.
+    /// Why the inquiry was aborted, if it was: `cancelled`, `timed-out`, `interrupted`, `preflight`,
+    /// `broken` or `no-finding`.
     pub reason: Option<String>,
     /// When it ended (RFC 3339).
     #[schema(value_type = Option<String>)]
@@ -192,7 +196,7 @@ pub struct PlanStep {
     pub name: String,
     /// The phase it belongs to.
     pub phase: String,
-    /// What it does: `self_test`, `observe`, `analyze`, `report` or `close`.
+    /// What it does: `self_test`, `observe`, `ask`, `cleanup`, `analyze`, `report` or `close`.
     pub action: String,
     /// Id of its instrument, if it has one.
     pub instrument: Option<String>,
@@ -203,6 +207,9 @@ pub struct PlanStep {
 /// An inquiry with its instruments, steps and finding.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct InquiryDetails {
+    /// A sentence for each cleanup step that has failed. A device may still be on, whatever the verdict.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub failed_cleanups: Vec<String>,
     /// The same fields as in the list of inquiries.
     #[serde(flatten)]
     pub inquiry: InquirySummary,
@@ -212,6 +219,15 @@ pub struct InquiryDetails {
     /// most 1,000 inquiries for this count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub queued_before: Option<usize>,
+    /// The device that the inquiry waits for, because another inquiry holds it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waits_for: Option<HeldDevice>,
+    /// The questions that wait for an operator's answer.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub questions: Vec<Question>,
+    /// The reasons why a calibration certificate that the manifest asks for was not issued.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub certificate_refusals: Vec<String>,
     /// The finding, once it is concluded.
     #[schema(value_type = Option<Object>)]
     pub finding: Option<Finding>,
@@ -238,6 +254,38 @@ pub struct InquiryDetails {
     pub instruments: BTreeMap<String, InquiryInstrument>,
     /// The steps, in the plan's order. The field `steps` holds their number.
     pub step_details: Vec<StepDetails>,
+}
+
+/// A device that another inquiry holds.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct HeldDevice {
+    /// The device, in words.
+    #[schema(example = "the device `10.0.0.5:5025`")]
+    pub device: String,
+    /// Id of the inquiry that holds the device; `null` if that inquiry belongs to another tenant.
+    pub inquiry: Option<String>,
+}
+
+/// A step that waits for an operator.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Question {
+    /// Name of the step.
+    pub step: String,
+    /// What the operator is asked to do.
+    pub question: String,
+    /// When the question was asked (RFC 3339).
+    #[schema(value_type = String)]
+    pub since: Rfc3339,
+}
+
+/// An operator's answer to a question.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewAnswer {
+    /// Name of the step that asks. It keeps a late answer from confirming the next question.
+    pub step: String,
+    /// Whether the operator did what was asked. If not, the step fails.
+    pub done: bool,
 }
 
 /// The latest finding of a continuous inquiry that is still running.
@@ -312,7 +360,7 @@ impl InquiryDetails {
             message: step.message.clone(),
             readings: step.readings,
             files: step.files.clone(),
-            is_cleanup: false,
+            is_cleanup: step.step.action == "cleanup",
         };
         steps.map(outcome).collect()
     }
@@ -474,12 +522,20 @@ pub struct ListQuery {
     pub manifest: Option<String>,
     /// Lists only inquiries of this type.
     pub kind: Option<String>,
+    /// Lists only inquiries that have this value for any of their inputs.
+    pub any_input: Option<String>,
     /// Maximum number of items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
     pub limit: Option<usize>,
     /// The `next` value of the previous page.
     pub cursor: Option<String>,
+    /// Lists only inquiries whose inputs have these values. The query has them as `input.NAME=VALUE`.
+    #[serde(skip)]
+    pub inputs: BTreeMap<String, String>,
 }
+
+/// The start of the name of a query parameter that holds the value of an input, as in `input.serial=SN13`.
+pub const INPUT_PREFIX: &str = "input.";
 
 /// The status of an inquiry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

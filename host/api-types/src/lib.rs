@@ -23,4 +23,5 @@ pub mod rows;
 pub mod status;
 pub mod tenants;
 pub mod time;
+pub mod units;
 pub mod violation;

@@ -19,6 +19,8 @@ pub enum State {
     Ended,
     /// The file's inquiry has not been submitted yet. `message` gives the reason for the wait.
     Pending,
+    /// The file is a procedure that needs values for its inputs. An operator starts it for each unit.
+    Ready,
     /// The file cannot be used, and `message` and `diagnostics` explain why. If an inquiry is already running
     /// for the file, that inquiry continues.
     Broken,

@@ -47,12 +47,15 @@
         return LONGEST_SILENCE;
       }
       page.querySelectorAll("noscript").forEach((element) => element.remove());
+      const hadAutofocus = main.querySelector("[autofocus]");
       Idiomorph.morph(main, page.querySelector("main"), {
         callbacks: {
           beforeNodeMorphed: (old) => !old.hasAttribute?.("data-keep"),
           beforeAttributeUpdated: (name) => name !== "open",
         },
       });
+      // A browser honours `autofocus` only once, but a scanner needs the focus in the form that appears after a run.
+      if (!hadAutofocus) main.querySelector("[autofocus]")?.focus({ preventScroll: true });
       [document.title, offline.textContent, updated] = [page.title, "", Date.now()];
       document.dispatchEvent(new Event("refreshed"));
       return Number(response.headers.get(REFRESH)) || FIRST_PAUSE;
@@ -106,7 +109,7 @@
     // A browser has only six connections to a host, so a hidden page gives its stream up.
     document.addEventListener("visibilitychange", () => document.hidden && stream.abort?.abort());
     setInterval(countAges, 1000);
-    for (let pause = FIRST_PAUSE; isLive(); pause = await refresh()) {
+    for (let pause = Number(main.dataset.pause) || FIRST_PAUSE; isLive(); pause = await refresh()) {
       await sleep(pause);
       await visible();
       await news();

@@ -5,6 +5,7 @@ use std::fmt;
 use askama::filters::HtmlSafe;
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary};
+use inquisitor_app::queries::units::RunResult;
 use inquisitor_findings::finding::{Decision, State, Verdict};
 use inquisitor_report::wording;
 
@@ -54,6 +55,25 @@ impl Badge {
             Decision::Conforms => Self::new("good", "Conforms"),
             Decision::Undecided => Self::new("warn", "Undecided"),
             Decision::DoesNotConform => Self::new("bad", "Does not conform"),
+        }
+    }
+
+    pub(super) fn of_run(result: RunResult) -> Self {
+        match result {
+            RunResult::Pass => Self::new("good", "PASS"),
+            RunResult::Fail => Self::new("bad", "FAIL"),
+            RunResult::Undecided => Self::new("warn", "Undecided"),
+            RunResult::Aborted => Self::new("unknown", "Aborted"),
+        }
+    }
+
+    /// Returns the tone for the outcome of a step, as the API names it.
+    pub(super) fn tone_of_step(outcome: &str) -> &'static str {
+        match outcome {
+            "completed" => "good",
+            "running" | "not run" | "removed" => "plain",
+            "waiting" | "skipped" => "warn",
+            _ => "bad",
         }
     }
 

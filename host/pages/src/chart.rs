@@ -6,10 +6,10 @@ use axum::response::{IntoResponse as _, Response};
 use http::header;
 use inquisitor_api_types::inquiries::InquiryDetails;
 use inquisitor_app::queries::{chart, inquiries};
-use inquisitor_report::Plot;
+use inquisitor_report::{Plot, point_chart};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::api::extract::Query;
-use inquisitor_server::problem::Result;
+use inquisitor_server::problem::{HttpError, Result};
 use inquisitor_values::Timestamp;
 use serde::Deserialize;
 
@@ -56,5 +56,28 @@ pub(super) async fn svg(
         Plot::svg(&quantity, finding, numbers, &times)
     });
     Ok(([(header::CONTENT_TYPE, "image/svg+xml"), (header::CONTENT_SECURITY_POLICY, SVG_POLICY)], svg.await?)
+        .into_response())
+}
+
+#[derive(Deserialize)]
+pub(super) struct PointsQuery {
+    requirement: String,
+}
+
+/// Serves the x-y plot of a requirement that is judged by point.
+pub(super) async fn points(
+    Caller(app, principal): Caller,
+    Named(id): Named,
+    Query(query): Query<PointsQuery>,
+) -> Result<Response> {
+    let summary = inquiries::readable(&app, &principal, &id).await?;
+    let draw = move |details: &InquiryDetails| {
+        let finding = details.finding.as_ref()?;
+        point_chart(finding, finding.requirements.iter().find(|one| one.id == query.requirement)?)
+    };
+    let chart = inquiries::details(&app, summary, None, draw).await?;
+    let chart =
+        chart.ok_or_else(|| HttpError::not_found("the finding has no such requirement with points"))?;
+    Ok(([(header::CONTENT_TYPE, "image/svg+xml"), (header::CONTENT_SECURITY_POLICY, SVG_POLICY)], chart.svg)
         .into_response())
 }

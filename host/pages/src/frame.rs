@@ -26,11 +26,12 @@ const ZONE_COOKIE: &str = "inquisitor-zone";
 
 /// The entries of the navigation. Each has a path, a name, and the action that a key must be allowed to
 /// perform to see the entry.
-const SECTIONS: [(&str, &str, Action); 10] = [
+const SECTIONS: [(&str, &str, Action); 11] = [
     ("/", "Now", Action::InquiryRead),
     ("/sensors", "Sensors", Action::InquiryRead),
     ("/alarms", "Alarms", Action::InquiryRead),
     ("/receivers", "Receivers", Action::ReceiverRead),
+    ("/procedures", "Procedures", Action::InquiryRead),
     ("/inquiries", "Inquiries", Action::InquiryRead),
     ("/check", "Check files", Action::InquirySubmit),
     ("/verify", "Verify", Action::InquiryRead),
@@ -210,10 +211,12 @@ pub(super) fn link(path: &str, query: &[(&str, &str)]) -> String {
 
 /// Returns the API path under which the reports and readings of a period or a range are found.
 pub(super) fn period_folder(inquiry: &str, period: &str) -> String {
-    format!(
-        "/v1/inquiries/{inquiry}/periods/{}",
-        String::from_iter(url::form_urlencoded::byte_serialize(period.as_bytes())).replace('+', "%20")
-    )
+    format!("/v1/inquiries/{inquiry}/periods/{}", segment(period))
+}
+
+/// Encodes a text as one segment of a path.
+pub(super) fn segment(text: &str) -> String {
+    String::from_iter(url::form_urlencoded::byte_serialize(text.as_bytes())).replace('+', "%20")
 }
 
 /// The tenants that a host-wide key can choose from.

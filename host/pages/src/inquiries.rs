@@ -1,5 +1,7 @@
 //! The page "Inquiries", which lists all inquiries, newest first.
 
+use std::collections::BTreeMap;
+
 use askama::Template;
 use axum::response::Response;
 use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary, ListQuery};
@@ -38,6 +40,8 @@ pub(super) struct Filter {
     show: String,
     manifest: String,
     tag: String,
+    /// The value of an input, as `serial=SN13` or as the value alone.
+    input: String,
     cursor: Option<String>,
 }
 
@@ -51,6 +55,12 @@ pub(super) async fn page(
     let manifest = given(&filter.manifest);
     let tag = given(&filter.tag);
     let cursor = filter.cursor.clone();
-    let query = ListQuery { state, verdict, manifest, tag, cursor, ..ListQuery::default() };
+    let inputs = match filter.input.split_once('=') {
+        Some((name, value)) => [(name.trim().to_owned(), value.trim().to_owned())].into(),
+        None => BTreeMap::new(),
+    };
+    let any_input = if inputs.is_empty() { given(&filter.input) } else { None };
+    let query =
+        ListQuery { state, verdict, manifest, tag, cursor, inputs, any_input, ..ListQuery::default() };
     render(&Inquiries { frame, filter, found: inquiries::list(&app, &principal, query).await? })
 }

@@ -9,6 +9,7 @@ mod audience;
 mod badge;
 mod chart;
 mod check;
+mod cleanups;
 mod form;
 mod frame;
 mod guard;
@@ -20,6 +21,7 @@ mod pace;
 mod parameters;
 mod people;
 mod plugins;
+mod procedures;
 mod receivers;
 mod sensors;
 mod setup;
@@ -51,6 +53,13 @@ pub fn routes(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/inquiries/{id}", get(inquiry::page))
         .route("/inquiries/{id}/chart.json", get(chart::json))
         .route("/inquiries/{id}/chart.svg", get(chart::svg))
+        .route("/inquiries/{id}/points.svg", get(chart::points))
+        .route("/inquiries/{id}/answer", post(procedures::actions::answer))
+        .route("/inquiries/{id}/stop", post(procedures::actions::stop))
+        .route("/procedures", get(procedures::list::page))
+        .route("/procedures/{id}", on(FORM, procedures::station::page))
+        .route("/procedures/{id}/units", get(procedures::units::page))
+        .route("/cleanups", post(cleanups::acknowledge))
         .route("/alarms", get(alarms::list).post(alarms::acknowledge_several))
         .route("/alarms/{id}", get(alarms::one).post(alarms::acknowledge))
         .route("/sensors", get(sensors::list::page))

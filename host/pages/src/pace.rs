@@ -17,6 +17,8 @@ use parking_lot::Mutex;
 static REFRESH: HeaderName = HeaderName::from_static("inquisitor-refresh");
 
 const MIN_PAUSE: Duration = Duration::from_secs(2);
+/// The shortest pause of an operator's page. The operator waits for each question and each result.
+const MIN_STATION_PAUSE: Duration = Duration::from_millis(300);
 const MAX_PAUSE: Duration = Duration::from_secs(60);
 /// The server spends at most 1/`SHARE` of its time on refreshing one kind of page.
 const SHARE: u32 = 30;
@@ -38,6 +40,7 @@ impl Schedule {
     /// Schedules a page's next refresh after the refreshes that are already scheduled, and returns the delay
     /// until then.
     fn next(&self, key: (Option<String>, String), began: Instant, now: Instant) -> Duration {
+        let shortest = if key.1 == "procedures" { MIN_STATION_PAUSE } else { MIN_PAUSE };
         let mut all = self.0.lock();
         all.retain(|_, refreshes| refreshes.scheduled > now);
         let own = all.entry(key).or_insert(Refreshes { answered: began, scheduled: now });
@@ -46,7 +49,7 @@ impl Schedule {
         let took = now - began.max(own.answered);
         own.answered = now;
         own.scheduled = (own.scheduled + (took + OVERHEAD) * SHARE).min(now + MAX_PAUSE);
-        (own.scheduled - now).max(MIN_PAUSE)
+        (own.scheduled - now).max(shortest)
     }
 }
 

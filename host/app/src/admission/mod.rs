@@ -7,8 +7,10 @@
 pub mod alarms;
 mod authorize;
 mod files;
+mod inputs;
 pub mod keys;
 pub mod plugins;
+pub mod procedures;
 pub mod receivers;
 mod submit;
 mod takeover;
@@ -16,6 +18,7 @@ mod validate;
 
 pub use authorize::{admit_addresses, admit_bytes};
 pub use files::SentFiles;
+pub use inputs::Inputs;
 pub use submit::{Submitted, cancel, report, submit, until_ended};
 pub use takeover::Replaces;
 pub use validate::{Draft, Validation, validate};

@@ -9,6 +9,7 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::SummaryStage;
 use inquisitor_engine::Submission;
 use inquisitor_journal::{AttemptStore as _, Command};
+use inquisitor_manifest::spec::InputValue;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
 use inquisitor_policy::Origin;
 use inquisitor_values::{InquiryId, Timestamp};
@@ -52,7 +53,7 @@ pub async fn until_ended(app: &App, id: &InquiryId, patience: Duration) {
 }
 
 /// Commits the inquiry. The leader then finds the inquiry in the ledger and runs it. If the idempotency key
-/// was already used for the same manifest and files, no inquiry is created.
+/// was already used for the same manifest, files and inputs, no inquiry is created.
 pub fn submit<'a>(
     app: &'a App,
     principal: &'a Principal,
@@ -62,11 +63,15 @@ pub fn submit<'a>(
     replaces: Replaces,
 ) -> BoxFuture<'a, Result<Submitted>> {
     Box::pin(async move {
+        if let Some(name) = validation.missing_input() {
+            return Err(AppError::invalid(format!("the input `{name}` has no value")));
+        }
         let bytes = validation.bytes();
         let Validation { tenant, validated: Validated { parsed, plan, diagnostics }, files } = validation;
         let Some(plan) = plan else { return Err(invalid(&diagnostics)) };
         let manifest = parsed.text().to_owned();
         drop(parsed);
+        let inputs = plan.inputs.clone();
         let (blobs, files): (Vec<_>, Vec<_>) = files.into_iter().unzip();
         // Look for an earlier submission with this key before checking the quota, because that submission may
         // have used the quota up.
@@ -77,7 +82,7 @@ pub fn submit<'a>(
                 .permit(principal, Action::InquirySubmit, &plan.manifest_id, Some(&tenant))
                 .await
                 .map(drop)?;
-            return repeat(app, earlier, &files).await;
+            return repeat(app, earlier, &files, &inputs).await;
         }
         let (permit, bounds) = admit(app, principal, &tenant, &plan, bytes).await?;
         let takeover = takeover(app, &tenant, &plan, replaces).await?;
@@ -92,7 +97,7 @@ pub fn submit<'a>(
             Submission { plan, manifest, base_dir, bounds, origin, idempotency_key, takeover, access };
         let submitted = app.execution.engine.submit(submission).await?;
         if submitted.earlier {
-            return repeat(app, submitted.inquiry, &files).await;
+            return repeat(app, submitted.inquiry, &files, &inputs).await;
         }
         inquiry.id = submitted.inquiry.to_string();
         inquiry.submitted = Rfc3339(submitted.at);
@@ -100,12 +105,19 @@ pub fn submit<'a>(
     })
 }
 
-/// Checks that a repeated submission has the same files as the submission that created the inquiry `id`.
-async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile]) -> Result<Submitted> {
+/// Checks that a repeated submission has the same files and inputs as the submission that created the
+/// inquiry `id`.
+async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile], inputs: &[InputValue]) -> Result<Submitted> {
     // This member's copy of the earlier inquiry may be out of date, so catch up with the cluster first.
     app.conductor.linearize().await?;
-    let earlier = from_plan(app, &id, |plan| plan.sent_files()).await?.unwrap_or_default();
-    if !earlier.values().map(|sent| &sent.sha256).eq(files.iter().map(|file| &file.sha256)) {
+    let (earlier_files, earlier_inputs) =
+        from_plan(app, &id, |plan| (plan.sent_files(), plan.inputs)).await?.unwrap_or_default();
+    if earlier_inputs != inputs {
+        let detail =
+            format!("the idempotency key made inquiry {id} with other inputs; use a new key for each unit");
+        return Err(AppError::IdempotencyKeyReused(detail));
+    }
+    if !earlier_files.values().map(|sent| &sent.sha256).eq(files.iter().map(|file| &file.sha256)) {
         let detail = format!("the idempotency key made inquiry {id} of other data");
         return Err(AppError::IdempotencyKeyReused(detail));
     }

@@ -1,5 +1,6 @@
 //! Turns the text of a manifest into a plan, or into a list of its mistakes.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,9 +8,11 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use inquisitor_api_types::inquiries::BroughtFile;
 use inquisitor_folder::confine::readable_files;
+use inquisitor_manifest::spec::Calibration;
 use inquisitor_manifest::{Code, Validated, parse_bytes, validate_parsed};
 
 use super::files::SentFiles;
+use super::inputs::Inputs;
 use crate::error::{AppError, Result};
 use crate::gate::{Principal, find_tenant, signers};
 use crate::plugins::LOAD_TIMEOUT;
@@ -30,6 +33,24 @@ pub struct Draft {
     pub text: Bytes,
     /// The data files that came with it.
     pub files: SentFiles,
+    /// The values of its inputs.
+    pub inputs: Inputs,
+    /// The calibrations that an earlier inquiry of this manifest read from certificates, by path. They stand in
+    /// for those files, which the host does not keep.
+    pub certificates: BTreeMap<String, Calibration>,
+}
+
+impl Draft {
+    /// Creates a draft that has only a text.
+    pub fn new(text: Bytes) -> Self {
+        Self {
+            declared: None,
+            text,
+            files: SentFiles::default(),
+            inputs: Inputs::default(),
+            certificates: BTreeMap::new(),
+        }
+    }
 }
 
 /// A manifest that was parsed and compiled. It has a plan unless it has mistakes.
@@ -44,6 +65,15 @@ pub struct Validation {
 }
 
 impl Validation {
+    /// Returns the name of an input for which the plan has no value. Only [`Inputs::Unknown`] leads to such a
+    /// plan.
+    pub(crate) fn missing_input(&self) -> Option<&str> {
+        let plan = self.validated.plan.as_ref()?;
+        let mut declared =
+            self.validated.parsed.manifest.as_ref()?.inputs.iter().map(|(name, _)| name.as_str());
+        declared.find(|name| plan.inputs.iter().all(|input| input.name != *name))
+    }
+
     /// Returns the size of the manifest and its files, which counts against the tenant's quota immediately.
     pub(super) fn bytes(&self) -> usize {
         self.validated.parsed.text().len() + self.files.iter().map(|(blob, _)| blob.len()).sum::<usize>()
@@ -104,11 +134,12 @@ pub fn validate<'a>(
 }
 
 /// Returns whether compiling the manifest may block a thread. Regular expressions can be slow, including
-/// those in the schemas of uploaded plugins. A file pattern may also need a lookup on the disk.
+/// those in the schemas of uploaded plugins. A file pattern or a certificate may also need the disk.
 fn may_be_slow(app: &App, principal: &Principal, text: &[u8]) -> bool {
     let sees = |owner: Option<&str>| owner.is_none_or(|owner| principal.sees_tenant(owner));
     text.len() > LARGE_MANIFEST
-        || text.windows(7).any(|word| word == b"matches")
+        || text.windows(7).any(|word| word == b"matches" || word == b"pattern")
+        || text.windows(11).any(|word| word == b"calibration")
         || text.iter().any(|byte| b"*?".contains(byte))
         || app.conductor.registry().plugins().any(|plugin| sees(plugin.tenant.as_deref()))
 }
@@ -119,6 +150,7 @@ fn may_be_slow(app: &App, principal: &Principal, text: &[u8]) -> bool {
 /// Otherwise it is matched against the files on the host that the tenant may read.
 fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(String, Validated)> {
     let parsed = parse_bytes(draft.declared.as_deref().unwrap_or(FILE), &draft.text);
+    let parsed = draft.inputs.give_to(parsed);
     let named = parsed.manifest.as_ref().and_then(|manifest| manifest.tenant.as_deref());
     let name = app.gate.tenant_of(principal, named)?;
     let registry = app.conductor.registry();
@@ -127,6 +159,10 @@ fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(String, V
     let parsed = parsed.with_files(|folder| match draft.files.names_in(folder) {
         none if none.is_empty() => readable_files(folder, app.config.base_dir(), allowed),
         names => names,
+    });
+    let parsed = parsed.with_certificates(|path| match draft.certificates.get(path) {
+        Some(known) => Ok(known.clone()),
+        None => draft.files.certificate(path, app.config.base_dir(), allowed),
     });
     let mut validated = validate_parsed(parsed, &app.plugins.loaded()?.visible_to(&name));
     validated.plan.iter_mut().for_each(|plan| signers::name_in(plan, &registry, tenant));

@@ -23,6 +23,8 @@ pub enum Action {
     InquirySubmit,
     /// Cancelling an inquiry.
     InquiryCancel,
+    /// Answering the question of a procedure's step.
+    InquiryAnswer,
     /// Removing an inquiry that has ended.
     InquiryRemove,
     /// Pushing rows to an inquiry that accepts them.
@@ -31,6 +33,8 @@ pub enum Action {
     AlarmAcknowledge,
     /// Planning a pause of alarms, and ending one.
     AlarmPause,
+    /// Stating that a device is safe after its cleanup has failed.
+    CleanupAcknowledge,
     /// Listing receivers.
     ReceiverRead,
     /// Sending a test to a receiver.
@@ -71,10 +75,12 @@ impl Action {
             InquiryValidate => "inquiry.validate",
             InquirySubmit => "inquiry.submit",
             InquiryCancel => "inquiry.cancel",
+            InquiryAnswer => "inquiry.answer",
             InquiryRemove => "inquiry.remove",
             InquiryPush => "inquiry.push",
             AlarmAcknowledge => "alarm.acknowledge",
             AlarmPause => "alarm.pause",
+            CleanupAcknowledge => "cleanup.acknowledge",
             ReceiverRead => "receiver.read",
             ReceiverTest => "receiver.test",
             ReceiverManage => "receiver.manage",
@@ -98,8 +104,10 @@ impl Action {
             PluginUpload | PluginRemove => &[Admin, Operator, Author],
             InquiryRead => &[Admin, Operator, Submitter, Responder, Auditor],
             InquiryValidate => &[Admin, Operator, Submitter, Author],
-            AlarmAcknowledge | AlarmPause => &[Admin, Operator, Submitter, Responder],
-            InquirySubmit | InquiryCancel | InquiryPush | ReceiverTest => &[Admin, Operator, Submitter],
+            AlarmAcknowledge | AlarmPause | CleanupAcknowledge => &[Admin, Operator, Submitter, Responder],
+            InquirySubmit | InquiryCancel | InquiryAnswer | InquiryPush | ReceiverTest => {
+                &[Admin, Operator, Submitter]
+            }
             InquiryRemove | ReceiverManage => &[Admin, Operator],
             LedgerRead | ReceiverRead => &[Admin, Operator, Submitter, Auditor],
             ManifestRead => &[Admin, Operator, Auditor],
@@ -119,10 +127,12 @@ impl Action {
                 | PluginRemove
                 | InquirySubmit
                 | InquiryCancel
+                | InquiryAnswer
                 | InquiryRemove
                 | InquiryPush
                 | AlarmAcknowledge
                 | AlarmPause
+                | CleanupAcknowledge
                 | ReceiverTest
                 | ReceiverManage
                 | TenantManage

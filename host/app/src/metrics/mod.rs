@@ -37,11 +37,20 @@ pub use http::{Http, PendingRequest};
 pub use worker::WorkerMetrics;
 
 /// The ways in which an inquiry can end: first the verdicts, then the reasons for ending without a finding.
-const ENDS: [&str; 8] =
-    ["verified", "measured", "falsified", "inconclusive", "cancelled", "timed-out", "preflight", "broken"];
+const ENDS: [&str; 9] = [
+    "verified",
+    "measured",
+    "falsified",
+    "inconclusive",
+    "cancelled",
+    "timed-out",
+    "interrupted",
+    "preflight",
+    "broken",
+];
 
 /// The states of a declared manifest.
-const DECLARED_STATES: [&str; 4] = ["running", "ended", "pending", "broken"];
+const DECLARED_STATES: [&str; 5] = ["running", "ended", "pending", "ready", "broken"];
 
 /// The outcome of a request that pushes rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
@@ -90,6 +99,7 @@ pub struct Metrics {
     executions: IntCounterVec,
     durations: Histogram,
     missed: IntCounter,
+    failed_cleanups: IntCounter,
     instruments: Instruments,
     leases: Leases,
     /// The metrics of HTTP requests.
@@ -153,6 +163,10 @@ impl Metrics {
             missed: add.counter(
                 "inquisitor_inquiry_missed_rounds_total",
                 "Rounds of continuous inquiries that were not observed because their time had passed.",
+            )?,
+            failed_cleanups: add.counter(
+                "inquisitor_inquiry_failed_cleanups_total",
+                "Cleanup steps that failed for good, so that a device may still be on.",
             )?,
             instruments: Instruments::new(&add)?,
             leases: Leases::new(&add)?,
@@ -284,7 +298,11 @@ impl Observer for Metrics {
             Event::StepLost { executor, .. } => self.leases.lost(&executor),
             Event::Missed { rounds, .. } => self.missed.inc_by(rounds),
             Event::Ended { ending, took_ms } => self.ended(ending.name(), Duration::from_millis(took_ms)),
+            Event::CleanupFailed { .. } => self.failed_cleanups.inc(),
             Event::Started { .. }
+            | Event::WaitingForDevice { .. }
+            | Event::Asked { .. }
+            | Event::StepWaiting { .. }
             | Event::StepProgress { .. }
             | Event::StepLog { .. }
             | Event::StepRetried { .. }

@@ -1,7 +1,10 @@
 //! Reads the plan of an inquiry within the memory budget, because plans may be large.
 
+use std::collections::BTreeMap;
+
 use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Calibration;
 use inquisitor_resources::shares::Share;
 use inquisitor_values::InquiryId;
 
@@ -32,4 +35,12 @@ pub async fn from_plan<T: Send + 'static>(
         take(plan)
     };
     Ok(app.conductor.plan_into(id, take).await?)
+}
+
+/// Returns the calibrations that an inquiry read from certificates, by path.
+pub async fn certificates(app: &App, id: &InquiryId) -> Result<BTreeMap<String, Calibration>> {
+    let take = |plan: Plan| {
+        plan.calibrations_from_files().map(|(path, one)| (path.to_owned(), one.clone())).collect()
+    };
+    Ok(from_plan(app, id, take).await?.unwrap_or_default())
 }

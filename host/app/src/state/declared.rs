@@ -7,6 +7,8 @@ use inquisitor_api_types::manifests::DeclaredManifest;
 use inquisitor_values::Timestamp;
 use parking_lot::RwLock;
 
+use crate::queries::procedures::Procedure;
+
 /// The states of the declared files when the directory was last read.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Directory {
@@ -18,6 +20,8 @@ pub(crate) struct Directory {
     pub(crate) read_at: Option<Timestamp>,
     /// The declared manifests, by file name.
     pub(crate) files: BTreeMap<String, DeclaredManifest>,
+    /// The procedures among the usable files.
+    pub(crate) procedures: Vec<Arc<Procedure>>,
 }
 
 /// The latest [`Directory`]. The reconciler sets it, and queries read it.

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum, ValueHint};
 
+use super::Inputs;
 use crate::quantity::{Period, Size};
 
 /// Submit an inquiry to a host.
@@ -16,19 +17,27 @@ use crate::quantity::{Period, Size};
 Examples:
   inquisitor submit inquiry.yaml
   inquisitor submit inquiry.yaml --watch                     # until it has ended, with its finding
+  inquisitor submit supply.yaml --set serial=SN13 --watch --junit result.xml
   inquisitor submit nightly.yaml --idempotency-key nightly-2026-11-24
   inquisitor submit fridge.yaml --replace                    # a changed limit, or a newer plugin
   inquisitor submit inquiry.yaml --dry-run                   # would the host take it?
 
-Exit codes: 0 accepted, or verified with --watch; 1 error, 2 usage, 3 inconclusive, 4 falsified.")]
+Exit codes: 0 accepted, or verified with --watch; 1 error or failed cleanup, 2 usage, 3 inconclusive, 4 falsified.")]
 pub(crate) struct Submit {
     /// The manifest; `-` reads standard input.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) manifest: PathBuf,
 
+    #[command(flatten)]
+    pub(crate) inputs: Inputs,
+
     /// Follow the inquiry until it ends, and print its finding.
-    #[arg(long, short, conflicts_with = "dry_run")]
+    #[arg(long, short, alias = "wait", conflicts_with = "dry_run")]
     pub(crate) watch: bool,
+
+    /// With --watch, also write the result as JUnit XML, for a pipeline.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, requires = "watch")]
+    pub(crate) junit: Option<PathBuf>,
 
     /// Show no progress.
     #[arg(long, short)]
@@ -90,6 +99,8 @@ pub(crate) struct InquiryRemoval {
 pub(crate) enum InquiryCommand {
     List(InquiryList),
     /// Show an inquiry with its steps, and its finding if it has one.
+    ///
+    /// Exits 1 if a cleanup step has failed.
     Show {
         /// Id of the inquiry, or of its manifest.
         id: String,
@@ -111,10 +122,25 @@ pub(crate) enum InquiryCommand {
         /// Id of the inquiry, or of its manifest.
         id: String,
     },
+    /// Answer the question of a step that waits for an operator.
+    #[command(
+        after_help = "Examples:\n  inquisitor inquiry answer ID connect\n  inquisitor inquiry answer ID connect --no"
+    )]
+    Answer {
+        /// Id of the inquiry, or of its manifest.
+        id: String,
+        /// Name of the step that asks. `inquiry show` prints it with the question.
+        step: String,
+        /// Say that you cannot do what is asked, so that the step fails.
+        #[arg(long)]
+        no: bool,
+    },
+    Units(Units),
     Rm(InquiryRemoval),
     /// Print an inquiry's finding and its position in the ledger.
     ///
-    /// Exits 0 if the verdict is verified, 3 if inconclusive, 4 if falsified, 1 if there is no finding.
+    /// Exits 0 if the verdict is verified, 3 if inconclusive, 4 if falsified, 1 if there is no finding or a
+    /// cleanup step has failed.
     Findings {
         /// Id of the inquiry, or of its manifest.
         id: String,
@@ -168,6 +194,7 @@ Examples:
 #[command(after_help = "\
 Examples:
   inquisitor inquiry list --state running
+  inquisitor inquiry list --input serial=SN13
   inquisitor inquiry list --tag cold-chain --all -o json")]
 pub(crate) struct InquiryList {
     /// Only inquiries in this state.
@@ -185,12 +212,35 @@ pub(crate) struct InquiryList {
     /// Only inquiries of this kind.
     #[arg(long)]
     pub(crate) kind: Option<String>,
+    /// Only inquiries whose input has this value. Without a name, any input may have the value.
+    #[arg(long, value_name = "[NAME=]VALUE")]
+    pub(crate) input: Vec<String>,
     /// The maximum number of inquiries to list.
     #[arg(long, value_name = "COUNT", default_value_t = 50, conflicts_with = "all", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) limit: u64,
     /// List all matching inquiries, without a limit.
     #[arg(long)]
     pub(crate) all: bool,
+}
+
+/// Print the yield of a procedure, and Cpk for each requirement and point.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  inquisitor inquiry units supply-test
+  inquisitor inquiry units supply-test --csv > units.csv")]
+pub(crate) struct Units {
+    /// Id of the manifest.
+    pub(crate) manifest: String,
+    /// The tenant of the procedure. [default: the key's tenant, or `default`]
+    #[arg(long, value_name = "NAME")]
+    pub(crate) tenant: Option<String>,
+    /// The input that identifies a unit. [default: `serial`, or else the first input without a default]
+    #[arg(long, value_name = "NAME")]
+    pub(crate) unit: Option<String>,
+    /// Print each run with its inputs and values, as comma-separated values.
+    #[arg(long)]
+    pub(crate) csv: bool,
 }
 
 /// The state of an inquiry.

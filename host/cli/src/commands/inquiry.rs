@@ -7,7 +7,8 @@ use std::process::ExitCode;
 use anyhow::{Context as _, bail};
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_api_types::inquiries::{
-    Artifacts, FindingDocument, InquiryDetails, InquiryOrigin, InquiryStatus, InquirySummary, StepLogs,
+    Artifacts, FindingDocument, INPUT_PREFIX, InquiryDetails, InquiryOrigin, InquiryStatus, InquirySummary,
+    NewAnswer, StepLogs,
 };
 use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
 use inquisitor_api_types::rows::Pushed;
@@ -23,7 +24,7 @@ use crate::args::client::{InquiryArgs, InquiryCommand, InquiryList, InquiryRemov
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
 use crate::client::{Client, Following, HostEvent};
-use crate::commands::{alarm, download, watch};
+use crate::commands::{alarm, download, units, watch};
 use crate::settings::Settings;
 use crate::table::{Table, fields, time};
 use crate::{exit, input, print};
@@ -42,9 +43,11 @@ pub(crate) async fn run(
     let client = Client::new(remote, settings)?;
     match &args.command {
         InquiryCommand::List(args) => list(global, &client, args).await?,
-        InquiryCommand::Show { id } => show(global, &client, id).await?,
+        InquiryCommand::Show { id } => return show(global, &client, id).await,
         InquiryCommand::Events { id, follow, after } => events(global, &client, id, *follow, *after).await?,
         InquiryCommand::Cancel { id } => cancel(global, &client, id).await?,
+        InquiryCommand::Answer { id, step, no } => answer(global, &client, id, step, !no).await?,
+        InquiryCommand::Units(args) => units::run(global, &client, args).await?,
         InquiryCommand::Rm(args) => remove(global, &client, args).await?,
         InquiryCommand::Findings { id } => return findings(global, &client, id).await,
         InquiryCommand::Readings(args) if args.csv => readings_csv(&client, args).await?,
@@ -69,8 +72,10 @@ async fn list(global: &Global, client: &Client, args: &InquiryList) -> anyhow::R
         ("manifest", &args.manifest),
         ("kind", &args.kind),
     ];
-    let query: Vec<(&str, String)> =
+    let inputs: Vec<(String, &str)> = args.input.iter().map(|input| input_filter(input)).collect();
+    let mut query: Vec<(&str, String)> =
         given.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))).collect();
+    query.extend(inputs.iter().map(|(name, value)| (name.as_str(), (*value).to_owned())));
     let limit = if args.all { None } else { Some(args.limit) };
     let list = client.items(&["v1", "inquiries"], &query, limit).await?;
     print::result(global.output, &list.items, || Ok(table(&list.typed()?)))?;
@@ -80,18 +85,27 @@ async fn list(global: &Global, client: &Client, args: &InquiryList) -> anyhow::R
     Ok(())
 }
 
+/// Converts a value of `--input` to a query parameter.
+fn input_filter(input: &str) -> (String, &str) {
+    match input.split_once('=') {
+        Some((name, value)) => (format!("{INPUT_PREFIX}{name}"), value),
+        None => ("any_input".to_owned(), input),
+    }
+}
+
+fn inputs(inquiry: &InquirySummary) -> String {
+    Vec::from_iter(inquiry.inputs.iter().map(|(name, value)| format!("{name}={value}"))).join(", ")
+}
+
 fn table(inquiries: &[InquirySummary]) -> String {
     let mut table = Table::new(&["id", "status", "steps", "tenant", "submitted", "name"]).right(2);
     for inquiry in inquiries {
         let steps = format!("{}/{}", inquiry.recorded, inquiry.steps);
-        table.row([
-            &inquiry.id,
-            &status(inquiry),
-            &steps,
-            &inquiry.tenant,
-            &time(&inquiry.submitted),
-            &inquiry.name,
-        ]);
+        let mut name = inquiry.name.clone();
+        if !inquiry.inputs.is_empty() {
+            let _ = write!(name, " ({})", inputs(inquiry));
+        }
+        table.row([&inquiry.id, &status(inquiry), &steps, &inquiry.tenant, &time(&inquiry.submitted), &name]);
     }
     table.text("no inquiries")
 }
@@ -113,12 +127,15 @@ fn status(inquiry: &InquirySummary) -> String {
     }
 }
 
-async fn show(global: &Global, client: &Client, id: &str) -> anyhow::Result<()> {
+async fn show(global: &Global, client: &Client, id: &str) -> anyhow::Result<ExitCode> {
     let answer = client.get(&["v1", "inquiries", id], &[]).await?;
-    if global.output != Output::Text {
-        return print::document(global.output, &answer.value);
-    }
     let details: InquiryDetails = answer.typed()?;
+    let code = watch::unless_cleanup_failed(&details, ExitCode::SUCCESS);
+    if global.output != Output::Text {
+        watch::show_document(global, &answer, &details)?;
+        return Ok(code);
+    }
+    watch::show_failed_cleanups(&details)?;
     let alarms = match details.has_alarms {
         true => {
             client.items(&["v1", "alarms"], &[("inquiry", id.to_owned())], Some(ALARMS)).await?.typed()?
@@ -132,7 +149,7 @@ async fn show(global: &Global, client: &Client, id: &str) -> anyhow::Result<()> 
         print::text(note)?;
         watch::show_finding(global, &details, finding, None, Audience::Manifest)?;
     }
-    Ok(())
+    Ok(code)
 }
 
 fn described(details: &InquiryDetails, alarms: &[Alarm]) -> String {
@@ -143,11 +160,14 @@ fn described(details: &InquiryDetails, alarms: &[Alarm]) -> String {
         InquiryOrigin::Key { key } => format!("key {key}"),
         InquiryOrigin::Declared { file } => format!("declared in {file}"),
     };
+    let questions = details.questions.iter().map(|question| watch::asked(&inquiry.id, question));
     let head = fields(&[
         ("id", inquiry.id.clone()),
         ("name", inquiry.name.clone()),
         ("manifest", format!("{} (sha256:{})", inquiry.manifest_id, inquiry.manifest_digest)),
+        ("inputs", inputs(inquiry)),
         ("status", status(inquiry)),
+        ("question", Vec::from_iter(questions).join("; ")),
         ("why", details.message.clone().unwrap_or_default()),
         ("tenant", inquiry.tenant.clone()),
         ("kind", inquiry.kind.clone().unwrap_or_default()),
@@ -283,6 +303,13 @@ async fn cancel(global: &Global, client: &Client, id: &str) -> anyhow::Result<()
     print::result(global.output, &answer.value, || Ok(format!("inquiry {id} was asked to end")))
 }
 
+async fn answer(global: &Global, client: &Client, id: &str, step: &str, done: bool) -> anyhow::Result<()> {
+    let new = NewAnswer { step: step.to_owned(), done };
+    client.send(Method::POST, &["v1", "inquiries", id, "answers"], &new).await?;
+    let outcome = if done { "is confirmed" } else { "has failed" };
+    print::result(global.output, &new, || Ok(format!("the step `{}` {outcome}", printable(step))))
+}
+
 async fn remove(global: &Global, client: &Client, args: &InquiryRemoval) -> anyhow::Result<()> {
     let ids = if args.ids.is_empty() { chosen(client, args).await? } else { args.ids.clone() };
     if args.dry_run {
@@ -325,11 +352,11 @@ async fn chosen(client: &Client, args: &InquiryRemoval) -> anyhow::Result<Vec<St
 async fn findings(global: &Global, client: &Client, id: &str) -> anyhow::Result<ExitCode> {
     let answer = client.get(&["v1", "inquiries", id, "findings"], &[]).await?;
     let document: FindingDocument = answer.typed()?;
+    let details: InquiryDetails = client.get(&["v1", "inquiries", &document.inquiry], &[]).await?.typed()?;
     if global.output == Output::Text {
         if document.interim {
             print::note("the inquiry goes on; this is its finding so far");
         }
-        let details: InquiryDetails = client.get(&["v1", "inquiries", id], &[]).await?.typed()?;
         let provenance = &document.provenance;
         let checkpoint = Some((provenance.checkpoint.size, provenance.checkpoint.root.as_str()));
         watch::show_finding(global, &details, &document.finding, checkpoint, Audience::Manifest)?;
@@ -337,9 +364,10 @@ async fn findings(global: &Global, client: &Client, id: &str) -> anyhow::Result<
             print::text(&format!("Proof    inquisitor ledger prove {index}"))?;
         }
     } else {
+        details.failed_cleanups.iter().for_each(|sentence| print::note(&printable(sentence)));
         print::document(global.output, &answer.value)?;
     }
-    Ok(exit::of(document.finding.verdict))
+    Ok(watch::unless_cleanup_failed(&details, exit::of(document.finding.verdict)))
 }
 
 async fn push(global: &Global, client: &Client, id: &str, file: &Path) -> anyhow::Result<()> {

@@ -7,12 +7,14 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use inquisitor_api_types::inquiries::{SubmittedInquiry, ValidationReport};
+use inquisitor_api_types::inquiries::{INPUT_PREFIX, InquiryDetails, SubmittedInquiry, ValidationReport};
 use inquisitor_folder::Folder;
 use inquisitor_manifest::pattern::folder_of;
+use inquisitor_manifest::spec::InputValue;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Style};
-use inquisitor_report::{Audience, printable};
+use inquisitor_report::{Audience, Junit, printable};
 use inquisitor_substrate::table::unfinished;
+use inquisitor_values::InquiryId;
 use reqwest::Method;
 use reqwest::header::{CONTENT_TYPE, HeaderName};
 use serde_json::{Value, json};
@@ -21,7 +23,7 @@ use crate::args::client::Submit;
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
 use crate::client::{Client, ClientError, JsonResponse, Request, explained};
-use crate::commands::watch;
+use crate::commands::{results, watch};
 use crate::settings::Settings;
 use crate::{exit, input, print};
 
@@ -34,14 +36,22 @@ pub(crate) async fn run(
     let manifest = input::text(&args.manifest)?;
     let client = Client::new(remote, settings)?;
     let files = if args.no_file { Files::new() } else { named_files(&manifest)? };
+    let inputs =
+        args.inputs.values()?.into_iter().map(|(name, value)| (format!("{INPUT_PREFIX}{name}"), value));
+    let inputs: Vec<(String, String)> = inputs.collect();
+    let mut query: Vec<(&str, String)> =
+        inputs.iter().map(|(name, value)| (name.as_str(), value.clone())).collect();
     if args.dry_run {
-        let request = request(&client, &manifest, &["v1", "inquiries", "validate"], &[])?;
+        let request = request(&client, &manifest, &["v1", "inquiries", "validate"], &query)?;
         return match client.answer(&with_files(request, &manifest, &files)?).await {
             Ok(answer) => validated(global, &manifest, &answer),
             Err(error) => refused(global, &manifest, error),
         };
     }
-    let query = Vec::from_iter(args.replace.then(|| ("replace", "true".to_owned())));
+    if args.replace {
+        query.push(("replace", "true".to_owned()));
+    }
+    let junit_file = args.junit.as_deref().map(results::junit_file).transpose()?;
     let sent =
         match send(global, &client, &manifest, &files, args.idempotency_key.clone(), &query, args.quiet)
             .await?
@@ -53,10 +63,35 @@ pub(crate) async fn run(
         if !args.quiet && !sent.is_replayed {
             print::note(&format!("inquiry {}", sent.id));
         }
-        return Ok(watch::to_its_end(global, &client, &sent.id, args.quiet, Audience::Manifest).await?.code);
+        let ended = watch::to_its_end(global, &client, &sent.id, args.quiet, Audience::Manifest).await?;
+        if let Some(mut file) = junit_file {
+            let details: InquiryDetails = client.get(&["v1", "inquiries", &sent.id], &[]).await?.typed()?;
+            file.write(junit(&details).as_bytes())?;
+            file.finish()?;
+        }
+        return Ok(ended.code);
     }
     print::result(global.output, &sent.answer, || Ok(sent.id.clone()))?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the result as JUnit XML. An inquiry without a finding is an error there.
+fn junit(details: &InquiryDetails) -> String {
+    let inquiry = &details.inquiry;
+    let inputs =
+        inquiry.inputs.iter().map(|(name, text)| InputValue { name: name.clone(), value: json!(text) });
+    let junit = Junit {
+        inquiry: &InquiryId::new(&inquiry.id),
+        name: &inquiry.name,
+        inputs: &Vec::from_iter(inputs),
+        result: details
+            .finding
+            .as_ref()
+            .ok_or(details.message.as_deref().unwrap_or("the inquiry has not ended")),
+        steps: &details.step_outcomes(),
+        duration: inquiry.ended.map(|ended| ended.0.since(inquiry.submitted.0)),
+    };
+    junit.xml()
 }
 
 /// An inquiry that a host has accepted.

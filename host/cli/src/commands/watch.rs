@@ -4,9 +4,9 @@ use std::collections::HashMap;
 use std::process::ExitCode;
 
 use inquisitor_api_types::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
-use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails};
+use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails, Question};
 use inquisitor_journal::LogLevel;
-use inquisitor_report::{Audience, Summary};
+use inquisitor_report::{Audience, Summary, printable, shell_word};
 use inquisitor_values::InquiryId;
 use jiff::Timestamp;
 use serde::de::DeserializeOwned;
@@ -45,6 +45,17 @@ pub(crate) async fn to_its_end(
         while let Some(event) = following.next().await? {
             if let Some(progress) = watched.progress(&event) {
                 display.show(&progress);
+                if let Progress::StepStarted { step } = &progress
+                    && details
+                        .step_details
+                        .iter()
+                        .any(|one| one.step.name == *step && one.step.action == "ask")
+                {
+                    let now: InquiryDetails = client.get(&["v1", "inquiries", id], &[]).await?.typed()?;
+                    for question in now.questions.iter().filter(|question| question.step == *step) {
+                        display.show(&Progress::Note(asked(id, question)));
+                    }
+                }
             }
         }
         anyhow::Ok(())
@@ -79,16 +90,19 @@ async fn conclusion(
 ) -> anyhow::Result<ExitCode> {
     let details: InquiryDetails = answer.typed()?;
     if global.output != Output::Text {
-        print::document(global.output, &answer.value)?;
+        show_document(global, answer, &details)?;
     }
     let Some(finding) = &details.finding else {
+        if global.output == Output::Text {
+            show_failed_cleanups(&details)?;
+        }
         let why =
             details.message.as_deref().or(details.inquiry.reason.as_deref()).unwrap_or("no reason is known");
-        print::note(&format!("error: there is no finding: {}", inquisitor_report::printable(why)));
+        print::note(&format!("error: there is no finding: {}", printable(why)));
         for step in details.step_details.iter().filter(|step| step.message.is_some()) {
             let message = step.message.as_deref().unwrap_or_default();
             let line = format!("  {}: {message}", step.step.name);
-            print::note(&inquisitor_report::printable(&line));
+            print::note(&printable(&line));
         }
         return Ok(ExitCode::from(exit::ERROR));
     };
@@ -99,7 +113,40 @@ async fn conclusion(
         let checkpoint = Some((checkpoint.size, checkpoint.root.as_str()));
         show_finding(global, &details, finding, checkpoint, audience)?;
     }
-    Ok(exit::of(finding.verdict))
+    if !details.certificate_refusals.is_empty() {
+        details.certificate_refusals.iter().for_each(|why| print::note(&printable(&format!("error: {why}"))));
+        return Ok(ExitCode::from(exit::ERROR));
+    }
+    Ok(unless_cleanup_failed(&details, exit::of(finding.verdict)))
+}
+
+/// Returns a question, and the command that answers it.
+pub(crate) fn asked(id: &str, question: &Question) -> String {
+    let command = format!("inquisitor inquiry answer {id} {}", shell_word(&question.step));
+    printable(&format!("{}  (when it is done: {command})", question.question)).into_owned()
+}
+
+/// Prints an inquiry as JSON or YAML. Failed cleanups come first, and also go to standard error.
+pub(crate) fn show_document(
+    global: &Global,
+    answer: &JsonResponse,
+    details: &InquiryDetails,
+) -> anyhow::Result<()> {
+    if details.failed_cleanups.is_empty() {
+        return print::document(global.output, &answer.value);
+    }
+    details.failed_cleanups.iter().for_each(|sentence| print::note(&printable(sentence)));
+    // The fields of `answer` are sorted by name, but those of `details` keep their order.
+    print::document(global.output, details)
+}
+
+pub(crate) fn show_failed_cleanups(details: &InquiryDetails) -> anyhow::Result<()> {
+    details.failed_cleanups.iter().try_for_each(|sentence| print::text(&printable(sentence)))
+}
+
+/// Returns `code`, or the code for an error if a device may still be on.
+pub(crate) fn unless_cleanup_failed(details: &InquiryDetails, code: ExitCode) -> ExitCode {
+    if details.failed_cleanups.is_empty() { code } else { ExitCode::from(exit::ERROR) }
 }
 
 /// Prints the summary of a finding in the same form as `run`.

@@ -13,6 +13,8 @@
 //! A change of the types in this module needs a new data format, and an arm in [`Command::format`] for the
 //! commands that use it.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use inquisitor_journal::lineage::{LineageChange, Takeover};
 use inquisitor_journal::saved::SavedKind;
@@ -67,8 +69,8 @@ pub(crate) enum Change {
         bounds: Bytes,
         origin: OriginRow,
         at: Timestamp,
-        #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
-        takeover: Option<Takeover>,
+        #[serde(skip_serializing_if = "Additions::is_empty")]
+        additions: Additions,
     },
     Lease {
         inquiry: InquiryId,
@@ -189,6 +191,23 @@ pub(crate) enum Change {
     },
 }
 
+/// The fields that later data formats have appended to a submission. A submission that uses none of them ends
+/// before them, and one without inputs ends after `takeover`.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+pub(crate) struct Additions {
+    #[serde(deserialize_with = "default_at_end")]
+    pub(crate) takeover: Option<Takeover>,
+    /// The text of each input's value, by name. This field exists since data format 10.
+    #[serde(deserialize_with = "default_at_end", skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) inputs: BTreeMap<String, String>,
+}
+
+impl Additions {
+    fn is_empty(&self) -> bool {
+        self.takeover.is_none() && self.inputs.is_empty()
+    }
+}
+
 impl Proposal {
     /// Converts a command and validates it, because applying a command must never fail.
     pub(crate) fn from_command(command: Command) -> Result<Self> {
@@ -263,6 +282,7 @@ impl Change {
                 let key = idempotency_key.map(|key| idempotency(&tenant, &key)).transpose()?;
                 let plan_digest = Hash::digest(&plan_json).0;
                 let content = encode(&(plan_digest, &manifest, &base_dir, &bounds, &origin, key))?;
+                let inputs = plan.inputs.iter().map(|input| (input.name.clone(), input.text())).collect();
                 let facts = Box::new(PlanFacts {
                     plugins: plan.blobs().into_iter().map(|blob| digest(blob)).collect::<Result<_>>()?,
                     steps: number("steps", plan.steps.len())?,
@@ -286,7 +306,7 @@ impl Change {
                     bounds,
                     origin,
                     at,
-                    takeover,
+                    additions: Additions { takeover, inputs },
                 }
             }
             Command::Lease { inquiry, step, round, attempt, executor, at } => {
@@ -450,6 +470,32 @@ mod tests {
     use super::*;
     use crate::command::parts::RepeatedSteps;
 
+    #[test]
+    fn a_submission_grows_only_by_the_additions_that_it_uses() {
+        let encoded = |given: Additions| {
+            let mut change = one_of_each().remove(0);
+            if let Change::Submit { additions, .. } = &mut change {
+                *additions = given;
+            }
+            let proposal = Proposal::Plain(change);
+            let bytes = proposal.encode().unwrap();
+            assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
+            hex::encode(bytes)
+        };
+        let takeover = Some(Takeover { predecessor: InquiryId::new("p"), changes: Vec::new() });
+        let inputs = BTreeMap::from([("a".to_owned(), "b".to_owned())]);
+        let plain = encoded(Additions::default());
+        assert_eq!(
+            encoded(Additions { takeover: takeover.clone(), inputs: BTreeMap::new() }),
+            format!("{plain}01017000")
+        );
+        assert_eq!(
+            encoded(Additions { takeover: None, inputs: inputs.clone() }),
+            format!("{plain}000101610162")
+        );
+        assert_eq!(encoded(Additions { takeover, inputs }), format!("{plain}010170000101610162"));
+    }
+
     fn one_of_each() -> Vec<Change> {
         let bytes = Bytes::from_static;
         let q = || "q".to_owned();
@@ -476,7 +522,7 @@ mod tests {
                 bounds: bytes(b"{}"),
                 origin: OriginRow::Declared("f".into()),
                 at: Timestamp::from_nanos(-1),
-                takeover: None,
+                additions: Additions::default(),
             },
             Change::Lease {
                 inquiry: InquiryId::new(q()),

@@ -65,7 +65,7 @@ impl Change {
     /// first half of a lease's token.
     pub(crate) fn ledger_entry(&self, index: u64, term: u64, note: &Note) -> Entry {
         let (kind, body) = match self {
-            Self::Submit { facts, manifest, origin, takeover, .. } => {
+            Self::Submit { facts, manifest, origin, additions, .. } => {
                 let mut body = json!({
                     "plan": Hash(facts.plan),
                     "manifest": manifest,
@@ -77,7 +77,10 @@ impl Change {
                     "continuous": facts.rounds.is_some(),
                     "origin": origin.text(),
                 });
-                if let Some(takeover) = takeover {
+                if !additions.inputs.is_empty() {
+                    body["inputs"] = json!(additions.inputs);
+                }
+                if let Some(takeover) = &additions.takeover {
                     body["predecessor"] = json!(takeover.predecessor);
                     body["changes"] = json!(takeover.changes);
                 }

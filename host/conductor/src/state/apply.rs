@@ -123,7 +123,9 @@ fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change
         return Ok(effect.applied);
     }
     tell(rows, progress, change, &effect.note)?;
-    if let Change::Submit { inquiry, takeover: Some(takeover), at, .. } = change {
+    if let Change::Submit { inquiry, additions, at, .. } = change
+        && let Some(takeover) = &additions.takeover
+    {
         let cancel = Change::Cancel { inquiry: takeover.predecessor.clone(), at: *at };
         apply_change(rows, progress, &cancel)?;
         let mut entry = cancel.ledger_entry(progress.ledger.size(), progress.term, &Note::None);

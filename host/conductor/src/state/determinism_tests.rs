@@ -64,7 +64,7 @@ fn submit(inquiry: String, tenant: String, history: Option<u32>, key: Option<u8>
         bounds: Bytes::from_static(b"{}"),
         origin: OriginRow::Local,
         at: Timestamp::from_nanos(1),
-        takeover: None,
+        additions: Default::default(),
     }
 }
 

@@ -44,6 +44,9 @@ pub struct Summary {
     pub kind: Option<String>,
     /// The manifest's tags.
     pub tags: Vec<String>,
+    /// The text of each input's value, by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub inputs: BTreeMap<String, String>,
     /// The submitter of the inquiry.
     pub origin: Origin,
     /// Whether the inquiry is continuous, so that some of its steps run in several rounds.
@@ -80,7 +83,7 @@ pub enum SummaryStage {
     },
     /// Ended without a finding.
     Aborted {
-        /// A one-word reason: `cancelled`, `timed-out`, `preflight`, `broken` or `no-finding`.
+        /// A one-word reason: `cancelled`, `timed-out`, `interrupted`, `preflight`, `broken` or `no-finding`.
         reason: String,
         /// The time at which the inquiry was aborted.
         at: Timestamp,
@@ -114,6 +117,10 @@ pub struct InquiryFilter {
     pub kind: Option<String>,
     /// Matches only inquiries that concluded with this verdict.
     pub verdict: Option<Verdict>,
+    /// Matches only inquiries whose inputs have all of these values.
+    pub inputs: BTreeMap<String, String>,
+    /// Matches only inquiries that have this value for any of their inputs.
+    pub any_input: Option<String>,
 }
 
 impl InquiryFilter {
@@ -129,6 +136,11 @@ impl InquiryFilter {
             && self.manifest.as_ref().is_none_or(|wanted| *wanted == summary.manifest_id)
             && self.kind.as_ref().is_none_or(|wanted| summary.kind.as_ref() == Some(wanted))
             && self.verdict.is_none_or(|wanted| verdict == Some(wanted))
+            && self.inputs.iter().all(|(name, wanted)| summary.inputs.get(name) == Some(wanted))
+            && self
+                .any_input
+                .as_ref()
+                .is_none_or(|wanted| summary.inputs.values().any(|value| value == wanted))
     }
 
     /// Returns whether the filter may be selective, so that a page may have to scan many inquiries.
@@ -140,6 +152,8 @@ impl InquiryFilter {
             || self.manifest.is_some()
             || self.kind.is_some()
             || self.verdict.is_some()
+            || !self.inputs.is_empty()
+            || self.any_input.is_some()
     }
 
     /// Returns the index table to scan for this filter, and the key prefix to scan.
@@ -239,6 +253,7 @@ fn summarise(view: &View, id: InquiryId, row: &[u8]) -> Result<Summary> {
         tenant: row.tenant,
         kind: row.kind,
         tags: row.tags,
+        inputs: row.inputs,
         origin: row.origin.into(),
         continuous: row.rounds.is_some(),
         submitted: row.submitted,

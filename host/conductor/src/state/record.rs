@@ -43,6 +43,10 @@ pub(crate) struct InquiryRow {
     /// the inquiry.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "default_at_end")]
     pub(crate) plan_memory: Option<usize>,
+    /// The text of each input's value, by name. This field exists since data format 10. A row with inputs
+    /// must have a `plan_memory`, because only the last fields can be left out.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "default_at_end")]
+    pub(crate) inputs: BTreeMap<String, String>,
 }
 
 /// The record of a removed inquiry, or of an inquiry's removed readings.
@@ -249,6 +253,7 @@ mod tests {
     fn the_encoding_is_that_of_format_1() {
         let row = InquiryRow {
             plan_memory: None,
+            inputs: BTreeMap::new(),
             sequence: 1,
             submitted: Timestamp::from_nanos(2),
             manifest: "ab".into(),

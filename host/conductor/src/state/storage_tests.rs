@@ -73,7 +73,7 @@ fn submission(inquiry: &str) -> Bytes {
         bounds: Bytes::from_static(b"{}"),
         origin: OriginRow::Local,
         at: Timestamp::from_nanos(1),
-        takeover: None,
+        additions: Default::default(),
     };
     Proposal::Plain(change).encode().unwrap()
 }

@@ -139,7 +139,7 @@ async fn run(
     manifest: String,
     files: BTreeMap<String, Bytes>,
 ) -> Result<Response> {
-    let draft = Draft { declared: None, text: manifest.into(), files: SentFiles(files) };
+    let draft = Draft { files: SentFiles(files), ..Draft::new(manifest.into()) };
     let validation = admission::validate(app, principal, draft).await?;
     app.metrics.validation(validation.validated.plan.is_some());
     let origin = Origin::Key { key: principal.key.clone() };

@@ -18,7 +18,7 @@ use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::range::is_range;
 use inquisitor_app::queries::{inquiries, pauses, periods};
 use inquisitor_findings::finding::{Finding, State};
-use inquisitor_report::{Audience, Overview, Plot, Summary, Times};
+use inquisitor_report::{Audience, Overview, Plot, PointTable, Summary, Times, is_judged_by_point};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::api::extract::Query;
 use inquisitor_server::problem::Result;
@@ -31,7 +31,8 @@ use self::log::Log;
 use self::steps::Timeline;
 use crate::badge::Badge;
 use crate::frame::{Frame, period_folder, render};
-use crate::{alarms, audience};
+use crate::procedures::actions::Controls;
+use crate::{alarms, audience, procedures};
 
 /// The maximum number of rows in a table. `MAX_SENTENCES` is the maximum number of sentences of one kind.
 const MAX_ROWS: usize = 50;
@@ -71,6 +72,11 @@ struct ShownFinding {
     quantities: Vec<String>,
     /// The quantity of the chart; `None` if there is no chart.
     quantity: Option<String>,
+    /// Whether the page links to the readings as CSV.
+    offers_readings: bool,
+    points: Vec<PointTable>,
+    /// The ids of the requirements that have an x-y plot.
+    plotted: Vec<String>,
 }
 
 #[derive(Default, Deserialize)]
@@ -184,18 +190,44 @@ impl ShownFinding {
 
         let mut overview = Overview::of(&summary, audience, &times);
         overview.text = cut(&overview.text, MAX_TEXT);
-        let quantities: Vec<String> =
-            Plot::quantities(finding).into_iter().take(MAX_ROWS).map(str::to_owned).collect();
+        let by_point =
+            Vec::from_iter(finding.requirements.iter().filter(|one| is_judged_by_point(finding, one)));
+        // A quantity that is judged by point has an x-y plot instead of a chart over time.
+        let mut quantities: Vec<String> = Plot::quantities(finding).into_iter().map(str::to_owned).collect();
+        quantities.retain(|quantity| by_point.iter().all(|one| one.quantity != *quantity));
+        quantities.truncate(MAX_ROWS);
         let chosen =
             quantities.iter().find(|one| Some(*one) == choices.quantity.as_ref()).or(quantities.first());
         let quantity = if has_readings { chosen.cloned() } else { None };
-        Self { verdict: Badge::of_verdict(finding.verdict), overview, times, quantities, quantity }
+        Self {
+            verdict: Badge::of_verdict(finding.verdict),
+            overview,
+            times,
+            quantities,
+            offers_readings: has_readings && (quantity.is_some() || !finding.points.is_empty()),
+            quantity,
+            points: PointTable::all(finding),
+            plotted: by_point.iter().take(MAX_SENTENCES).map(|one| one.id.clone()).collect(),
+        }
     }
 }
 
 impl Inquiry {
     fn is_running(&self) -> bool {
         self.details.inquiry.status == InquiryStatus::Running
+    }
+
+    fn controls(&self) -> Controls<'_> {
+        Controls::new(&self.frame, &self.details, format!("/inquiries/{}", self.details.inquiry.id))
+    }
+
+    /// Returns the address of a page of the inquiry's procedure, if the inquiry has inputs and runs once.
+    fn procedure(&self, page: &str) -> Option<String> {
+        let inquiry = &self.details.inquiry;
+        if inquiry.inputs.is_empty() || inquiry.continuous {
+            return None;
+        }
+        Some(procedures::address(&self.frame, &inquiry.tenant, &inquiry.manifest_id, page, &[]))
     }
 
     fn has_final_finding(&self) -> bool {

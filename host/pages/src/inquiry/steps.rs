@@ -6,6 +6,7 @@ use inquisitor_values::text::cut;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::MAX_ROWS;
+use crate::badge::Badge;
 use crate::frame::duration;
 
 /// The maximum length in bytes of a step's message.
@@ -53,12 +54,7 @@ impl Timeline {
             position: step.step.position,
             name: step.step.name.clone(),
             outcome: step.outcome.clone(),
-            tone: match step.outcome.as_str() {
-                "completed" => "good",
-                "running" | "not run" | "removed" => "plain",
-                "waiting" | "skipped" => "warn",
-                _ => "bad",
-            },
+            tone: Badge::tone_of_step(&step.outcome),
             message: step.message.as_deref().map(|message| cut(message, MAX_MESSAGE)),
             attempts: step.attempts,
             next_attempt: step.next_attempt,

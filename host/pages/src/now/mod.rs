@@ -12,9 +12,10 @@ use inquisitor_api_types::alarms::Alarm;
 use inquisitor_app::App;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::board::{self, Board, GAUGES_ON_A_PAGE, Gauge, STUCK_AFTER};
-use inquisitor_app::queries::{alarms, receivers};
+use inquisitor_app::queries::{alarms, procedures, receivers};
 use inquisitor_findings::alarm::AlarmCause;
 use inquisitor_findings::finding::State;
+use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Query;
 use inquisitor_server::problem::Result;
@@ -24,6 +25,7 @@ use serde::Deserialize;
 
 use self::sparkline::Sparkline;
 use crate::badge::Badge;
+use crate::cleanups::Warnings;
 use crate::frame::{Age, Frame, render};
 
 /// The maximum number of matters that are listed. A matter is an item that needs attention, such as an open
@@ -39,6 +41,7 @@ const MAX_TEXT: usize = 300;
 struct Now {
     frame: Frame,
     board: Arc<Board>,
+    cleanups: Vec<Saved<FailedCleanup>>,
     matters: Vec<Matter>,
     /// Whether there are more matters than are listed.
     has_more: bool,
@@ -81,7 +84,8 @@ pub(super) async fn page(
     let mut matters = matters(&app, &principal, &frame, &board).await?;
     let has_more = matters.len() > MAX_MATTERS;
     matters.truncate(MAX_MATTERS);
-    render(&Now { frame, board, matters, has_more, page: page.into(), pages })
+    let cleanups = procedures::failed_cleanups(&app, &principal).await?;
+    render(&Now { frame, board, cleanups, matters, has_more, page: page.into(), pages })
 }
 
 /// Returns the items that need attention. Failing receivers, open alarms, silent instruments and stuck
@@ -177,12 +181,20 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
 }
 
 impl Now {
+    fn problems(&self) -> usize {
+        self.cleanups.len() + self.matters.len()
+    }
+
+    fn warnings(&self) -> Warnings<'_> {
+        Warnings::new(&self.frame, &self.cleanups, "/")
+    }
+
     /// Returns the page's heading. The heading depends on both the listed problems and the states of the
     /// watched values, because a value may be out of limits or missing without an alarm.
     fn heading(&self) -> String {
         let values =
             |states: RangeFrom<Option<State>>| self.board.states.range(states).map(|(_, count)| *count).sum();
-        match (self.matters.len(), values(Some(State::NoData)..), values(Some(State::Warning)..)) {
+        match (self.problems(), values(Some(State::NoData)..), values(Some(State::Warning)..)) {
             _ if self.frame.is_cut_off => "The present state is unknown".to_owned(),
             (0, 0, 0) => "Nothing needs attention".to_owned(),
             (0, 0, 1) => "1 value has a warning".to_owned(),

@@ -37,9 +37,8 @@ pub(crate) async fn page(
             return Ok(false);
         }
         app.gate.require(&principal, Action::InquirySubmit).await?;
-        let validation =
-            setup::validate(&app, &principal, &watch.inquiry.tenant, form.raw("text").replace("\r\n", "\n"))
-                .await?;
+        let text = form.raw("text").replace("\r\n", "\n");
+        let validation = setup::validate(&app, &principal, &watch.inquiry.tenant, text, Some(&watch)).await?;
         diagnostics = Some(inquisitor_manifest::render(
             &validation.validated.parsed,
             &validation.validated.diagnostics,

@@ -198,7 +198,7 @@ impl Contact<'_> {
         let Self { app, principal, tenant, grants } = *self;
         instrument.as_object_mut().map(|fields| fields.remove("probeInterval"));
         let manifest = json!({ "name": "First reading of a new sensor", "instruments": [instrument], "execution": { "timeout": PATIENCE.as_secs() } });
-        let validation = watch::validate(app, principal, tenant, format!("{manifest:#}")).await?;
+        let validation = watch::validate(app, principal, tenant, format!("{manifest:#}"), None).await?;
         let steps = validation.validated.plan.as_ref().map(|plan| plan.steps.clone()).unwrap_or_default();
         let id = watch::submit(app, principal, validation, None, grants).await?;
         let mut sample = Sample::default();

@@ -1,15 +1,17 @@
 //! Reads the manifest of a watch, and submits its next version.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_app::App;
-use inquisitor_app::admission::{self, Draft, Replaces, SentFiles, Validation};
+use inquisitor_app::admission::{self, Draft, Inputs, Replaces, Validation};
 use inquisitor_app::error::{AppError, Result};
 use inquisitor_app::gate::policy::Address;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::watches;
 use inquisitor_conductor::Summary;
 use inquisitor_journal::AttemptStore as _;
+use inquisitor_manifest::spec::{Input, InputKind};
 use inquisitor_policy::Origin;
 use inquisitor_values::InquiryId;
 
@@ -40,6 +42,21 @@ impl Watch {
         Ok(Some(Self::find(app, principal, &id).await?).filter(|watch| watches::is_watching(&watch.inquiry)))
     }
 
+    /// Returns the values of the inputs that differ from their defaults, so that an edit can change a default.
+    fn given_inputs(&self) -> BTreeMap<String, String> {
+        let mut given = self.inquiry.inputs.clone();
+        if !given.is_empty()
+            && let Some(manifest) = inquisitor_manifest::parse("manifest", &self.text).manifest
+        {
+            for (name, input) in &manifest.inputs {
+                if given.get(name).is_some_and(|value| is_default(input, value)) {
+                    given.remove(name);
+                }
+            }
+        }
+        given
+    }
+
     pub(crate) fn check_editable(&self) -> Result<()> {
         match &self.inquiry.origin {
             Origin::Declared { file } => Err(AppError::conflict(format!(
@@ -61,21 +78,31 @@ impl Watch {
     }
 }
 
-/// Validates a manifest for `tenant`, whether or not the manifest names a tenant.
+fn is_default(input: &Input, value: &str) -> bool {
+    let Some(default) = &input.default else { return false };
+    match input.kind {
+        InputKind::Number | InputKind::Integer => default.parse::<f64>() == value.parse::<f64>(),
+        InputKind::String | InputKind::Boolean => default == value,
+    }
+}
+
+/// Validates a manifest for `tenant`, whether or not the manifest names a tenant. If the manifest is an edit of
+/// `before`, it keeps the certificates of that watch, and the values that were given to its inputs.
 pub(crate) async fn validate(
     app: &Arc<App>,
     principal: &Principal,
     tenant: &str,
     text: String,
+    before: Option<&Watch>,
 ) -> Result<Validation> {
+    let mut draft = Draft::new(text.into());
+    if let Some(before) = before {
+        draft.inputs = Inputs::Inherited(before.given_inputs());
+        draft.certificates = inquisitor_app::queries::plan::certificates(app, &before.inquiry.id).await?;
+    }
     let narrowed =
         Principal { tenant: Some(app.gate.tenant_of(principal, Some(tenant))?), ..principal.clone() };
-    admission::validate(
-        app,
-        &narrowed,
-        Draft { declared: None, text: text.into(), files: SentFiles::default() },
-    )
-    .await
+    admission::validate(app, &narrowed, draft).await
 }
 
 /// Submits a manifest that replaces `before`. If `grants` is true, the manifest's addresses are added to the
@@ -131,5 +158,6 @@ pub(crate) async fn save(
     document: &Document,
     before: Option<&Watch>,
 ) -> Result<InquiryId> {
-    submit(app, principal, validate(app, principal, tenant, document.text()).await?, before, false).await
+    submit(app, principal, validate(app, principal, tenant, document.text(), before).await?, before, false)
+        .await
 }

@@ -31,8 +31,14 @@ pub(super) fn streamed(name: &str, media_type: &'static str, length: u64, body: 
     (headers, body).into_response()
 }
 
+const CSV: &str = "text/csv; charset=utf-8; header=present";
+
+pub(super) fn whole_csv(name: &str, text: String) -> Response {
+    streamed(name, CSV, text.len() as u64, Body::from(text))
+}
+
 pub(super) fn csv(name: &str, lines: Lines) -> Response {
-    let mut response = streamed(name, "text/csv; charset=utf-8; header=present", 0, Body::from_stream(lines));
+    let mut response = streamed(name, CSV, 0, Body::from_stream(lines));
     response.headers_mut().remove(header::CONTENT_LENGTH);
     response
 }

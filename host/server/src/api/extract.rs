@@ -1,11 +1,15 @@
 //! Extractors and helpers that read parts of a request. They report invalid input as an [`HttpError`].
 
+use std::collections::BTreeMap;
+
 use axum::extract::{FromRequestParts, rejection};
 use bytes::Bytes;
 use http::request::Parts;
-use http::{HeaderMap, header};
+use http::{HeaderMap, Uri, header};
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
-use inquisitor_app::error::AppError;
+use inquisitor_api_types::inquiries::INPUT_PREFIX;
+use inquisitor_app::error::{AppError, shortened};
+use inquisitor_manifest::spec::MAX_INPUTS;
 use serde::de::DeserializeOwned;
 
 use crate::problem::{HttpError, Result};
@@ -18,13 +22,44 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
     type Rejection = HttpError;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self> {
-        match axum::extract::Query::<T>::try_from_uri(&parts.uri) {
-            Ok(query) => Ok(Self(query.0)),
-            Err(error) => Err(HttpError::bad_request(format!(
-                "the query is not what this endpoint takes: {}",
-                text(&error)
-            ))),
+        query(&parts.uri).map(Self)
+    }
+}
+
+fn query<T: DeserializeOwned>(uri: &Uri) -> Result<T> {
+    match axum::extract::Query::<T>::try_from_uri(uri) {
+        Ok(query) => Ok(query.0),
+        Err(error) => Err(HttpError::bad_request(format!(
+            "the query is not what this endpoint takes: {}",
+            text(&error)
+        ))),
+    }
+}
+
+/// Like [`Query`], and also extracts the values of the parameters `input.NAME`, by name.
+pub(crate) struct QueryAndInputs<T>(pub(crate) T, pub(crate) BTreeMap<String, String>);
+
+impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for QueryAndInputs<T> {
+    type Rejection = HttpError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self> {
+        let mut inputs = BTreeMap::new();
+        let mut others = url::form_urlencoded::Serializer::new(String::new());
+        for (name, value) in url::form_urlencoded::parse(parts.uri.query().unwrap_or_default().as_bytes()) {
+            let Some(input) = name.strip_prefix(INPUT_PREFIX) else {
+                others.append_pair(&name, &value);
+                continue;
+            };
+            if inputs.insert(input.to_owned(), value.into_owned()).is_some() {
+                return Err(HttpError::bad_request(format!("the query has `{}` twice", shortened(&name))));
+            }
+            if inputs.len() > MAX_INPUTS {
+                return Err(HttpError::bad_request(format!("the query has more than {MAX_INPUTS} inputs")));
+            }
         }
+        let others = Uri::try_from(format!("/?{}", others.finish()))
+            .map_err(|error| HttpError::bad_request(format!("the query cannot be read: {error}")))?;
+        Ok(Self(query(&others)?, inputs))
     }
 }
 

@@ -67,6 +67,7 @@ use extract::has_already;
 
 #[cfg(test)]
 mod tests;
+mod units;
 mod uploads;
 
 /// Returns the routes that require a key: all routes under `/v1` except `openapi.json`, plus the route for
@@ -77,6 +78,7 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(uploads::routes())
         .merge(inquiries::routes())
         .merge(readings::routes())
+        .merge(units::routes())
         .merge(rows::routes())
         .merge(measurements::routes())
         .merge(artifacts::routes())

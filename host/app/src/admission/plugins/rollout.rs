@@ -10,13 +10,13 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::InquiryId;
 
-use crate::admission::files::SentFiles;
+use crate::admission::inputs::Inputs;
 use crate::admission::submit::submit;
 use crate::admission::takeover::Replaces;
 use crate::admission::validate::{Draft, validate};
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal};
-use crate::queries::plan::from_plan;
+use crate::queries::plan::{certificates, from_plan};
 use crate::queries::{inquiries, plugin_use};
 use crate::state::App;
 
@@ -56,9 +56,9 @@ async fn take_over(
         return Err(AppError::conflict("files came with its manifest; submit both again with --replace"));
     }
     let draft = Draft {
-        declared: None,
-        text: app.conductor.blob(&inquiry.manifest).await?.into(),
-        files: SentFiles::default(),
+        inputs: Inputs::Given(inquiry.inputs),
+        certificates: certificates(app, id).await?,
+        ..Draft::new(app.conductor.blob(&inquiry.manifest).await?.into())
     };
     let validation =
         validate(app, &Principal { tenant: Some(inquiry.tenant), ..principal.clone() }, draft).await?;

@@ -10,9 +10,10 @@ use inquisitor_manifest::{
 use inquisitor_policy::{DEFAULT_TENANT, Role};
 
 use super::plan::Wanted;
-use crate::admission::{self, Draft, SentFiles, Validation};
+use crate::admission::{self, Draft, Inputs, Validation};
 use crate::error::{AppError, Result};
 use crate::gate::Principal;
+use crate::queries::procedures::{Procedure, Source};
 use crate::state::{App, off_thread};
 
 /// The number of diagnostics that are kept for a file. Further ones are only counted.
@@ -53,6 +54,8 @@ pub(super) struct Checked {
     pub(super) registry: Option<u64>,
     /// The inquiry that the file declares, or the reason why the file cannot be used.
     pub(super) wanted: Result<Wanted, String>,
+    /// The procedure that operators can start, if the file declares a valid one.
+    pub(super) procedure: Option<Arc<Procedure>>,
     pub(super) progress: Progress,
     pub(super) diagnostics: Vec<Diagnostic>,
     pub(super) errors: usize,
@@ -70,6 +73,7 @@ impl Checked {
             manifest_id: None,
             registry: None,
             wanted: Err(message),
+            procedure: None,
             progress: Progress::Stopped,
             diagnostics: Vec::new(),
             errors: 0,
@@ -85,7 +89,7 @@ pub(super) async fn validate(
     file: &str,
     text: Bytes,
 ) -> Result<Validation> {
-    let draft = Draft { declared: Some(file.to_owned()), text, files: SentFiles::default() };
+    let draft = Draft { declared: Some(file.to_owned()), inputs: Inputs::Unknown, ..Draft::new(text) };
     admission::validate(app, principal, draft).await
 }
 
@@ -99,25 +103,33 @@ pub(super) async fn check(app: &Arc<App>, file: &str, text: Bytes) -> Result<Che
 
 fn summarize(
     file: &str,
-    text: &[u8],
+    text: &Bytes,
     registry: u64,
     keeps_series: bool,
     validation: Result<Validation>,
 ) -> Checked {
+    let procedure = validation.as_ref().ok().and_then(|validation| procedure(file, text, validation));
+    let missing_input = validation.as_ref().ok().and_then(Validation::missing_input).map(str::to_owned);
     let (parsed, diagnostics, wanted, progress) = match validation {
         Ok(Validation { tenant, validated: Validated { parsed, plan, diagnostics }, .. }) => {
             let wanted = plan.map(|plan| Wanted {
                 tenant,
                 continuous: plan.is_continuous(),
                 takes_over: plan.monitoring.is_some() || (keeps_series && plan.is_continuous()),
+                needs_operator: missing_input.is_some(),
                 manifest_id: plan.manifest_id,
                 digest: plan.manifest_digest,
             });
             match missing_plugin(&diagnostics) {
                 Some(message) => (parsed, diagnostics, Err(message), Progress::Waiting),
                 None => {
-                    let wanted =
-                        wanted.ok_or_else(|| format!("the manifest has mistakes: {}", diagnostics.summary()));
+                    let wanted = match (wanted, missing_input) {
+                        (None, _) => Err(format!("the manifest has mistakes: {}", diagnostics.summary())),
+                        (Some(wanted), Some(name)) if wanted.continuous => Err(format!(
+                            "the input `{name}` has no value; a continuous inquiry starts by itself, so give the input a `default`"
+                        )),
+                        (Some(wanted), _) => Ok(wanted),
+                    };
                     (parsed, diagnostics, wanted, Progress::Validated)
                 }
             }
@@ -143,12 +155,27 @@ fn summarize(
         manifest_id: manifest.map(|manifest| manifest.id.clone()).filter(|id| !id.is_empty()),
         registry: Some(registry),
         wanted,
+        procedure: procedure.map(Arc::new),
         progress,
         errors: diagnostics.errors(),
         warnings: diagnostics.warnings(),
         rendered: rendered(&parsed, &diagnostics),
         diagnostics: diagnostics.iter().take(KEPT_DIAGNOSTICS).cloned().collect(),
     }
+}
+
+fn procedure(file: &str, text: &Bytes, validation: &Validation) -> Option<Procedure> {
+    let plan = validation.validated.plan.as_ref()?;
+    if plan.is_continuous() || !(plan.is_procedure() || validation.missing_input().is_some()) {
+        return None;
+    }
+    let source = Source::Declared { file: file.to_owned() };
+    Some(Procedure::new(
+        &validation.tenant,
+        validation.validated.parsed.manifest.as_ref()?,
+        text.clone(),
+        source,
+    ))
 }
 
 /// If all errors are about plugins that are not installed, returns the message of the first error.

@@ -4,6 +4,7 @@
 //! # Rules
 //! - An inquiry that is not continuous is submitted once for each version of the file's text, even if it was
 //!   cancelled.
+//! - A procedure whose inputs lack values is never submitted. Operators start it.
 //! - A continuous inquiry is submitted again if it was cancelled or failed, but not if it concluded by
 //!   itself.
 //! - If the text changes, the inquiry of the old text is ended. The new text is submitted after that inquiry
@@ -30,6 +31,8 @@ pub(super) struct Wanted {
     /// Whether the file's inquiry takes over from the inquiry of the file's previous version, instead of
     /// waiting for that inquiry to end.
     pub(super) takes_over: bool,
+    /// Whether the file is a procedure with an input that has no default.
+    pub(super) needs_operator: bool,
 }
 
 /// An unfinished inquiry that was submitted for a declared file.
@@ -79,6 +82,8 @@ pub(super) enum FileState {
     Held,
     /// The file will be submitted once this inquiry has ended.
     Waiting(InquiryId),
+    /// The file is not submitted, because an operator must give values to its inputs.
+    Ready,
     /// Another file already uses the same manifest id.
     Duplicate { of: String },
     /// The file cannot be used. An inquiry that already runs for it continues.
@@ -200,6 +205,9 @@ fn file_state(
     last: Option<&Last>,
     held: &BTreeSet<String>,
 ) -> FileState {
+    if wanted.needs_operator {
+        return FileState::Ready;
+    }
     if let Some(own) = own {
         return match own.stopping {
             false => FileState::Running(own.inquiry.clone()),

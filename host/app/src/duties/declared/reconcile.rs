@@ -357,6 +357,7 @@ impl Reconciler {
     /// Publishes the state of each file to the API, the metrics and the log.
     fn show(&mut self, leads: bool, plan: &plan::Plan) {
         let mut files = BTreeMap::new();
+        let mut procedures = Vec::new();
         for (file, file_state) in &plan.files {
             let Some(checked) = self.checks.get(file) else { continue };
             let (state, inquiry, message) = self.describe(leads, file, checked, file_state);
@@ -365,6 +366,9 @@ impl Reconciler {
                 log_broken(&mut self.logged, file, checked, &message);
             } else {
                 self.logged.remove(file);
+            }
+            if state != State::Broken {
+                procedures.extend(checked.procedure.clone());
             }
             let declaration = DeclaredManifest {
                 file: file.clone(),
@@ -393,6 +397,7 @@ impl Reconciler {
             problem: self.problem.clone(),
             read_at: self.read_at,
             files,
+            procedures,
         });
     }
 
@@ -406,6 +411,7 @@ impl Reconciler {
         match file_state {
             FileState::Running(inquiry) => (State::Running, Some(inquiry.to_string()), None),
             FileState::Ended(inquiry) => (State::Ended, Some(inquiry.to_string()), None),
+            FileState::Ready => (State::Ready, None, None),
             FileState::Due { .. } | FileState::Replacing(_) if leads => {
                 (State::Pending, None, Some("it is being submitted".to_owned()))
             }

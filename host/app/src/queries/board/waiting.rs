@@ -6,6 +6,7 @@ use inquisitor_api_types::inquiries::InquiryDetails;
 use inquisitor_conductor::Summary;
 use inquisitor_values::Timestamp;
 
+use super::MAX_OTHERS;
 use crate::error::Result;
 use crate::queries::inquiries;
 use crate::state::App;
@@ -26,8 +27,12 @@ impl Waiting {
     }
 
     /// Returns the reason why the steps of a started inquiry are held up, or `None` if nothing holds them up.
+    /// An inquiry that waits for a device is not held up, because it begins when the device's holder ends.
     pub(super) async fn of_steps(app: &App, inquiry: &Arc<Summary>) -> Result<Option<Self>> {
         let why = |details: &InquiryDetails| {
+            if details.waits_for.is_some() {
+                return None;
+            }
             let unfinished = details
                 .step_details
                 .iter()
@@ -40,15 +45,19 @@ impl Waiting {
         Ok(why.map(|why| Self { inquiry: inquiry.clone(), since: inquiry.submitted, why }))
     }
 
-    /// Returns one entry for the whole queue, which describes the oldest queued inquiry. `queued` is sorted
-    /// newest first.
+    /// Returns one entry for the whole queue, which describes the oldest queued inquiry that is held up.
+    /// `queued` is sorted newest first.
     pub(super) async fn of_queue(app: &App, queued: &[Summary]) -> Result<Option<Self>> {
-        let Some((oldest, others)) = queued.split_last() else { return Ok(None) };
-        let Some(mut waiting) = Self::of_steps(app, &Arc::new(oldest.clone())).await? else {
-            return Ok(None);
-        };
-        if !others.is_empty() {
-            waiting.why += &format!("; {} more in the queue", others.len());
+        let mut oldest = None;
+        for (others, inquiry) in queued.iter().enumerate().rev().take(MAX_OTHERS) {
+            if let Some(waiting) = Self::of_steps(app, &Arc::new(inquiry.clone())).await? {
+                oldest = Some((waiting, others));
+                break;
+            }
+        }
+        let Some((mut waiting, others)) = oldest else { return Ok(None) };
+        if others > 0 {
+            waiting.why += &format!("; {others} more in the queue");
         }
         if app.conductor.leads_in().is_none() {
             waiting.why += "; only the leader knows whether any host takes steps";

@@ -5,8 +5,8 @@ mod state;
 mod view;
 
 use inquisitor_api_types::inquiries::{
-    Artifact, Artifacts, AttemptLogs, InquiryDetails, InquiryStatus, InquirySummary, LedgerCheckpoint,
-    ListQuery, Provenance, StepLogs, StoredFindingDocument,
+    Artifact, Artifacts, AttemptLogs, HeldDevice, InquiryDetails, InquiryStatus, InquirySummary,
+    LedgerCheckpoint, ListQuery, Provenance, StepLogs, StoredFindingDocument,
 };
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::time::Rfc3339;
@@ -123,6 +123,8 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         manifest: query.manifest,
         kind: query.kind,
         verdict: query.verdict,
+        inputs: query.inputs,
+        any_input: query.any_input,
     };
     let page = app.conductor.inquiries(&filter, before, limit).await?;
     let mut items: Vec<InquirySummary> = page.items.into_iter().map(view::summary).collect();
@@ -174,6 +176,7 @@ pub async fn details<T: Send + 'static>(
         None
     };
     let room = room_for_plan(app, &id, summary.steps as usize / STEPS_IN_A_MIB).await?;
+    let waits_for = if summary.queued { held_device(app, &id).await? } else { None };
     let leads = app.conductor.leads_in().is_some();
     let (link, _) = app.conductor.lineage(&id).await?;
     let show = move |mut inquiry: inquisitor_journal::Inquiry| {
@@ -184,8 +187,8 @@ pub async fn details<T: Send + 'static>(
             (interim.finding, interim.at) = (finding, present.at);
         }
         let _held = room;
-        let details =
-            view::details(&engine, view::summary(summary), inquiry, removed.as_ref(), queued_before, leads);
+        let queue = view::Queue { before: queued_before, waits_for };
+        let details = view::details(&engine, view::summary(summary), inquiry, removed.as_ref(), queue, leads);
         render(&InquiryDetails {
             predecessor: link.takeover.map(Into::into),
             successor: link.successor.map(String::from),
@@ -193,6 +196,13 @@ pub async fn details<T: Send + 'static>(
         })
     };
     app.conductor.inquiry_into(&id, show).await?.ok_or_else(|| missing(&id))
+}
+
+/// Returns the device that keeps an inquiry from beginning, because another inquiry holds it.
+async fn held_device(app: &App, id: &InquiryId) -> Result<Option<HeldDevice>> {
+    let Some(inquiry) = app.conductor.inquiry(id).await? else { return Ok(None) };
+    let holder = inquisitor_engine::device_holder(app.conductor.as_ref(), &inquiry).await?;
+    Ok(holder.map(|holder| HeldDevice { device: holder.device, inquiry: holder.inquiry.map(String::from) }))
 }
 
 /// Returns the final finding of an inquiry, or its current interim finding while the inquiry is running.

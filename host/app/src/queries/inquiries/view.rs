@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use inquisitor_api_types::inquiries::{
-    InquiryDetails, InquiryInstrument, InquiryOrigin, InquiryStatus, InquirySummary, InterimFinding,
-    PlanStep, PlanSummary, RequirementState, StepDetails, StepUsage,
+    HeldDevice, InquiryDetails, InquiryInstrument, InquiryOrigin, InquiryStatus, InquirySummary,
+    InterimFinding, PlanStep, PlanSummary, Question, RequirementState, StepDetails, StepUsage,
 };
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::{Removed, Summary, SummaryStage};
@@ -13,6 +13,7 @@ use inquisitor_executor::catalogue::View;
 use inquisitor_journal::{Inquiry, Status, StepRecord, StepResult, StepState};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Calendar;
+use inquisitor_report::certificate;
 use inquisitor_values::{TimeSpan, Timestamp};
 use semver::Version;
 
@@ -33,6 +34,7 @@ pub fn summary(summary: Summary) -> InquirySummary {
         tenant: summary.tenant,
         kind: summary.kind,
         tags: summary.tags,
+        inputs: summary.inputs,
         origin: summary.origin,
         submitted: Rfc3339(summary.submitted),
         status,
@@ -59,6 +61,7 @@ pub(crate) fn new_inquiry(plan: &Plan, tenant: &str, origin: InquiryOrigin) -> I
         tenant: tenant.to_owned(),
         kind: plan.kind.clone(),
         tags: plan.tags.clone(),
+        inputs: plan.inputs.iter().map(|input| (input.name.clone(), input.text())).collect(),
         origin,
         submitted: Rfc3339(Timestamp::now()),
         status: InquiryStatus::Running,
@@ -75,17 +78,42 @@ pub(crate) fn new_inquiry(plan: &Plan, tenant: &str, origin: InquiryOrigin) -> I
     }
 }
 
+/// What an inquiry that has not begun is waiting for.
+pub(super) struct Queue {
+    /// The number of inquiries ahead of it in the queue.
+    pub(super) before: Option<usize>,
+    pub(super) waits_for: Option<HeldDevice>,
+}
+
+impl Queue {
+    fn reason(&self) -> String {
+        match (&self.waits_for, self.before) {
+            (Some(HeldDevice { device, inquiry: Some(holder) }), _) => {
+                format!("it waits for {device}, which inquiry {holder} holds")
+            }
+            (Some(HeldDevice { device, inquiry: None }), _) => {
+                format!("it waits for {device}, which an inquiry of another tenant holds")
+            }
+            (None, None | Some(0)) => "it waits for its turn to run".to_owned(),
+            (None, Some(1)) => "it waits for its turn to run, behind 1 other of its tenant".to_owned(),
+            (None, Some(count)) => {
+                format!("it waits for its turn to run, behind {count} others of its tenant")
+            }
+        }
+    }
+}
+
 /// Builds the details of an inquiry: its steps, its finding, and the reasons that `engine` gives for waiting
 /// steps.
 ///
 /// `inquiry` was read after `summary`, so the inquiry may have ended in between. If its readings were
-/// removed, `removed` gives the reason. `queued_before` is the number of inquiries ahead of it in the queue.
+/// removed, `removed` gives the reason.
 pub(super) fn details(
     engine: &Engine,
     mut summary: InquirySummary,
     inquiry: Inquiry,
     removed: Option<&Removed>,
-    queued_before: Option<usize>,
+    queue: Queue,
     leads: bool,
 ) -> InquiryDetails {
     let obstacle = if inquiry.status == Status::Running { obstacle(engine, leads) } else { None };
@@ -98,12 +126,17 @@ pub(super) fn details(
     let states = inquiry.interim.iter().flat_map(|interim| interim.finding.states());
     let states: Vec<RequirementState> = states.map(Into::into).collect();
     summary.state = states.iter().map(|one| one.state).max();
+    let questions = questions(&inquiry);
     let interim =
         inquiry.interim.map(|interim| InterimFinding { finding: interim.finding, at: Rfc3339(interim.at) });
     let mut details = InquiryDetails {
+        failed_cleanups: Vec::new(),
         inquiry: summary.clone(),
         message: obstacle.map(str::to_owned),
         queued_before: None,
+        waits_for: None,
+        questions,
+        certificate_refusals: Vec::new(),
         finding: None,
         interim,
         states,
@@ -120,15 +153,10 @@ pub(super) fn details(
     };
     match inquiry.status {
         Status::Running if inquiry.steps.is_empty() => {
-            let others = match queued_before {
-                None | Some(0) => String::new(),
-                Some(1) => ", behind 1 other of its tenant".to_owned(),
-                Some(count) => format!(", behind {count} others of its tenant"),
-            };
-            let reason =
-                obstacle.map_or_else(|| format!("it waits for its turn to run{others}"), str::to_owned);
+            let reason = obstacle.map_or_else(|| queue.reason(), str::to_owned);
             details.message = Some(format!("no step has begun: {reason}"));
-            details.queued_before = queued_before;
+            details.queued_before = queue.before;
+            details.waits_for = queue.waits_for;
         }
         Status::Running => {}
         Status::Concluded { finding, artifacts, at } => {
@@ -157,7 +185,27 @@ pub(super) fn details(
         }
     }
     details.inquiry = summary;
+    if inquiry.plan.has_cleanup() {
+        details.failed_cleanups = inquisitor_report::failed_cleanups(&details.step_outcomes());
+    }
+    // The steps that a certificate rests on are unknown once their records have been removed.
+    if let Some(finding) = &details.finding
+        && removed.is_none()
+        && inquiry.plan.uses_certificates()
+    {
+        details.certificate_refusals =
+            certificate::refusals(&inquiry.plan, finding, &details.step_outcomes());
+    }
     details
+}
+
+fn questions(inquiry: &Inquiry) -> Vec<Question> {
+    let open = inquiry.open_questions().into_iter().map(|open| Question {
+        step: open.step.to_owned(),
+        question: open.question.to_owned(),
+        since: Rfc3339(open.since),
+    });
+    open.collect()
 }
 
 /// Returns the message that explains why an inquiry's readings and logs are gone.

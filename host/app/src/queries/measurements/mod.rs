@@ -110,6 +110,7 @@ mod tests {
             sequence,
             manifest: Digest::default(),
             manifest_digest: String::new(),
+            inputs: Default::default(),
             manifest_id: manifest.to_owned(),
             name: String::new(),
             tenant: "t".to_owned(),

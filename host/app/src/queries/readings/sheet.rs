@@ -11,6 +11,7 @@ use futures::{FutureExt as _, StreamExt as _};
 use inquisitor_api_types::readings::ReadingItem;
 use inquisitor_findings::Correction;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_report::csv::no_formula;
 use jiff::tz::TimeZone;
 use tokio::sync::mpsc;
 
@@ -77,7 +78,10 @@ impl Sheet {
             Correction::new(calibrations, &item.quantity, &item.unit, gives_several).apply(value).to_string()
         });
         let local = self.zone.to_datetime(item.time.0.to_jiff()).strftime("%Y-%m-%d %H:%M:%S").to_string();
-        let line = cells.into_iter().map(no_formula).chain([corrected.unwrap_or_default(), local]);
+        let line = cells
+            .into_iter()
+            .map(|cell| no_formula(&cell).into_owned())
+            .chain([corrected.unwrap_or_default(), local]);
         self.out.write_record(line).map_err(|error| AppError::internal(&error))?;
         if self.out.get_ref().len() >= PART { self.send().await } else { Ok(()) }
     }
@@ -92,14 +96,6 @@ impl Sheet {
         tokio::task::yield_now().await;
         Ok(())
     }
-}
-
-/// Puts an apostrophe before a cell that a spreadsheet would treat as a formula. The apostrophe marks the
-/// cell as text. Quoting is not enough, because spreadsheets also evaluate quoted text that begins with a
-/// character such as `=`. A formula could leak the rest of the table.
-fn no_formula(cell: String) -> String {
-    let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r']) && cell.parse::<f64>().is_err();
-    if is_formula { format!("'{cell}") } else { cell }
 }
 
 /// Returns a writer that quotes everything except numbers, so that text is always read as text.
@@ -121,7 +117,7 @@ mod tests {
         let mut reader = reader(observation());
         let mut out = csv_writer();
         while let Some(item) = reader.next(&exclusions()) {
-            out.write_record(cells(&item).map(no_formula)).unwrap();
+            out.write_record(cells(&item).map(|cell| no_formula(&cell).into_owned())).unwrap();
         }
         let text = String::from_utf8(out.into_inner().unwrap()).unwrap().replace("\r\n", "\n");
         insta::assert_snapshot!(text, @r#"

@@ -10,7 +10,7 @@ use super::effect::{Effect, already_done, done, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
 use super::lineages;
 use super::progress::Progress;
-use crate::command::change::{Change, Proposal};
+use crate::command::change::{Additions, Change, Proposal};
 use crate::command::facts::PlanFacts;
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
@@ -37,11 +37,12 @@ pub(super) fn is_there(rows: &impl ReadRows, inquiry: &InquiryId, facts: &PlanFa
 }
 
 pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Effect> {
-    let Change::Submit { inquiry: id, plan, facts, manifest, base_dir, bounds, origin, at, takeover } =
+    let Change::Submit { inquiry: id, plan, facts, manifest, base_dir, bounds, origin, at, additions } =
         change
     else {
         return Err(ConductorError::damaged("a command in the log", "it is no submission"));
     };
+    let Additions { takeover, inputs } = additions;
     if let Some(there) = inquiry_row(rows, id)? {
         // Compare only the content hash, because a repeated submission may have a later time.
         return if there.content == facts.content { already_done() } else { refused(Refusal::IdTaken) };
@@ -98,7 +99,8 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
         rounds: facts.rounds.clone(),
         cancel_requested: None,
         stage: InquiryStage::Running,
-        plan_memory: (progress.format >= WEIGHS_PLANS).then(|| memory_of(plan)),
+        plan_memory: (progress.format >= WEIGHS_PLANS || !inputs.is_empty()).then(|| memory_of(plan)),
+        inputs: inputs.clone(),
     };
     progress.next_sequence += 1;
     let sequence = row.sequence.to_be_bytes();

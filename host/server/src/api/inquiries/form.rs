@@ -33,7 +33,7 @@ pub(super) struct SubmissionForm {
 pub(super) async fn read(headers: &HeaderMap, body: Bytes) -> Result<Draft> {
     let content_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let Some(content_type) = content_type.filter(|given| given.to_ascii_lowercase().starts_with(FORM)) else {
-        return Ok(Draft { declared: None, text: body, files: SentFiles::default() });
+        return Ok(Draft::new(body));
     };
     let wrong = |error: multer::Error| HttpError::bad_request(format!("the form cannot be read: {error}"));
     let boundary = multer::parse_boundary(content_type).map_err(wrong)?;
@@ -70,7 +70,7 @@ pub(super) async fn read(headers: &HeaderMap, body: Bytes) -> Result<Draft> {
         }
     }
     let manifest = manifest.ok_or_else(|| HttpError::bad_request("the form has no part `manifest`"))?;
-    Ok(Draft { declared: None, text: manifest, files: SentFiles(files) })
+    Ok(Draft { files: SentFiles(files), ..Draft::new(manifest) })
 }
 
 #[cfg(test)]

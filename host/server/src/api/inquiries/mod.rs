@@ -9,7 +9,9 @@ use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use http::{StatusCode, header};
-use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails, InquirySummary, ListQuery, StepLogs};
+use inquisitor_api_types::inquiries::{
+    FindingDocument, InquiryDetails, InquirySummary, ListQuery, NewAnswer, StepLogs,
+};
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::problem::Problem;
 use inquisitor_app::gate::Action;
@@ -24,7 +26,8 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::auth::{Caller, Named};
-use super::extract::{NoQuery, Path, Query};
+use super::extract::{NoQuery, Path, Query, QueryAndInputs};
+use super::json;
 use super::problems::{OfSomething, Usual};
 use crate::problem::{HttpError, Result};
 use submit::{__path_submit, submit};
@@ -35,6 +38,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
         .merge(submit::routes())
         .routes(routes!(details, remove))
         .routes(routes!(cancel))
+        .routes(routes!(answer))
         .routes(routes!(findings))
         .routes(routes!(manifest))
         .routes(routes!(logs))
@@ -48,14 +52,17 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     get,
     path = "/v1/inquiries",
     tag = "inquiries",
-    params(ListQuery),
+    params(
+        ListQuery,
+        ("input.NAME" = Option<String>, Query, description = "Lists only inquiries whose input `NAME` has this value."),
+    ),
     responses((status = 200, description = "A page of inquiries.", body = Page<InquirySummary>), Usual)
 )]
 async fn list(
     Caller(app, principal): Caller,
-    Query(query): Query<ListQuery>,
+    QueryAndInputs(query, inputs): QueryAndInputs<ListQuery>,
 ) -> Result<Json<Page<InquirySummary>>> {
-    Ok(Json(inquiries::list(&app, &principal, query).await?))
+    Ok(Json(inquiries::list(&app, &principal, ListQuery { inputs, ..query }).await?))
 }
 
 /// Show an inquiry with its instruments, steps and finding.
@@ -104,6 +111,33 @@ async fn cancel(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) ->
     let summary = app.conductor.summary(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
     let location = [(header::LOCATION, format!("/v1/inquiries/{id}"))];
     Ok((StatusCode::ACCEPTED, location, Json(inquiries::summary(summary))).into_response())
+}
+
+/// Answer the question of a step.
+///
+/// The inquiry's `questions` lists the steps that wait for an operator. The ledger records the key that answers.
+#[utoipa::path(
+    post,
+    path = "/v1/inquiries/{id}/answers",
+    tag = "inquiries",
+    request_body = NewAnswer,
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
+    responses(
+        (status = 204, description = "The answer is recorded."),
+        (status = 409, description = "The step does not wait for an answer.", body = Problem, content_type = "application/problem+json"),
+        (status = 413, description = "The body is too large.", body = Problem, content_type = "application/problem+json"),
+        (status = 415, description = "The body is not JSON.", body = Problem, content_type = "application/problem+json"),
+        OfSomething,
+    )
+)]
+async fn answer(
+    Caller(app, principal): Caller,
+    Named(id): Named,
+    _: NoQuery,
+    json::Json(new): json::Json<NewAnswer>,
+) -> Result<StatusCode> {
+    admission::procedures::answer(&app, &principal, &id, new).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// Remove an inquiry that has ended, with its readings, logs and reports.

@@ -9,7 +9,7 @@ use http::{HeaderMap, StatusCode, header};
 use inquisitor_api_types::inquiries::{SubmittedInquiry, ValidationReport};
 use inquisitor_api_types::problem::Problem;
 use inquisitor_app::App;
-use inquisitor_app::admission::{self, Replaces, Submitted, Validation};
+use inquisitor_app::admission::{self, Draft, Inputs, Replaces, Submitted, Validation};
 use inquisitor_app::error::AppError;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::inquiries;
@@ -23,7 +23,7 @@ use utoipa_axum::routes;
 
 use super::form::{self, FORM, SubmissionForm};
 use crate::api::auth::Caller;
-use crate::api::extract::{self, NoQuery, Query, expect_type};
+use crate::api::extract::{self, QueryAndInputs, expect_type};
 use crate::api::problems::Usual;
 use crate::problem::{HttpError, Result};
 
@@ -52,7 +52,7 @@ pub(super) struct SubmitQuery {
 /// Submit an inquiry.
 ///
 /// After a 201 response, the inquiry is durable and will run. If a tenant repeats an `Idempotency-Key` with
-/// the same manifest, the response is the inquiry that the first request created. A file that is sent with
+/// the same manifest and inputs, the response is the inquiry that the first request created. A file that is sent with
 /// the manifest is used instead of the host's file of that name, and is kept with the inquiry.
 #[utoipa::path(
     post,
@@ -60,6 +60,7 @@ pub(super) struct SubmitQuery {
     tag = "inquiries",
     params(
         SubmitQuery,
+        ("input.NAME" = Option<String>, Query, description = "The value of the manifest's input `NAME`. Give one such parameter for each input."),
         ("Idempotency-Key" = Option<String>, Header, description = "1 to 255 visible ASCII characters, drawn by the client for each inquiry that it means."),
     ),
     request_body(
@@ -82,20 +83,21 @@ pub(super) struct SubmitQuery {
         (status = 409, description = "Another manifest of the same id is running, there is nothing to replace, or the manifest needs a data format that not all members read yet.", body = Problem, content_type = "application/problem+json"),
         (status = 413, description = "The manifest is larger than this host takes.", body = Problem, content_type = "application/problem+json"),
         (status = 415, description = "The body is said to be no manifest.", body = Problem, content_type = "application/problem+json"),
-        (status = 422, description = "The manifest has mistakes, all of them in `errors`; or the idempotency key was used for another manifest.", body = Problem, content_type = "application/problem+json"),
+        (status = 422, description = "The manifest has mistakes, all of them in `errors`; or the idempotency key was used for another manifest or other inputs.", body = Problem, content_type = "application/problem+json"),
         Usual,
     )
 )]
 pub(super) async fn submit(
     Caller(app, principal): Caller,
-    Query(query): Query<SubmitQuery>,
+    QueryAndInputs(query, given): QueryAndInputs<SubmitQuery>,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response> {
     // Check the permission before reading the body, because most rejections do not depend on the body.
     app.gate.require(&principal, Action::InquirySubmit).await?;
     let idempotency_key = idempotency_key(&headers)?;
-    let validation = receive(&app, &principal, &headers, body).await?;
+    let inputs = if query.dry_run == Some(true) { Inputs::for_check(given) } else { Inputs::Given(given) };
+    let validation = receive(&app, &principal, &headers, body, inputs).await?;
     if query.dry_run == Some(true) && validation.validated.plan.is_some() {
         return Ok(Json(admission::report(&app, validation).await?).into_response());
     }
@@ -132,13 +134,20 @@ pub(super) async fn submit(
     Ok((status, location, replayed, Json(submitted)).into_response())
 }
 
+/// A validation has no parameters besides the inputs.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ValidateQuery {}
+
 /// Validate a manifest.
 ///
-/// Returns all mistakes at once, and the steps that would run. Nothing is stored.
+/// Returns all mistakes at once, and the steps that would run. Nothing is stored. If the request has no
+/// inputs, the inputs of the manifest need no values.
 #[utoipa::path(
     post,
     path = "/v1/inquiries/validate",
     tag = "inquiries",
+    params(("input.NAME" = Option<String>, Query, description = "The value of the manifest's input `NAME`. Give one such parameter for each input.")),
     request_body(
         description = "The manifest, in either spelling; as a form together with the files that it names. Without a content type it is read as YAML.",
         content(
@@ -159,12 +168,12 @@ pub(super) async fn submit(
 )]
 async fn validate(
     Caller(app, principal): Caller,
-    _: NoQuery,
+    QueryAndInputs(_query, given): QueryAndInputs<ValidateQuery>,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Json<ValidationReport>> {
     app.gate.require(&principal, Action::InquiryValidate).await?;
-    let validation = receive(&app, &principal, &headers, body).await?;
+    let validation = receive(&app, &principal, &headers, body, Inputs::for_check(given)).await?;
     Ok(Json(admission::report(&app, validation).await?))
 }
 
@@ -174,6 +183,7 @@ async fn receive(
     principal: &Principal,
     headers: &HeaderMap,
     body: Body,
+    inputs: Inputs,
 ) -> Result<Validation> {
     expect_type(headers, &MANIFEST_TYPES)?;
     let bytes = extract::body(body, app.config.max_body_bytes).await.map_err(|mut error| {
@@ -183,7 +193,8 @@ async fn receive(
         }
         error
     })?;
-    let validation = admission::validate(app, principal, form::read(headers, bytes).await?).await?;
+    let draft = Draft { inputs, ..form::read(headers, bytes).await? };
+    let validation = admission::validate(app, principal, draft).await?;
     app.metrics.validation(validation.validated.plan.is_some());
     Ok(validation)
 }

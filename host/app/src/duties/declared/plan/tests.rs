@@ -9,6 +9,7 @@ fn wanted(digest: &str, manifest_id: &str, continuous: bool) -> Wanted {
         digest: digest.into(),
         continuous,
         takes_over: false,
+        needs_operator: false,
     }
 }
 
@@ -41,6 +42,13 @@ fn a_new_file_is_submitted() {
     let plan = simple(&one("a.yaml", Some(wanted("1", "x", false))), &[], &BTreeMap::new());
     assert_eq!(plan.files["a.yaml"], FileState::Due { after: None });
     assert_eq!(plan.drift, 1);
+}
+
+#[test]
+fn a_procedure_without_values_waits_for_an_operator_and_is_no_drift() {
+    let files = one("a.yaml", Some(Wanted { needs_operator: true, ..wanted("1", "x", false) }));
+    let plan = simple(&files, &[], &BTreeMap::new());
+    assert_eq!((&plan.files["a.yaml"], plan.drift), (&FileState::Ready, 0));
 }
 
 #[test]

@@ -1,0 +1,263 @@
+//! The operator's page for one procedure. It starts a run, follows it, and shows its result above the form for
+//! the next unit.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use http::StatusCode;
+use inquisitor_api_types::inquiries::{InquiryDetails, InquiryStatus, InquirySummary, StepDetails};
+use inquisitor_app::App;
+use inquisitor_app::admission::procedures::start;
+use inquisitor_app::error::AppError;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::inquiries;
+use inquisitor_app::queries::procedures::{self, Procedure, Source};
+use inquisitor_app::queries::units::RunResult;
+use inquisitor_journal::saved::{FailedCleanup, Saved};
+use inquisitor_manifest::spec::InputKind;
+use inquisitor_manifest::{Severity, digest};
+use inquisitor_report::{Audience, Overview, Summary};
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::api::extract::Path;
+use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_values::InquiryId;
+use inquisitor_values::text::cut;
+
+use super::actions::Controls;
+use crate::badge::Badge;
+use crate::cleanups::Warnings;
+use crate::form::Form;
+use crate::frame::{Frame, render};
+
+/// The number of steps that are shown around the current step.
+const SHOWN_STEPS: usize = 12;
+/// The maximum number of sentences below the result.
+const MAX_REASONS: usize = 4;
+/// The maximum length in bytes of a step's message.
+const MAX_MESSAGE: usize = 300;
+/// The maximum number of other running inquiries that the page links to.
+const MAX_OTHERS: usize = 8;
+
+#[derive(Template)]
+#[template(path = "procedures/station.html")]
+struct Station {
+    frame: Frame,
+    procedure: Arc<Procedure>,
+    /// The page's address without a run.
+    home: String,
+    cleanups: Vec<Saved<FailedCleanup>>,
+    run: Option<Run>,
+    /// The other running inquiries of the procedure.
+    others: Vec<InquirySummary>,
+    fields: Vec<Field>,
+    /// Identifies this copy of the form, so that sending it twice starts one run.
+    token: String,
+    /// The reasons why the form did not start a run.
+    mistakes: Vec<String>,
+    /// The last ledger entry that the page reflects. The page's event stream starts after this entry.
+    last_entry: u64,
+}
+
+/// The run that the page follows.
+struct Run {
+    details: InquiryDetails,
+    /// The reasons for the verdict.
+    reasons: Vec<String>,
+}
+
+/// The field for one input.
+struct Field {
+    name: String,
+    value: String,
+    hint: String,
+    is_required: bool,
+    is_boolean: bool,
+}
+
+pub(crate) async fn page(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Path(manifest_id): Path<String>,
+    form: Form,
+) -> Result<Response> {
+    let last_entry = app.conductor.subscribe().borrow().saturating_sub(1);
+    let procedure = procedures::find(&app, &principal, form.filled("tenant"), &manifest_id).await?;
+    let mut status = StatusCode::OK;
+    let mut mistakes = Vec::new();
+    let mut values = BTreeMap::new();
+    let mut run = None;
+    if form.is_sent {
+        values = entered(&procedure, &form);
+        let key = form.filled("token").map(|token| digest(format!("{token} {values:?}").as_bytes()));
+        match Box::pin(start(&app, &principal, &procedure, values.clone(), key)).await {
+            Ok(id) => return Ok(Redirect::to(&address(&frame, &procedure, "", &id)).into_response()),
+            // The page then shows no run, so that nobody takes the previous unit's result for this unit's.
+            Err(error) => {
+                mistakes = in_words(&error);
+                status = HttpError::App(error).status();
+            }
+        }
+    } else if let Some(id) = form.filled("run") {
+        let shown = Run::read(&app, &principal, &frame, &procedure, &InquiryId::new(id)).await?;
+        values = shown.details.inquiry.inputs.clone();
+        run = Some(shown);
+    }
+    let mut cleanups = procedures::failed_cleanups(&app, &principal).await?;
+    cleanups.retain(|failed| failed.tenant == procedure.tenant);
+    let station = Station {
+        home: address(&frame, &procedure, "", ""),
+        others: others(&app, &principal, &procedure, form.get("run")).await?,
+        fields: fields(&procedure, &values),
+        token: uuid::Uuid::new_v4().to_string(),
+        frame,
+        procedure,
+        cleanups,
+        run,
+        mistakes,
+        last_entry,
+    };
+    Ok((status, render(&station)?).into_response())
+}
+
+fn address(frame: &Frame, procedure: &Procedure, page: &str, run: &str) -> String {
+    super::address(frame, &procedure.tenant, &procedure.manifest_id, page, &[("run", run)])
+}
+
+/// Returns the values in the form. An input whose field is empty gets its default.
+fn entered(procedure: &Procedure, form: &Form) -> BTreeMap<String, String> {
+    let names = procedure.inputs.iter().map(|(name, _)| name);
+    names.filter_map(|name| Some((name.clone(), form.filled(&format!("input.{name}"))?.to_owned()))).collect()
+}
+
+/// Returns the fields of the form. The field that identifies the unit comes first and is empty, ready for a
+/// scanner. Each other field without a default keeps its value from `before`, such as the operator's name.
+/// A field with a default returns to that default, so that one unit's exception does not apply to the next.
+fn fields(procedure: &Procedure, before: &BTreeMap<String, String>) -> Vec<Field> {
+    let mut fields = Vec::new();
+    for (name, input) in &procedure.inputs {
+        let mut field = Field {
+            name: name.clone(),
+            value: input.default.as_ref().or(before.get(name)).cloned().unwrap_or_default(),
+            hint: input.description.clone().unwrap_or_default(),
+            is_required: input.default.is_none(),
+            is_boolean: input.kind == InputKind::Boolean,
+        };
+        if procedure.unit_input() == Some(name) {
+            field.value.clear();
+            fields.insert(0, field);
+        } else {
+            fields.push(field);
+        }
+    }
+    fields
+}
+
+fn in_words(error: &AppError) -> Vec<String> {
+    match error {
+        AppError::InvalidManifest { diagnostics, .. } => {
+            let errors = diagnostics.iter().filter(|one| one.severity == Severity::Error);
+            errors.map(|one| one.message.clone()).collect()
+        }
+        _ => vec![error.detail_with_remedies()],
+    }
+}
+
+async fn others(
+    app: &App,
+    principal: &Principal,
+    procedure: &Procedure,
+    shown: &str,
+) -> Result<Vec<InquirySummary>> {
+    let mut others = Vec::new();
+    for id in app.conductor.all_running_of(&procedure.tenant, &procedure.manifest_id, MAX_OTHERS)? {
+        if id.as_str() != shown {
+            others.push(inquiries::summary(inquiries::readable(app, principal, &id).await?));
+        }
+    }
+    Ok(others)
+}
+
+impl Run {
+    async fn read(
+        app: &App,
+        principal: &Principal,
+        frame: &Frame,
+        procedure: &Procedure,
+        id: &InquiryId,
+    ) -> Result<Self> {
+        let summary = inquiries::readable(app, principal, id).await?;
+        if summary.tenant != procedure.tenant || summary.manifest_id != procedure.manifest_id {
+            return Err(inquiries::missing(id).into());
+        }
+        let mut details = inquiries::details(app, summary, None, InquiryDetails::clone).await?;
+        let mut reasons = Vec::from_iter(details.message.clone());
+        reasons.extend(details.certificate_refusals.first().cloned());
+        if let Some(finding) = details.finding.take() {
+            let name = &details.inquiry.name;
+            let summary =
+                Summary { inquiry: id, name, belief: None, finding: &finding, checkpoint: None, steps: &[] };
+            reasons.extend(Overview::of(&summary, Audience::Manifest, &frame.times).headlines);
+        }
+        reasons.truncate(MAX_REASONS);
+        Ok(Self { details, reasons })
+    }
+
+    fn is_running(&self) -> bool {
+        self.details.inquiry.status == InquiryStatus::Running
+    }
+
+    fn result(&self) -> Badge {
+        let inquiry = &self.details.inquiry;
+        match inquiry.status {
+            InquiryStatus::Running if inquiry.queued => Badge::new("plain", "Waiting"),
+            InquiryStatus::Running => Badge::new("plain", "Running"),
+            _ => Badge::of_run(RunResult::of(inquiry.verdict)),
+        }
+    }
+
+    /// Returns the steps around the current one. Once the run has ended, returns the steps that have failed.
+    fn steps(&self) -> Vec<&StepDetails> {
+        let all = &self.details.step_details;
+        if !self.is_running() {
+            return all
+                .iter()
+                .filter(|step| Badge::tone_of_step(&step.outcome) == "bad")
+                .take(SHOWN_STEPS)
+                .collect();
+        }
+        let current = all.iter().rposition(|step| step.outcome != "not run").unwrap_or(0);
+        let first = current.saturating_sub(SHOWN_STEPS / 2).min(all.len().saturating_sub(SHOWN_STEPS));
+        all.iter().skip(first).take(SHOWN_STEPS).collect()
+    }
+}
+
+impl Station {
+    fn running(&self) -> Option<&Run> {
+        self.run.as_ref().filter(|run| run.is_running())
+    }
+
+    fn address(&self, page: &str, run: &str) -> String {
+        address(&self.frame, &self.procedure, page, run)
+    }
+
+    fn warnings(&self) -> Warnings<'_> {
+        Warnings::new(&self.frame, &self.cleanups, &self.home)
+    }
+
+    /// Returns the run's failed cleanups, unless [`Self::warnings`] has them.
+    fn failed_cleanups(&self) -> &[String] {
+        let Some(Run { details, .. }) = &self.run else { return &[] };
+        let is_saved = self.cleanups.iter().any(|saved| saved.value.inquiry.as_str() == details.inquiry.id);
+        if is_saved { &[] } else { &details.failed_cleanups }
+    }
+
+    fn controls<'a>(&'a self, run: &'a Run) -> Controls<'a> {
+        Controls::new(&self.frame, &run.details, self.address("", &run.details.inquiry.id))
+    }
+
+    fn message(&self, step: &StepDetails) -> String {
+        cut(step.message.as_deref().unwrap_or_default(), MAX_MESSAGE)
+    }
+}
