@@ -1,9 +1,10 @@
 //! The pipeline that turns observations into a finding.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Axiom;
+use inquisitor_manifest::spec::{Axiom, Term};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::analysis;
@@ -14,7 +15,7 @@ use crate::believing::believe;
 use crate::calibration::{self, Calibrations};
 use crate::categorical;
 use crate::course::thin;
-use crate::derived;
+use crate::derived::{self, Formulas};
 use crate::draft::Draft;
 use crate::estimate::{Estimated, Estimator, MAX_COURSE, Meaning};
 use crate::finding::{
@@ -23,11 +24,12 @@ use crate::finding::{
 };
 use crate::groups::group;
 use crate::instruments::{silent, summaries};
+use crate::pairing::{self, Pairing};
 use crate::quantity_units;
-use crate::reading::{Observed, StepFailure};
+use crate::reading::{Observed, SAMPLE_INTERVAL, StepFailure};
 use crate::reasons::{self, ReasonInput};
 use crate::remarks;
-use crate::requirements::{self, Carryover, Clock, Evidence};
+use crate::requirements::{self, Answers, Carryover, Clock, Evidence};
 use crate::revisions::Combined;
 use crate::table::{MAX_READINGS, Table};
 use crate::trace::traces;
@@ -125,7 +127,7 @@ pub fn advance(
     carryover: &Carryover,
 ) -> Advanced {
     with_evidence(plan, observed, &[], clock, carryover, stop, |evidence, _| {
-        let (requirements, _, next) = requirements::judge(evidence, carryover);
+        let (Answers { findings: requirements, .. }, next) = requirements::judge(evidence, carryover);
         let silent = clock.map(|clock| silent(plan, evidence.table, clock, carryover)).unwrap_or_default();
         Advanced { requirements, silent, next }
     })
@@ -185,7 +187,7 @@ fn draw(
         return (Draft(too_many(total)), carryover.clone());
     }
     with_evidence(plan, observed, failures, clock, carryover, stop, |evidence, exclusions| {
-        whole(evidence, exclusions, carryover, answered)
+        whole(evidence, exclusions, failures, carryover, answered)
     })
 }
 
@@ -212,9 +214,9 @@ fn with_evidence<T>(
         arbitration: &plan.arbitration,
         keeps_course: plan.belief.is_some() || !plan.derived.is_empty(),
     };
-    let measured =
-        if plan.derived.is_empty() { Vec::new() } else { typical_values(&table, &units, carryover) };
-    let formulas = derived::required(plan, &measured);
+    let formulas = Formulas::new(plan, &table, &units, carryover);
+    let pairing = Pairing::new(plan, &table, &judged, &units, &calibrations, &formulas, failures);
+    let failures = Vec::from_iter(failures.iter().filter(|failure| failure.is_of_measurement(plan)).cloned());
     let mut losses = carryover.losses.clone();
     losses.merge(&carryover.recoverable);
     let evidence = Evidence {
@@ -223,9 +225,9 @@ fn with_evidence<T>(
         judged: &judged,
         units: &units,
         estimator: &estimator,
-        formulas: &formulas,
+        pairing: &pairing,
         clock,
-        failures,
+        failures: &failures,
         losses: &losses,
         stop,
     };
@@ -235,18 +237,21 @@ fn with_evidence<T>(
 fn whole(
     evidence: &Evidence<'_, '_>,
     exclusions: Vec<Exclusion>,
+    failures: &[StepFailure],
     carryover: &Carryover,
     answered: Option<Vec<RequirementFinding>>,
 ) -> (Draft, Carryover) {
-    let Evidence { plan, table, judged, units, estimator, clock, failures, losses, stop, .. } = *evidence;
+    let Evidence { plan, table, judged, units, estimator, pairing, clock, losses, .. } = *evidence;
     let is_grouped = !plan.analysis.statistical.is_empty() || !plan.derived.is_empty();
     let is_usable = |row| table.numeric[row as usize] && judged.survives(row);
     let groups = if is_grouped { group(table, is_usable) } else { Vec::new() };
-    let (((mut estimated, mut undetermined), instruments), (requirements, of_requirements, mut next)) = both(
+    let (((mut estimated, mut undetermined), instruments), (answers, mut next)) = both(
         table.len() >= MANY_READINGS,
         || (estimate_all(plan, estimator, units, judged, Meaning::Record), summaries(table, judged, units)),
         || requirements::judge(evidence, carryover),
     );
+    let Answers { findings: requirements, remarks: of_requirements, checks } = answers;
+    undetermined.retain(|one| !pairing.is_swept(&one.quantity));
     undetermined.extend(missing(plan, table, failures));
     // Tests, formulas and the belief need estimates over the whole record of each quantity.
     let whole = (!plan.requirements.is_empty() && (is_grouped || plan.belief.is_some()))
@@ -255,8 +260,8 @@ fn whole(
         carryover.has_forgotten(table).then(|| table.rows().map(|row| table.heard(row)).min()).flatten();
     estimated.iter_mut().for_each(|one| one.estimate.since = since);
     let whole = whole.as_deref().unwrap_or(&estimated);
-    let tests = analysis::run_all(plan, table, units, &groups, whole);
-    let derived = derived::calculate(plan, table, &groups, whole, stop);
+    let tests = analysis::run_all(evidence, &groups, whole);
+    let derived = derived::calculate(evidence, &groups, whole);
     let (mut believed, invalid_belief) = believe(evidence, whole, carryover, &mut next);
     if let Some((belief, believed)) = plan.belief.as_ref().zip(believed.as_mut()) {
         let unit = next.unit(&belief.quantity).unwrap_or("1");
@@ -268,6 +273,8 @@ fn whole(
         next.departures = carryover.departures.recall(believed, covered);
     }
 
+    let is_believed = |quantity: &str| plan.belief.as_ref().is_some_and(|belief| belief.quantity == quantity);
+    estimated.retain(|one| !pairing.is_swept(&one.estimate.quantity) || is_believed(&one.estimate.quantity));
     let mut remarks = remarks::losses(losses, &requirements);
     remarks.extend(remarks::duplicates(table));
     remarks.extend(calibration::overdue(plan, table).into_iter().map(Remark::CalibrationOverdue));
@@ -286,7 +293,7 @@ fn whole(
         estimates: Vec::new(),
         undetermined,
         inputs: plan.inputs.clone(),
-        points: Vec::new(),
+        points: pairing.points(checks),
         requirements: answered.unwrap_or(requirements),
         derived,
         silent: clock.map(|clock| silent(plan, table, clock, carryover)).unwrap_or_default(),
@@ -296,7 +303,11 @@ fn whole(
         instruments,
         observations: categorical::summarize(table, |row| judged.survives(row)),
     };
-    finding.verdict = verdict(&finding, !estimated.is_empty(), invalid_belief.is_some());
+    let is_determined = !estimated.is_empty() || finding.points.iter().any(|point| !point.values.is_empty());
+    let follows_failed_setting = plan.belief.as_ref().is_some_and(|belief| {
+        pairing.select(&[Term::of(&belief.quantity)], &[]).failed_setting(|_| true).is_some()
+    });
+    finding.verdict = verdict(&finding, is_determined, invalid_belief.is_some() || follows_failed_setting);
     finding.reasons_details = reasons::all(&ReasonInput {
         plan,
         table,
@@ -333,14 +344,14 @@ fn both<A: Send, B>(in_parallel: bool, first: impl Fn() -> A + Sync, second: imp
 /// Returns the verdict: `Falsified` if a requirement or the belief does not conform, and otherwise
 /// `Inconclusive` if any of them is undecided. If the manifest has nothing to verify, the verdict is
 /// `Measured`, or `Inconclusive` if there is no result at all.
-fn verdict(finding: &Finding, is_determined: bool, belief_is_refused: bool) -> Verdict {
+fn verdict(finding: &Finding, is_determined: bool, belief_is_in_doubt: bool) -> Verdict {
     let requirements = finding.requirements.iter().map(|requirement| requirement.decision);
     let belief = finding.belief.as_ref().map(|belief| match &belief.decision {
         Some(state) if *state == belief.asserted => Decision::Conforms,
         Some(_) => Decision::DoesNotConform,
         None => Decision::Undecided,
     });
-    let refused = belief_is_refused.then_some(Decision::Undecided);
+    let refused = belief_is_in_doubt.then_some(Decision::Undecided);
     match requirements.chain(belief).chain(refused).max() {
         Some(Decision::Conforms) => Verdict::Verified,
         Some(Decision::Undecided) => Verdict::Inconclusive,
@@ -353,23 +364,8 @@ fn verdict(finding: &Finding, is_determined: bool, belief_is_refused: bool) -> V
 /// The maximum number of points that a finding lists in the time series (`course`) of all its estimates
 /// together.
 const MAX_MOMENTS: usize = 10 * MAX_COURSE;
-
-/// Returns the name, the unit and a typical value of each quantity that was ever measured. A quantity without
-/// a current reading gets an arbitrary value. That is good enough, because formulas need the value only to
-/// distinguish temperatures from temperature differences.
-fn typical_values<'a>(
-    table: &Table<'a>,
-    units: &[Option<&'a str>],
-    carryover: &'a Carryover,
-) -> Vec<(&'a str, &'a str, f64)> {
-    let typical = |(number, (name, unit)): (u32, (&&'a str, &Option<&'a str>))| {
-        let runs = table.runs().filter(|run| table.quantity[run.start as usize] == number);
-        let mut values = runs.flatten().map(|row| table.value[row as usize]);
-        Some((*name, (*unit)?, values.find(|value| value.abs() < 1e30).unwrap_or(1.0)))
-    };
-    let measured = (0..).zip(table.quantities.iter().zip(units)).filter_map(typical);
-    measured.chain(carryover.units().map(|(name, unit)| (name, unit, 1.0))).collect()
-}
+/// The maximum number of samples that a finding lists of a waveform. They show its outline.
+const MAX_WAVEFORM: usize = 500;
 
 /// Estimates all quantities. The estimate of a quantity that a requirement refers to gets the [`Meaning`]
 /// that is passed as `required`.
@@ -425,8 +421,14 @@ fn estimate_all(
     }
     // Thin the time series, because a finding has to fit into one log entry.
     let most = (MAX_MOMENTS / estimated.len().max(1)).min(MAX_COURSE);
-    for one in estimated.iter_mut().filter(|one| one.estimate.course.len() > most) {
-        one.estimate.course = thin(&one.estimate.course, most);
+    let waveforms = table.firsts().filter(|row| table.attributes(*row).contains_key(SAMPLE_INTERVAL));
+    let waveforms: BTreeSet<&str> =
+        waveforms.map(|row| table.quantities[table.quantity[row as usize] as usize]).collect();
+    for Estimated { estimate, .. } in &mut estimated {
+        let most = if waveforms.contains(estimate.quantity.as_str()) { most.min(MAX_WAVEFORM) } else { most };
+        if estimate.course.len() > most {
+            estimate.course = thin(&estimate.course, most);
+        }
     }
     (estimated, undetermined)
 }
@@ -436,6 +438,7 @@ fn estimate_all(
 fn missing(plan: &Plan, table: &Table<'_>, failures: &[StepFailure]) -> Vec<Undetermined> {
     let mut expected: Vec<&str> = plan.requirements.iter().map(|asked| asked.quantity.as_str()).collect();
     expected.retain(|quantity| plan.derived.iter().all(|derived| derived.quantity != *quantity));
+    expected.retain(|quantity| pairing::variable(plan, quantity).is_none());
     expected.extend(plan.belief.iter().map(|belief| belief.quantity.as_str()));
     if !failures.is_empty() {
         expected.extend(plan.falsification.axioms.iter().filter_map(Axiom::quantity));

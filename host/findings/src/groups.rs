@@ -10,6 +10,8 @@
 //! interval is the lower median of the instruments' intervals, so a single instrument cannot change it if
 //! three sample regularly. If no instrument has more than one time, all readings are one moment. If there is
 //! only one instrument, each of its times is a moment.
+//!
+//! The readings of one point of a sweep are one moment, whatever their times.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -99,12 +101,19 @@ impl Moments {
     pub(crate) fn of(table: &Table<'_>, groups: &[Group]) -> Self {
         let tolerance = tolerance(table, groups);
         let mut rows: Vec<Row> = groups.iter().flat_map(|group| group.rows.iter().copied()).collect();
-        rows.sort_unstable_by_key(|row| (table.time[*row as usize], table.instrument(*row), *row));
+        rows.sort_unstable_by_key(|row| {
+            (table.point(*row), table.time[*row as usize], table.instrument(*row), *row)
+        });
         let mut starts = Vec::new();
         let mut begin: Option<Timestamp> = None;
         for (i, row) in rows.iter().enumerate() {
             let time = table.time[*row as usize];
-            if begin.is_none_or(|begin| tolerance.is_some_and(|tolerance| time.abs_diff(begin) > tolerance)) {
+            let is_new = match table.point(*row) {
+                Some(point) => i == 0 || table.point(rows[i - 1]) != Some(point),
+                None => begin
+                    .is_none_or(|begin| tolerance.is_some_and(|tolerance| time.abs_diff(begin) > tolerance)),
+            };
+            if is_new {
                 begin = Some(time);
                 starts.push(i);
             }

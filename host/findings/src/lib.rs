@@ -27,6 +27,7 @@
 //! | [`loss`] | data that existed and were not read |
 //! | [`belief`] | the probability of a state over time |
 //! | `derived` | quantities that are calculated from others |
+//! | `pairing` | which readings belong together: by point, by step or by row; figures of waveforms |
 //! | [`analysis`] | statistical tests |
 //! | `reasons`, `remarks`, `draft` | collect the reasons and remarks of a finding; a finding without its sentences |
 //! | [`coverage`], [`series`], [`units`], [`mod@format`], [`arithmetic`] | helpers for the other modules |
@@ -72,6 +73,7 @@ pub mod legacy;
 pub mod loss;
 pub mod numbers;
 mod over_time;
+mod pairing;
 mod points;
 mod quantity_units;
 pub mod reading;
@@ -91,6 +93,7 @@ pub use calibration::{Correction, of_quantity as calibration_of};
 pub use conclude::{Advanced, advance, conclude, conclude_period, conclude_running, conclude_unless};
 pub use derived::check_formula;
 pub use draft::Draft;
+pub use pairing::{PairedSeries, Pairs, pairs};
 pub use reading::StepFailure;
 pub use requirements::{Carryover, Clock, ERROR_CODES, lead_in};
 pub use table::{MAX_MAGNITUDE, MAX_READINGS};

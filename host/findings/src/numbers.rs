@@ -18,6 +18,8 @@ use crate::table::{MAX_MAGNITUDE, Table};
 pub struct Number<'a> {
     /// Id of the instrument.
     pub instrument: &'a str,
+    /// Name of the step.
+    pub step: &'a str,
     /// The time of the reading.
     pub time: Timestamp,
     /// The value after calibration, in the unit of its quantity. NaN if the reading was excluded before
@@ -75,6 +77,7 @@ impl<'a> Numbers<'a> {
         };
         table.rows().filter(is_meant).map(|row| Number {
             instrument: table.instruments[table.instrument(row) as usize],
+            step: &table.observed(row).step,
             time: table.time[row as usize],
             value: table.value[row as usize],
             uncertainty: match table.shared.get(row as usize) {

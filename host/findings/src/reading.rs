@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Subject;
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -12,6 +12,9 @@ use serde::{Deserialize, Serialize};
 pub fn is_overload(value: f64) -> bool {
     (value.abs() / 9.9e37 - 1.0).abs() < 1e-6
 }
+
+/// The attribute of a waveform that holds the seconds between two samples. It is more exact than their times.
+pub const SAMPLE_INTERVAL: &str = "sample_interval";
 
 /// The memory in bytes that one reading needs while a finding is computed. This estimate is large enough for
 /// any plan.
@@ -176,13 +179,21 @@ impl Observed {
     }
 }
 
-/// A measuring step that ended without the readings that the finding would have used.
+/// A step that ended without the readings that the finding would have used, or without setting its device.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepFailure {
-    /// Id of the instrument in the manifest.
+    /// Id of the instrument in the manifest. It is empty for a question to the operator.
     pub instrument: String,
     /// Name of the step.
     pub step: String,
     /// The message that describes how the step ended.
     pub message: String,
+}
+
+impl StepFailure {
+    /// Returns whether the step's readings would have counted.
+    pub(crate) fn is_of_measurement(&self, plan: &Plan) -> bool {
+        let step = plan.steps.iter().find(|step| step.name == self.step);
+        step.is_none_or(|step| matches!(step.action, Action::Observe { counts: true, .. }))
+    }
 }

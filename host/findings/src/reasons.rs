@@ -57,6 +57,10 @@ pub(crate) fn all(input: &ReasonInput<'_, '_>) -> Vec<Reason> {
         reasons.push(Reason::Undetermined { position });
     }
     count_the_rest(finding.undetermined.len(), ShortenedList::Undetermined, &mut reasons);
+    let measured = finding.points.iter().filter(|point| !point.values.is_empty()).count();
+    if measured > 0 {
+        reasons.push(Reason::Points { measured, points: finding.points.len() });
+    }
     estimates(input, &mut reasons);
     derived(finding, &mut reasons);
     exclusions(input, &mut reasons);
@@ -188,10 +192,12 @@ fn failures(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
         (position.unwrap_or(usize::MAX), &failure.step, &failure.instrument, &failure.message)
     });
     for failure in failures.iter().take(MAX_OF_ONE_KIND) {
-        reasons.push(Reason::StepFailed {
-            step: failure.step.clone(),
-            instrument: failure.instrument.clone(),
-            message: failure.message.chars().take(MAX_MESSAGE_CHARS).collect(),
+        let step = failure.step.clone();
+        let message = failure.message.chars().take(MAX_MESSAGE_CHARS).collect();
+        reasons.push(if failure.is_of_measurement(input.plan) {
+            Reason::StepFailed { step, instrument: failure.instrument.clone(), message }
+        } else {
+            Reason::SettingFailed { step, message }
         });
     }
     count_the_rest(failures.len(), ShortenedList::FailedSteps, reasons);

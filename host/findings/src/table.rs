@@ -46,6 +46,11 @@ pub(crate) struct Table<'a> {
     /// The observations that the finding uses, in plan order. Each comes with the index of its instrument in
     /// `instruments`.
     pub(crate) sources: Vec<(&'a Observed, u32)>,
+    /// For each observation, the position of its step in the plan, or the number of steps if the plan lacks
+    /// that step. The list is sorted.
+    pub(crate) steps: Vec<usize>,
+    /// For each observation, the index of its point in the plan.
+    points: Vec<Option<usize>>,
     /// For each observation, the position of the first row of each of its series. Positions are counted
     /// within the observation.
     series_starts: Vec<Vec<u32>>,
@@ -129,6 +134,8 @@ impl<'a> Table<'a> {
             quantities: Vec::new(),
             units: Vec::new(),
             sources: ordered.iter().map(|(_, rank, one)| (*one, *rank)).collect(),
+            steps: ordered.iter().map(|(step, ..)| *step).collect(),
+            points: ordered.iter().map(|(step, ..)| plan.steps.get(*step)?.point).collect(),
             series_starts: Vec::new(),
             source: Column::default(),
             offset: Column::default(),
@@ -271,6 +278,16 @@ impl<'a> Table<'a> {
 
     pub(crate) fn instrument(&self, row: Row) -> u32 {
         self.sources[self.source[row as usize] as usize].1
+    }
+
+    /// Returns the position in the plan of the step that gave a row.
+    pub(crate) fn step(&self, row: Row) -> usize {
+        self.steps[self.source[row as usize] as usize]
+    }
+
+    /// Returns the index in the plan of the point at which a row was read.
+    pub(crate) fn point(&self, row: Row) -> Option<usize> {
+        self.points[self.source[row as usize] as usize]
     }
 
     /// Whether an instrument gave numeric readings of more than one quantity.

@@ -33,7 +33,7 @@ pub const INTERVALS_SEEN: u64 = 3;
 pub(crate) const SAME_MOMENT: u64 = 20;
 /// If the readings of one call to an instrument span at most this time, they count as one sample when the
 /// sampling interval is determined.
-const LONGEST_SAMPLE: TimeSpan = TimeSpan::from_secs(10);
+pub(crate) const LONGEST_SAMPLE: TimeSpan = TimeSpan::from_secs(10);
 /// The limit on the share of spikes. Single excluded readings are normally bridged as spikes. If more than 1
 /// in `SPIKES` readings would be bridged, they are all treated as gaps instead.
 const SPIKES: usize = 100;

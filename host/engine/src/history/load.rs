@@ -14,7 +14,7 @@ use inquisitor_sources::Sources;
 use inquisitor_values::Timestamp;
 
 use super::losses::Reported;
-use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts};
+use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts, only_sets};
 use crate::error::EngineError;
 
 /// Returns whether the round failed because of the rows that it received. See [`Round::broken_at`].
@@ -196,6 +196,15 @@ pub(crate) async fn add_rounds(
                 history.remember(memory);
             }
             history.push(round(journal, &inquiry.plan, position, number, record).await?);
+        }
+    }
+    if history.since.is_none() {
+        for (position, state) in &inquiry.steps {
+            if let Some(record) = &state.record
+                && inquiry.plan.steps.get(*position).is_some_and(|step| only_sets(&inquiry.plan, step))
+            {
+                history.push_setting(&inquiry.plan, *position, record);
+            }
         }
     }
     Ok(())

@@ -15,6 +15,7 @@ use inquisitor_findings::alarm::Transition;
 use inquisitor_findings::loss::Losses;
 use inquisitor_findings::reading::Observed;
 use inquisitor_findings::{Carryover, StepFailure};
+use inquisitor_journal::StepRecord;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::shares::Share;
@@ -71,6 +72,8 @@ pub(crate) struct History {
     /// The readings of each round. This is a separate list because the finding is computed from a slice.
     pub(crate) observed: VecDeque<Observed>,
     failed: Vec<(usize, u32, String)>,
+    /// The message of each step that only sets a device, and that failed or was skipped.
+    failed_settings: BTreeMap<usize, String>,
     /// For each step, the number of its last round plus one.
     next: BTreeMap<usize, u32>,
     /// Evaluates the rounds since the last finding incrementally, until one of them requires a new finding.
@@ -123,6 +126,7 @@ impl History {
             next: BTreeMap::new(),
             lookout: None,
             failed: Vec::new(),
+            failed_settings: BTreeMap::new(),
             broken: BTreeMap::new(),
             mended: BTreeMap::new(),
             losses: BTreeMap::new(),
@@ -221,6 +225,13 @@ impl History {
             self.forget_first(position);
         }
         while self.memory_of_readings > MAX_KEPT && self.forget_oldest() {}
+    }
+
+    /// Notes how a step ended for which [`only_sets`] holds.
+    pub(crate) fn push_setting(&mut self, plan: &Plan, position: usize, record: &StepRecord) {
+        if let Err(message) = load::observed(&plan.steps[position], record, None) {
+            self.failed_settings.insert(position, message);
+        }
     }
 
     /// Adds the rounds that were recorded while the history was in use elsewhere, and skips rounds that it
@@ -374,7 +385,16 @@ impl History {
             let instrument = step.action.instrument()?.to_owned();
             Some(StepFailure { instrument, step: step.name.clone(), message })
         };
-        by_step.into_iter().filter_map(failure).collect()
+        let of_setting = |(position, message): (&usize, &String)| {
+            let step = plan.steps.get(*position)?;
+            let instrument = step.action.instrument().unwrap_or_default().to_owned();
+            Some(StepFailure { instrument, step: step.name.clone(), message: message.clone() })
+        };
+        by_step
+            .into_iter()
+            .filter_map(failure)
+            .chain(self.failed_settings.iter().filter_map(of_setting))
+            .collect()
     }
 }
 
@@ -414,4 +434,9 @@ impl HistoryLocation {
 /// Returns whether the readings of a step are used in the finding.
 pub(crate) fn counts(step: &PlannedStep) -> bool {
     matches!(step.action, Action::Observe { counts: true, .. })
+}
+
+/// Returns whether later measurements rely on a step whose own readings are not used in the finding.
+pub(crate) fn only_sets(plan: &Plan, step: &PlannedStep) -> bool {
+    !counts(step) && plan.sets_device(step)
 }

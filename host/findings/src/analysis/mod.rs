@@ -9,13 +9,13 @@ pub mod anova;
 pub mod correlation;
 pub mod equivalence;
 pub mod mean_comparison;
+mod paired;
 mod parameters;
 pub mod regression;
 mod sample;
 pub mod t_test;
 
 use inquisitor_manifest::ParameterProblem;
-use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{StatisticalTest, TestKind};
 
 use self::parameters::TestParameters;
@@ -26,8 +26,8 @@ use crate::distributions::{self, student};
 use crate::estimate::Estimated;
 use crate::finding::{TestConclusion, TestRefusal, TestResult, TestedValues};
 use crate::groups::Group;
+use crate::requirements::Evidence;
 use crate::series::{self, TooShort};
-use crate::table::Table;
 
 /// The significance level of a test that does not specify `alpha`.
 pub const DEFAULT_ALPHA: f64 = 0.05;
@@ -45,23 +45,20 @@ pub struct TestFigures {
 }
 
 pub(crate) fn run_all(
-    plan: &Plan,
-    table: &Table<'_>,
-    units: &[Option<&str>],
+    evidence: &Evidence<'_, '_>,
     groups: &[Group],
     estimated: &[Estimated],
 ) -> Vec<TestResult> {
-    plan.analysis.statistical.iter().map(|test| run(plan, table, units, groups, estimated, test)).collect()
+    evidence.plan.analysis.statistical.iter().map(|test| run(evidence, groups, estimated, test)).collect()
 }
 
 fn run(
-    plan: &Plan,
-    table: &Table<'_>,
-    units: &[Option<&str>],
+    evidence: &Evidence<'_, '_>,
     groups: &[Group],
     estimated: &[Estimated],
     test: &StatisticalTest,
 ) -> TestResult {
+    let Evidence { plan, table, units, pairing, .. } = *evidence;
     let name = name(test.test);
     let mut result = TestResult {
         test: name.to_owned(),
@@ -75,9 +72,14 @@ fn run(
     };
     let calculated = (|| -> Result<TestFigures, TestRefusal> {
         let given = TestParameters::new(name, &test.parameters, known(test.test))?;
-        let quantity = sample::quantity(plan, table, groups, given.text("quantity")?)?;
+        let quantity = sample::quantity(plan, table, groups, given.text("quantity")?);
+        let default = quantity.as_ref().ok().map(|number| table.quantities[*number as usize]);
+        if let Some(figures) = paired::of_calculated(plan, pairing, test, &given, default, &mut result)? {
+            return Ok(figures);
+        }
+        let quantity = quantity?;
         table.quantities[quantity as usize].clone_into(&mut result.quantity);
-        let samples = Samples::of(table, groups, quantity, units[quantity as usize], &test.groups)?;
+        let samples = Samples::of(table, pairing, groups, quantity, units[quantity as usize], &test.groups)?;
         result.groups = samples.names();
         let alpha = given.alpha()?;
         match test.test {
@@ -94,10 +96,14 @@ fn run(
             }
             TestKind::Equivalence => {
                 let name = table.quantities[quantity as usize];
+                let reference = given.text("reference")?;
+                if let Some(figures) = paired::equivalence(pairing, name, &result.groups, reference)? {
+                    return Ok(figures);
+                }
                 let estimate = estimated.iter().find(|one| one.estimate.quantity == name);
                 let estimate =
                     estimate.ok_or_else(|| TestRefusal::NoEstimate { quantity: name.to_owned() })?;
-                equivalence::compare(estimate, given.text("reference")?, &test.groups)
+                equivalence::compare(estimate, reference, &test.groups)
             }
         }
     })();

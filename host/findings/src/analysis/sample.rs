@@ -1,7 +1,7 @@
 //! Selects the numbers that enter a test.
 //!
 //! The values come from the readings that were not excluded, in the quantity's unit, ordered by step and
-//! position. If both sides of a paired test have at least two timestamps, each moment gives one pair (the
+//! position. Readings of a sweep or a sequence pair as the module `pairing` says. Otherwise, if both sides of a paired test have at least two timestamps, each moment gives one pair (the
 //! module `groups` defines moments), which holds the mean of each side at that moment. Otherwise pairs are
 //! formed by position, and both sides must have the same number of values.
 
@@ -11,9 +11,10 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::parameters::TestParameters;
-use super::{MAX_GROUPS, NamedValues};
+use super::{MAX_GROUPS, NamedValues, paired};
 use crate::finding::{Regressor, TestRefusal};
 use crate::groups::{Group, Moments, by_instrument, mean_time, mean_value, of_quantity};
+use crate::pairing::Pairing;
 use crate::table::{Row, Table};
 
 /// Returns the quantity of a test: the named quantity if there is one, else the only quantity with readings,
@@ -46,6 +47,7 @@ pub(super) fn quantity(
 /// The readings of a quantity by instrument.
 pub(super) struct Samples<'t, 'a> {
     table: &'t Table<'a>,
+    pairing: &'t Pairing<'t>,
     all: &'t [Group],
     quantity: u32,
     unit: &'t str,
@@ -57,6 +59,7 @@ impl<'t, 'a> Samples<'t, 'a> {
     /// have readings.
     pub(super) fn of(
         table: &'t Table<'a>,
+        pairing: &'t Pairing<'t>,
         all: &'t [Group],
         quantity: u32,
         unit: Option<&'t str>,
@@ -76,7 +79,7 @@ impl<'t, 'a> Samples<'t, 'a> {
         if groups.len() > MAX_GROUPS {
             return Err(TestRefusal::TooManyGroups { groups: groups.len(), limit: MAX_GROUPS });
         }
-        Ok(Self { table, all, quantity, unit: unit.unwrap_or("1"), groups })
+        Ok(Self { table, pairing, all, quantity, unit: unit.unwrap_or("1"), groups })
     }
 
     pub(super) fn names(&self) -> Vec<String> {
@@ -100,13 +103,24 @@ impl<'t, 'a> Samples<'t, 'a> {
 
     /// Returns whether the readings of every group form a time series.
     pub(super) fn in_time(&self) -> bool {
-        self.groups.iter().all(|group| group.interval(self.table).is_some())
+        let is_at_points = |group: &Group| group.rows.iter().any(|row| self.table.point(*row).is_some());
+        self.groups.iter().all(|group| group.interval(self.table).is_some() && !is_at_points(group))
+    }
+
+    fn pair(&self, a: &Group, b: &Group) -> Result<(Vec<f64>, Vec<f64>), TestRefusal> {
+        let names = |group: &Group| {
+            (
+                self.table.quantities[group.quantity as usize],
+                self.table.instruments[group.instrument as usize],
+            )
+        };
+        paired::readings(self.pairing, names(a), names(b)).unwrap_or_else(|| pair(self.table, a, b))
     }
 
     /// Pairs the values of the two groups for a paired t-test.
     pub(super) fn pairs(&self) -> Result<(Vec<f64>, Vec<f64>), TestRefusal> {
         match self.groups.as_slice() {
-            [a, b] => pair(self.table, a, b),
+            [a, b] => self.pair(a, b),
             groups => Err(TestRefusal::WrongGroupsForTTest { groups: groups.len() }),
         }
     }
@@ -118,7 +132,7 @@ impl<'t, 'a> Samples<'t, 'a> {
             let [a, b] = self.groups.as_slice() else {
                 return Err(TestRefusal::WrongGroupsForCorrelation { groups: self.groups.len() });
             };
-            return match pair(self.table, a, b) {
+            return match self.pair(a, b) {
                 // The user may have meant to correlate two quantities of one instrument, so this case has a
                 // separate error with its own advice.
                 Err(TestRefusal::UnequalCounts { first, second }) => {
@@ -130,7 +144,7 @@ impl<'t, 'a> Samples<'t, 'a> {
         let [a] = self.groups.as_slice() else {
             return Err(TestRefusal::WithNeedsOneGroup);
         };
-        pair(self.table, a, &self.other(Some(with), Some(a.instrument))?)
+        self.pair(a, &self.other(Some(with), Some(a.instrument))?)
     }
 
     /// Returns the x and y values of a regression, and a description of x.
@@ -162,7 +176,7 @@ impl<'t, 'a> Samples<'t, 'a> {
                     .ok_or_else(|| TestRefusal::UnknownInstrument { instrument: id.to_owned() })?,
             };
             let other = self.other(quantity, Some(rank))?;
-            let (y, x) = pair(self.table, group, &other)?;
+            let (y, x) = self.pair(group, &other)?;
             let regressor = Regressor::Readings {
                 quantity: self.table.quantities[other.quantity as usize].to_owned(),
                 instrument: self.table.instruments[rank as usize].to_owned(),

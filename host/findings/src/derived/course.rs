@@ -90,6 +90,26 @@ impl OverTime {
             ),
         }))
     }
+
+    /// Like [`Self::of`], for rows that all have the same weight. `results` has the formula's result for each
+    /// row, and `means` has the mean of each quantity.
+    pub(super) fn of_rows(
+        formula: &Formula,
+        rows: &[Vec<f64>],
+        results: &[f64],
+        means: &[f64],
+        has_scatter: bool,
+    ) -> Result<Self, NoResult> {
+        let mean = arithmetic::mean(results)
+            .filter(|mean| mean.is_finite())
+            .ok_or(NoResult::UndefinedAtEstimates)?;
+        let scatter = series::of_mean(results, false).ok().flatten().filter(|_| has_scatter);
+        Ok(Self {
+            shift: mean - formula.evaluate(means, &mut Vec::new()),
+            scatter: scatter.unwrap_or(Uncertainty::NONE),
+            cells: cells(rows, means, &vec![1.0; rows.len()], formula.size()),
+        })
+    }
 }
 
 /// Sorts the moments into cells of similar values: the range of each quantity is divided into as many equal parts as

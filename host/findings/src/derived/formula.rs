@@ -1,7 +1,8 @@
 //! Formulas of derived quantities: arithmetic in the syntax of CEL, compiled for many evaluations.
 //!
 //! Names are quantities. Functions are `sqrt`, `exp`, `ln`, `log10`, `sin`, `cos`, `tan`, `asin`, `acos`,
-//! `atan`, `abs`, `min`, `max` and `pow(x, y)`; `pi` is the constant π.
+//! `atan`, `abs`, `min`, `max` and `pow(x, y)`; `pi` is the constant π. `dut.temperature` names the readings of
+//! one instrument, and `rms(voltage)` a figure of a waveform. Each of these is one name: see [`Term`].
 //!
 //! # Units
 //! If a formula is dimensionally consistent, as in `mass / volume`, its quantities may have any units: the
@@ -11,6 +12,7 @@
 
 use cel::Program;
 use cel::common::ast::{Expr, IdedExpr, LiteralValue};
+use inquisitor_manifest::spec::{Term, WaveformFigure};
 
 use crate::axioms::language;
 use crate::finding::FormulaError;
@@ -77,8 +79,13 @@ impl Formula {
     }
 
     /// Creates a formula that consists of just one quantity.
-    pub(super) fn quantity(name: &str) -> Self {
+    pub(crate) fn quantity(name: &str) -> Self {
         Self { operations: vec![Operation::Name(0)], names: vec![name.to_owned()] }
+    }
+
+    /// Returns the meaning of each of [`Self::names`].
+    pub(crate) fn terms(&self) -> Vec<Term<'_>> {
+        self.names.iter().map(|name| Term::parse(name)).collect()
     }
 
     /// Returns the number of operations in the formula.
@@ -136,6 +143,13 @@ impl Formula {
             Expr::Literal(literal) => Operation::Number(number(literal)?),
             Expr::Ident(name) if name == "pi" => Operation::Number(std::f64::consts::PI),
             Expr::Ident(name) => self.name(name),
+            Expr::Select(_) => self.name(&term(node).ok_or(FormulaError::NotArithmetic)?.to_string()),
+            Expr::Call(call) if call.target.is_none() && WaveformFigure::named(&call.func_name).is_some() => {
+                let argument = call.args.first().filter(|_| call.args.len() == 1).and_then(term);
+                let argument = argument
+                    .ok_or_else(|| FormulaError::NotAWaveform { function: call.func_name.clone() })?;
+                self.name(&Term { figure: WaveformFigure::named(&call.func_name), ..argument }.to_string())
+            }
             Expr::Call(call) if call.target.is_none() => {
                 for argument in &call.args {
                     self.add(argument)?;
@@ -258,6 +272,18 @@ impl Formula {
             stack.push(next);
         }
         stack.pop().map(|(dimensions, _)| dimensions)
+    }
+}
+
+/// Returns the readings that a node names, as `voltage` and `meter.voltage` do.
+fn term(node: &IdedExpr) -> Option<Term<'_>> {
+    match &node.expr {
+        Expr::Ident(name) => Some(Term::of(name)),
+        Expr::Select(select) if !select.test => {
+            let Expr::Ident(instrument) = &select.operand.expr else { return None };
+            Some(Term { instrument: Some(instrument), ..Term::of(&select.field) })
+        }
+        _ => None,
     }
 }
 

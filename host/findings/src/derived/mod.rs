@@ -9,30 +9,34 @@
 mod correlation;
 mod course;
 pub(crate) mod formula;
+mod formulas;
 mod monte_carlo;
+mod paired;
 mod together;
 
-use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
 
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Derived;
+use inquisitor_manifest::spec::{Derived, Term, WaveformFigure};
 use inquisitor_values::TimeSpan;
 
 use self::correlation::{Measured, correlations};
 use self::course::{Input, OverTime, Results};
 use self::formula::Formula;
+pub(crate) use self::formulas::Formulas;
 use self::monte_carlo::Correlated;
 use self::together::Together;
 use crate::arithmetic;
 use crate::coverage::{Uncertainty, factor};
-use crate::estimate::Estimated;
+use crate::estimate::{Estimated, Meaning};
 use crate::finding::{
     BudgetLine, BudgetSource, DerivedFinding, DerivedNote, DerivedResult, Estimate, FormulaError,
     FormulaTerm, MonteCarlo, NoResult, Source,
 };
 use crate::groups::Group;
-use crate::table::Table;
+use crate::requirements::Evidence;
+use crate::trace::traces;
 
 /// The fraction of its uncertainty by which a quantity is shifted to find a sensitivity coefficient.
 const STEP: f64 = 0.01;
@@ -46,8 +50,9 @@ pub fn check_formula(text: &str) -> Result<Vec<String>, FormulaError> {
 }
 
 /// A quantity that formulas may use.
+#[derive(Clone)]
 struct Known<'a> {
-    name: &'a str,
+    name: String,
     unit: &'a str,
     value: f64,
     /// The zero point of the quantity's scale in the base unit, such as 273.15 K for °C. It is 0 for a
@@ -60,13 +65,14 @@ struct Known<'a> {
 /// Calculates every derived quantity of the plan. A derived quantity may use the derived quantities listed
 /// before it. Stops early once `stop` is set.
 pub(crate) fn calculate(
-    plan: &Plan,
-    table: &Table<'_>,
+    evidence: &Evidence<'_, '_>,
     groups: &[Group],
     estimated: &[Estimated],
-    stop: &AtomicBool,
 ) -> Vec<DerivedFinding> {
-    let measured: Vec<Measured<'_>> = estimated.iter().map(|one| Measured::of(table, groups, one)).collect();
+    let Evidence { plan, table, pairing, stop, .. } = *evidence;
+    let of_one = of_single_instruments(evidence);
+    let measured: Vec<Measured<'_>> =
+        estimated.iter().chain(&of_one).map(|one| Measured::of(table, groups, one)).collect();
     let mut known: Vec<Known<'_>> = estimated
         .iter()
         .map(|one| Known::new(&one.estimate.quantity, &one.estimate.unit, one.estimate.value))
@@ -76,22 +82,15 @@ pub(crate) fn calculate(
         if stop.load(Ordering::Relaxed) {
             break;
         }
-        let result = in_measured(derived, &known).and_then(|converted| {
+        let result = paired::calculate(plan, pairing, derived).unwrap_or_else(|| {
+            let converted = in_measured(derived, &known)?;
             let zero = converted.zero;
             let (formula, result) = calculate_one(converted, &measured, plan, &derived.quantity)?;
-            Ok((formula, zero, result))
+            known.push(Known { zero, formula, ..Known::new(&derived.quantity, &derived.unit, result.value) });
+            Ok(result)
         });
         let (result, refused) = match result {
-            Ok((formula, zero, result)) => {
-                known.push(Known {
-                    name: &derived.quantity,
-                    unit: &derived.unit,
-                    value: result.value,
-                    zero,
-                    formula,
-                });
-                (Some(result), None)
-            }
+            Ok(result) => (Some(result), None),
             Err(refused) => (None, Some(refused)),
         };
         findings.push(DerivedFinding {
@@ -106,44 +105,47 @@ pub(crate) fn calculate(
     findings
 }
 
-/// Returns the formulas, in terms of measured quantities, of the derived quantities that requirements refer
-/// to. `measured` has the name, the unit and a typical value of each measured quantity.
-pub(crate) fn required<'p>(
-    plan: &'p Plan,
-    measured: &[(&'p str, &'p str, f64)],
-) -> BTreeMap<&'p str, Result<Formula, NoResult>> {
-    let mut known: Vec<Known<'_>> =
-        measured.iter().map(|(name, unit, value)| Known::new(name, unit, *value)).collect();
-    let mut formulas = BTreeMap::new();
-    for derived in &plan.derived {
-        let converted = in_measured(derived, &known);
-        if let Ok(Converted { formula, zero, .. }) = &converted {
-            let values: Vec<f64> = used(formula, &known).into_iter().flatten().map(|one| one.value).collect();
-            let value = formula.evaluate(&values, &mut Vec::new());
-            let formula = formula.clone();
-            known.push(Known { name: &derived.quantity, unit: &derived.unit, value, zero: *zero, formula });
-        }
-        if plan.is_required(&derived.quantity) {
-            formulas.insert(derived.quantity.as_str(), converted.map(|converted| converted.formula));
-        }
-    }
-    formulas
+/// Returns an estimate for each term that names an instrument, such as `dut.temperature`. The estimate has the
+/// term as its quantity.
+fn of_single_instruments(evidence: &Evidence<'_, '_>) -> Vec<Estimated> {
+    let Evidence { table, judged, units, estimator, pairing, .. } = *evidence;
+    let names: BTreeSet<&String> =
+        pairing.formulas.usable().flat_map(|(_, formula)| &formula.names).collect();
+    let estimate = |name: &String| {
+        let term = Some(Term::parse(name)).filter(|term| term.figure.is_none())?;
+        let id = term.instrument?;
+        let quantity = table.quantity_named(term.quantity)?;
+        let mut traces = traces(table, judged, quantity);
+        traces.retain(|trace| table.instruments[trace.instrument as usize] == id);
+        let mut one =
+            estimator.estimate(quantity, traces, units[quantity as usize]?, 1, Meaning::Constant).ok()?;
+        one.estimate.quantity.clone_from(name);
+        Some(one)
+    };
+    names.into_iter().filter_map(estimate).collect()
 }
 
 /// The quantities that a formula names.
-fn used<'k, 'a>(formula: &Formula, known: &'k [Known<'a>]) -> Result<Vec<&'k Known<'a>>, NoResult> {
+fn used<'a>(formula: &Formula, known: &[Known<'a>]) -> Result<Vec<Known<'a>>, NoResult> {
     let find = |name: &String| {
-        known
-            .iter()
-            .find(|known| known.name == name)
-            .ok_or_else(|| NoResult::InputUndetermined { quantity: name.clone() })
+        let term = Term::parse(name);
+        let Some(base) = known.iter().find(|known| known.name == term.quantity) else {
+            return Err(NoResult::InputUndetermined { quantity: term.quantity.to_owned() });
+        };
+        Ok(match term.figure {
+            _ if term.is_plain() => base.clone(),
+            None | Some(WaveformFigure::Rms) => Known::new(name, base.unit, base.value),
+            Some(WaveformFigure::PeakToPeak) => Known { zero: 0.0, ..Known::new(name, base.unit, 1.0) },
+            Some(WaveformFigure::RiseTime) => Known::new(name, "s", 1.0),
+        })
     };
     formula.names.iter().map(find).collect()
 }
 
 impl<'a> Known<'a> {
-    fn new(name: &'a str, unit: &'a str, value: f64) -> Self {
-        Self { name, unit, value, zero: formula::zero_point(unit), formula: Formula::quantity(name) }
+    fn new(name: &str, unit: &'a str, value: f64) -> Self {
+        let zero = formula::zero_point(unit);
+        Self { name: name.to_owned(), unit, value, zero, formula: Formula::quantity(name) }
     }
 }
 
@@ -167,7 +169,7 @@ fn in_measured(derived: &Derived, known: &[Known<'_>]) -> Result<Converted, NoRe
     let units: Vec<&str> = used.iter().map(|known| known.unit).collect();
     let Some((scales, of_result)) = formula.scales(&units, &derived.unit) else {
         let term =
-            |known: &&Known<'_>| FormulaTerm { quantity: known.name.to_owned(), unit: known.unit.to_owned() };
+            |known: &Known<'_>| FormulaTerm { quantity: known.name.clone(), unit: known.unit.to_owned() };
         let note = DerivedNote::PlainNumbers { terms: used.iter().map(term).collect() };
         let parts: Vec<Formula> =
             used.iter().map(|known| known.formula.clone().scaled(formula::angle(known.unit), 0.0)).collect();
@@ -177,7 +179,7 @@ fn in_measured(derived: &Derived, known: &[Known<'_>]) -> Result<Converted, NoRe
     // The formula is dimensionally consistent, so temperatures are measured from absolute zero.
     let mut stack = Vec::new();
     let mut result = |zero: f64, rise: f64| {
-        let value = |(known, scale): (&&Known<'_>, &f64)| {
+        let value = |(known, scale): (&Known<'_>, &f64)| {
             let rise = if known.zero == 0.0 { 0.0 } else { rise };
             known.value * scale + zero * known.zero + rise
         };
@@ -223,11 +225,11 @@ fn calculate_one(
     if asked.any(|asked| asked.from.or(asked.until).is_some()) {
         notes.push(DerivedNote::WholeRecord { quantity: quantity.to_owned() });
     }
-    let used: Vec<&Measured<'_>> = formula
-        .names
-        .iter()
-        .filter_map(|name| measured.iter().find(|known| known.estimate.quantity == *name))
-        .collect();
+    let find = |name: &String| {
+        let found = measured.iter().find(|known| known.estimate.quantity == *name);
+        found.ok_or_else(|| NoResult::InputUndetermined { quantity: name.clone() })
+    };
+    let used: Vec<&Measured<'_>> = formula.names.iter().map(find).collect::<Result<_, _>>()?;
     let common = Together::of(&used)?;
     let course =
         common.as_ref().map(|common| OverTime::of(&formula, common, is_record)).transpose()?.flatten();
@@ -245,81 +247,115 @@ fn calculate_one(
             whole,
         });
     }
-    let mut results = Results::new(&formula, course.as_ref(), &inputs);
-    let mut values: Vec<f64> = inputs.iter().map(|input| input.value).collect();
-    let value = results.at(&values);
-    let mut parts = Vec::with_capacity(inputs.len());
-    for (i, input) in inputs.iter().enumerate() {
-        let step = STEP * input.uncertainty.standard;
-        if step == 0.0 {
-            parts.push(0.0);
-            continue;
-        }
-        values[i] = input.value + step;
-        let above = results.at(&values);
-        values[i] = input.value - step;
-        let below = results.at(&values);
-        values[i] = input.value;
-        parts.push((above - below) / (2.0 * STEP));
-    }
-    if !value.is_finite() || parts.iter().any(|part| !part.is_finite()) {
-        return Err(NoResult::UndefinedAtEstimates);
-    }
-    let correlations = correlations(&used, &parts, course.is_some());
-    let components = components(&correlations);
-    let scatter = course.as_ref().map_or(Uncertainty::NONE, |course| course.scatter);
-    let uncertainty = propagated(&parts, &inputs, &correlations, &components).and(scatter);
-    if uncertainty.standard == 0.0
-        && let Some(unknown) = used.iter().find(|known| !known.estimate.accuracy_is_known)
-    {
-        return Err(without_interval(unknown.estimate));
-    }
-    let together = Correlated { factor: cholesky(&correlations), components };
-    let monte_carlo =
-        monte_carlo::propagate(&mut results, &inputs, &parts, &together, scatter, seed(plan, quantity))
-            .ok_or(NoResult::UndefinedWithinUncertainty)?;
-    let lines = used.iter().zip(&inputs).zip(&parts).map(|((known, input), part)| {
-        let evaluation =
-            if input.uncertainty.degrees_of_freedom.is_finite() { Source::Readings } else { Source::Other };
-        let part = Uncertainty { standard: part.abs(), ..input.uncertainty };
-        BudgetLine::new(
-            BudgetSource::Quantity { quantity: known.estimate.quantity.clone() },
-            evaluation,
-            part,
-        )
-    });
-    let in_time = BudgetLine::new(BudgetSource::ChangesOverRecord, Source::Readings, scatter);
-    let lines: Vec<BudgetLine> = lines.chain([in_time]).collect();
-    let result = if monte_carlo.agrees {
-        DerivedResult {
-            value,
-            standard_uncertainty: uncertainty.standard,
-            degrees_of_freedom: Some(uncertainty.degrees_of_freedom).filter(|dof| dof.is_finite()),
-            coverage_factor: factor(uncertainty.degrees_of_freedom),
-            expanded_uncertainty: uncertainty.expanded(),
-            monte_carlo,
-            budget: BudgetLine::combining_to(uncertainty.standard, lines, BudgetSource::Correlation),
-            notes: Vec::new(),
-            notes_details: notes,
-        }
-    } else {
-        let drawn = MonteCarloFigures::of(&monte_carlo, value)?;
-        if drawn.is_median {
-            notes.push(DerivedNote::Median { quantity: quantity.to_owned() });
-        }
-        DerivedResult {
-            value: drawn.value,
-            standard_uncertainty: drawn.standard,
-            degrees_of_freedom: None,
-            coverage_factor: drawn.expanded / drawn.standard,
-            expanded_uncertainty: drawn.expanded,
-            monte_carlo,
-            budget: BudgetLine::combining_to(drawn.standard, lines, BudgetSource::CurvatureAndCorrelation),
-            notes: Vec::new(),
-            notes_details: notes,
-        }
+    let without_accuracy = used.iter().find(|known| !known.estimate.accuracy_is_known);
+    let propagation = Propagation {
+        quantity,
+        formula: &formula,
+        course: course.as_ref(),
+        inputs: &inputs,
+        without_accuracy: without_accuracy.map(|unknown| without_interval(unknown.estimate)),
+        notes,
+        seed: seed(plan, quantity),
     };
+    let result = propagation.result(|parts| correlations(&used, parts, course.is_some()))?;
     Ok((formula, result))
+}
+
+/// A formula with the values and uncertainties of its inputs.
+struct Propagation<'f> {
+    quantity: &'f str,
+    formula: &'f Formula,
+    course: Option<&'f OverTime>,
+    inputs: &'f [Input],
+    /// The error for a result without any uncertainty, if an input states no accuracy.
+    without_accuracy: Option<NoResult>,
+    notes: Vec<DerivedNote>,
+    seed: u64,
+}
+
+impl Propagation<'_> {
+    /// Calculates the result. `correlations` gets each input's part of the uncertainty, and returns the
+    /// correlation matrix.
+    fn result(self, correlations: impl FnOnce(&[f64]) -> Vec<Vec<f64>>) -> Result<DerivedResult, NoResult> {
+        let Self { quantity, formula, course, inputs, without_accuracy, mut notes, seed } = self;
+        let mut results = Results::new(formula, course, inputs);
+        let mut values: Vec<f64> = inputs.iter().map(|input| input.value).collect();
+        let value = results.at(&values);
+        let mut parts = Vec::with_capacity(inputs.len());
+        for (i, input) in inputs.iter().enumerate() {
+            let step = STEP * input.uncertainty.standard;
+            if step == 0.0 {
+                parts.push(0.0);
+                continue;
+            }
+            values[i] = input.value + step;
+            let above = results.at(&values);
+            values[i] = input.value - step;
+            let below = results.at(&values);
+            values[i] = input.value;
+            parts.push((above - below) / (2.0 * STEP));
+        }
+        if !value.is_finite() || parts.iter().any(|part| !part.is_finite()) {
+            return Err(NoResult::UndefinedAtEstimates);
+        }
+        let correlations = correlations(&parts);
+        let components = components(&correlations);
+        let scatter = course.map_or(Uncertainty::NONE, |course| course.scatter);
+        let uncertainty = propagated(&parts, inputs, &correlations, &components).and(scatter);
+        if uncertainty.standard == 0.0
+            && let Some(cause) = without_accuracy
+        {
+            return Err(cause);
+        }
+        let together = Correlated { factor: cholesky(&correlations), components };
+        let monte_carlo = monte_carlo::propagate(&mut results, inputs, &parts, &together, scatter, seed)
+            .ok_or(NoResult::UndefinedWithinUncertainty)?;
+        let lines = formula.names.iter().zip(inputs).zip(&parts).map(|((name, input), part)| {
+            let evaluation = if input.uncertainty.degrees_of_freedom.is_finite() {
+                Source::Readings
+            } else {
+                Source::Other
+            };
+            let part = Uncertainty { standard: part.abs(), ..input.uncertainty };
+            BudgetLine::new(BudgetSource::Quantity { quantity: name.clone() }, evaluation, part)
+        });
+        let in_time = BudgetLine::new(BudgetSource::ChangesOverRecord, Source::Readings, scatter);
+        let lines: Vec<BudgetLine> = lines.chain([in_time]).collect();
+        let result = if monte_carlo.agrees {
+            DerivedResult {
+                value,
+                standard_uncertainty: uncertainty.standard,
+                degrees_of_freedom: Some(uncertainty.degrees_of_freedom).filter(|dof| dof.is_finite()),
+                coverage_factor: factor(uncertainty.degrees_of_freedom),
+                expanded_uncertainty: uncertainty.expanded(),
+                monte_carlo,
+                budget: BudgetLine::combining_to(uncertainty.standard, lines, BudgetSource::Correlation),
+                notes: Vec::new(),
+                notes_details: notes,
+            }
+        } else {
+            let drawn = MonteCarloFigures::of(&monte_carlo, value)?;
+            if drawn.is_median {
+                notes.push(DerivedNote::Median { quantity: quantity.to_owned() });
+            }
+            DerivedResult {
+                value: drawn.value,
+                standard_uncertainty: drawn.standard,
+                degrees_of_freedom: None,
+                coverage_factor: drawn.expanded / drawn.standard,
+                expanded_uncertainty: drawn.expanded,
+                monte_carlo,
+                budget: BudgetLine::combining_to(
+                    drawn.standard,
+                    lines,
+                    BudgetSource::CurvatureAndCorrelation,
+                ),
+                notes: Vec::new(),
+                notes_details: notes,
+            }
+        };
+        Ok(result)
+    }
 }
 
 /// The summary figures of a Monte Carlo result.

@@ -100,6 +100,15 @@ pub enum NoResult {
         /// The names of the quantities.
         quantities: Vec<String>,
     },
+    /// Nothing tells which readings of the formula's quantities belong together.
+    NotPaired,
+    /// No point or step has a usable value of every quantity of the formula.
+    NoCompleteRow,
+    /// A name means both a variable of `for_each` and a quantity that an instrument read.
+    VariableIsMeasured {
+        /// The name.
+        quantity: String,
+    },
     /// The record is too short to distinguish the scatter of the results from slowly changing errors.
     RecordTooShort,
     /// The formula is undefined at the estimated values of its quantities.
@@ -154,6 +163,19 @@ pub enum DerivedNote {
         covered: TimeSpan,
         /// The time from the first to the last reading of any quantity of the formula.
         whole: TimeSpan,
+    },
+    /// The value is the mean of the results at several points or steps.
+    MeanOfResults {
+        /// Name of the derived quantity.
+        quantity: String,
+        /// The number of results.
+        results: usize,
+        /// The least result.
+        least: f64,
+        /// The greatest result.
+        greatest: f64,
+        /// UCUM code of the results.
+        unit: String,
     },
     /// The value is the median of the Monte Carlo results, because a few extreme results would dominate their
     /// mean.

@@ -35,7 +35,7 @@ pub use self::reason::*;
 pub use self::remark::*;
 pub use self::requirement::{
     ACTIVATION_ENERGY, AllowanceUse, Combination, Decision, Excursion, Extreme, Gap, MAX_STRETCHES, Mean,
-    Permitted, RecordFinding, RequirementFinding, SubjectFinding,
+    PairedBy, Permitted, RecordFinding, RequirementFinding, SubjectFinding,
 };
 pub use self::state::{Present, State, SubjectState};
 pub use self::statistics::*;
@@ -122,11 +122,11 @@ pub fn lacks_remarks(remarks: &[Remark]) -> bool {
 /// The version of this program's evaluation rules. Increase it whenever a change makes the same manifest and
 /// files give a different result: a different plan, different rows, or a different number, typed detail or
 /// decision in the finding. A change in the wording of a sentence does not count.
-pub const RULES: u32 = 5;
+pub const RULES: u32 = 6;
 
 /// The oldest version of the rules that gives the same plans, rows, numbers and decisions as [`RULES`].
-/// Version 5 differs from version 4 only by the typed `_detail` and `_details` fields.
-pub const SAME_FIGURES_SINCE: u32 = 4;
+/// Version 6 pairs readings by step and by row, and doubts readings after a step that failed to set a device.
+pub const SAME_FIGURES_SINCE: u32 = 6;
 
 impl Finding {
     /// Returns the current state of each subject (such as an instrument) under each requirement. Empty unless

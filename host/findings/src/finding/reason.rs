@@ -167,6 +167,20 @@ pub enum Reason {
         /// The beginning of the step's message.
         message: String,
     },
+    /// A step that sets a device, or that asks the operator, failed or was skipped.
+    SettingFailed {
+        /// Name of the step.
+        step: String,
+        /// The beginning of the step's message.
+        message: String,
+    },
+    /// The finding's `points` have values.
+    Points {
+        /// The number of points with a value.
+        measured: usize,
+        /// The number of all points.
+        points: usize,
+    },
     /// A remark, repeated among the reasons.
     Remark {
         /// Position in `remarks`.

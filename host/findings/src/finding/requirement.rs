@@ -1,5 +1,6 @@
 //! The answer to one requirement, with every number that its rule uses.
 
+use inquisitor_manifest::spec::Within;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -30,6 +31,12 @@ pub struct RequirementFinding {
     pub min: Option<f64>,
     /// Largest value that conforms.
     pub max: Option<f64>,
+    /// The limits that depend on the point, as the manifest writes them. Each point has its own `min` and `max`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub within: Option<Within>,
+    /// How the readings were paired. `None` if they were judged over time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paired_by: Option<PairedBy>,
     /// The upper limit for the mean kinetic temperature of the whole period.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_mkt: Option<f64>,
@@ -68,6 +75,20 @@ pub struct RequirementFinding {
     /// Each item of `advice` in machine-readable form. Empty in findings from earlier releases.
     #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "lacks_remedies")]
     pub advice_details: Vec<Remedy>,
+}
+
+/// What tells which readings belong together, if their times do not.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PairedBy {
+    /// The readings of one point of a sweep belong together.
+    Point,
+    /// A step's reading belongs to those of the latest earlier steps.
+    Step,
+    /// Each call gives one waveform, and the samples of two waveforms pair by their position.
+    Call,
+    /// The values of one row belong together.
+    Row,
 }
 
 fn lacks_remedies(remedies: &[Remedy]) -> bool {

@@ -1,6 +1,7 @@
 //! The reasons for a requirement's decision on one subject. A subject is an instrument, the consensus or a
 //! derived quantity.
 
+use inquisitor_manifest::spec::Variable;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -211,6 +212,34 @@ pub enum SubjectReason {
         /// Name of the input.
         quantity: String,
     },
+    /// The reason for the decision at one point of a sweep.
+    AtPoint {
+        /// The number of the point, from 1.
+        number: usize,
+        /// The values of its variables.
+        variables: Vec<Variable>,
+        /// The reason.
+        cause: Box<SubjectReason>,
+    },
+    /// The reason for the decision on one step, and on the earlier steps that it pairs with.
+    AtStep {
+        /// Name of the step.
+        step: String,
+        /// The reason.
+        cause: Box<SubjectReason>,
+    },
+    /// The reason for the decision on the readings that belong to no point of a sweep.
+    OutsidePoints {
+        /// The reason.
+        cause: Box<SubjectReason>,
+    },
+    /// Further points or steps do not conform, or are undecided.
+    MorePoints {
+        /// How many of them do not conform.
+        failing: usize,
+        /// How many of them are undecided.
+        undecided: usize,
+    },
     /// A reason from a stored finding that has only the sentence and no typed detail. This variant is never
     /// serialized.
     #[serde(skip)]
@@ -226,6 +255,10 @@ impl SubjectReason {
         match self {
             Self::BeyondLimit { .. } | Self::TooLong { .. } | Self::InstrumentsFailAlone { .. } => true,
             Self::WindowTooWarm { is_certain, .. } | Self::MeanTooWarm { is_certain, .. } => *is_certain,
+            Self::AtPoint { cause, .. } | Self::AtStep { cause, .. } | Self::OutsidePoints { cause } => {
+                cause.is_failure()
+            }
+            Self::MorePoints { failing, .. } => *failing > 0,
             _ => false,
         }
     }

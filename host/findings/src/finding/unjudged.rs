@@ -33,6 +33,31 @@ pub enum Unjudged {
         /// Name of the step.
         step: String,
     },
+    /// A step that sets a device failed or was skipped, so later readings may be those of another state.
+    SettingFailed {
+        /// Name of the step.
+        step: String,
+    },
+    /// A step completed without a reading that it should have given.
+    NotMeasured {
+        /// Name of the step.
+        step: String,
+        /// Name of the quantity.
+        quantity: String,
+    },
+    /// The readings of a step give no peak-to-peak value, RMS or rise time.
+    NoWaveformFigure {
+        /// Name of the step.
+        step: String,
+        /// The figure as the formula writes it, such as `rise_time(voltage)`.
+        term: String,
+    },
+    /// Nothing tells which readings belong together.
+    NotPaired,
+    /// The formula is undefined for some readings.
+    NoFormulaResult,
+    /// The requirement has a field about time, but its readings are not judged over time.
+    NoPeriod,
     /// A reading is not a number, or its unit cannot be converted.
     IncomparableReading {
         /// Id of the instrument.

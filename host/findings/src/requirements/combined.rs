@@ -51,6 +51,7 @@ pub(super) fn follow(
         let seeing = |cursors: &[Cursor<'_, '_, '_>]| cursors.iter().filter(|one| one.sees(period)).count();
         groups.iter().zip(cursors).all(|(group, cursors)| seeing(cursors) >= group.needed)
     };
+    let needed: Vec<usize> = groups.iter().map(|group| group.needed).collect();
     let mut was_lost = false;
     while let Some(time) = cursors.iter().flatten().filter_map(|one| Some(one.rest.first()?.time)).min() {
         if stop.load(Ordering::Relaxed) {
@@ -61,16 +62,7 @@ pub(super) fn follow(
             .iter_mut()
             .map(|cursors| cursors.iter_mut().filter_map(|one| one.advance(time, period)).collect())
             .collect();
-        let combine = |(group, parts): (&Group<'_, '_, '_>, &mut Vec<Part<'_>>)| {
-            let spare = parts.len().checked_sub(group.needed)?;
-            combine(parts, spare, combination.is_median)
-        };
-        let values: Option<Vec<f64>> = groups.iter().zip(&mut parts).map(combine).collect();
-        let value = values.and_then(|values| match formula {
-            Some(formula) => evaluate(formula, values, &mut parts),
-            None => values.first().copied(),
-        });
-        let Some(value) = value else {
+        let Some((value, uncertainty)) = at_once(formula, &mut parts, &needed, combination.is_median) else {
             tallies.at(time, |tally| tally.gap(time));
             was_lost = true;
             continue;
@@ -80,7 +72,6 @@ pub(super) fn follow(
             tallies.skip(time, may_be_seen);
             continue;
         }
-        let uncertainty = uncertainty(parts.iter().flatten());
         let sample = Sample { time, value, uncertainty: uncertainty.max(0.0) };
         tallies.push(sample, &[], !uncertainty.is_nan(), may_be_seen);
         if time >= tallies.period.from {
@@ -92,6 +83,33 @@ pub(super) fn follow(
     }
 }
 
+/// Returns the value at one moment, with its standard uncertainty. `parts` has the values of the instruments for
+/// each input, and `needed` says how many each input must have. Without a formula, the value is the consensus of
+/// the only input.
+pub(super) fn at_once(
+    formula: Option<&Formula>,
+    parts: &mut [Vec<Part<'_>>],
+    needed: &[usize],
+    is_median: bool,
+) -> Option<(f64, f64)> {
+    let mut values = Vec::with_capacity(parts.len());
+    for (parts, needed) in parts.iter_mut().zip(needed) {
+        let spare = parts.len().checked_sub(*needed)?;
+        values.push(combine(parts, spare, is_median)?);
+    }
+    let value = match formula {
+        Some(formula) => evaluate(formula, values, parts)?,
+        None => *values.first()?,
+    };
+    Some((value, uncertainty(parts.iter().flatten())))
+}
+
+/// Like [`at_once`], for a formula whose inputs each have one instrument.
+pub(crate) fn calculate(formula: &Formula, parts: &mut [Vec<Part<'_>>]) -> Option<(f64, f64)> {
+    let needed = vec![1; parts.len()];
+    at_once(Some(formula), parts, &needed, true)
+}
+
 /// A position in a record, between the last reading that was consumed and the remaining readings.
 struct Cursor<'r, 't, 'a> {
     record: &'r Record<'t, 'a>,
@@ -100,15 +118,21 @@ struct Cursor<'r, 't, 'a> {
 }
 
 /// One instrument's contribution to the combined value at one time.
-struct Part<'a> {
+pub(crate) struct Part<'a> {
     id: &'a str,
-    reference: Option<u32>,
-    value: Value,
+    pub(crate) reference: Option<u32>,
+    pub(crate) value: Value,
     /// The two readings that `value` was interpolated between.
     between: [Value; 2],
     /// The sensitivity coefficient: how much the combined result changes for each unit of change in this
     /// value.
     weight: f64,
+}
+
+impl<'a> Part<'a> {
+    pub(crate) fn new(id: &'a str, reference: Option<u32>, value: Value) -> Self {
+        Self { id, reference, value, between: [value; 2], weight: 0.0 }
+    }
 }
 
 impl<'a> Cursor<'_, '_, 'a> {
@@ -207,7 +231,7 @@ fn uncertainty<'p, 'a: 'p>(parts: impl Iterator<Item = &'p Part<'a>>) -> f64 {
 
 /// Returns whether at least `needed` instruments are consistent with the combined `value`. Instruments that
 /// contradict the value are recorded as dissenters in `tallies`.
-fn is_agreed(
+pub(super) fn is_agreed(
     parts: &[Part<'_>],
     needed: usize,
     value: f64,

@@ -1,6 +1,6 @@
 //! All observed data, in the form that requirements and the belief use.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
@@ -8,10 +8,10 @@ use inquisitor_values::Timestamp;
 
 use super::carryover::{Carryover, Clock};
 use crate::axioms;
-use crate::derived::formula::Formula;
 use crate::estimate::Estimator;
-use crate::finding::{NoResult, Unjudged};
+use crate::finding::Unjudged;
 use crate::loss::Losses;
+use crate::pairing::Pairing;
 use crate::reading::StepFailure;
 use crate::table::Table;
 
@@ -22,10 +22,9 @@ pub(crate) struct Evidence<'t, 'a> {
     pub(crate) judged: &'t axioms::Judged,
     pub(crate) units: &'t [Option<&'a str>],
     pub(crate) estimator: &'t Estimator<'t, 'a>,
-    /// For each derived quantity, its formula in terms of measured quantities, or the reason why it has no
-    /// such formula.
-    pub(crate) formulas: &'t BTreeMap<&'t str, Result<Formula, NoResult>>,
+    pub(crate) pairing: &'t Pairing<'t>,
     pub(crate) clock: Option<Clock>,
+    /// The failures of the steps whose readings would have counted.
     pub(crate) failures: &'t [StepFailure],
     /// All losses, including those that may still be recovered.
     pub(crate) losses: &'t Losses,
@@ -76,7 +75,8 @@ impl Evidence<'_, '_> {
     pub(super) fn remember(&self, carryover: &Carryover) -> Carryover {
         let required = self.plan.requirements.iter().map(|asked| &asked.quantity);
         let believed = self.plan.belief.iter().map(|belief| &belief.quantity);
-        let inputs = self.formulas.values().flatten().flat_map(|formula| &formula.names);
+        let formulas = self.pairing.formulas.usable().filter(|(quantity, _)| self.plan.is_required(quantity));
+        let inputs = formulas.flat_map(|(_, formula)| &formula.names);
         carryover.after(
             required.chain(believed).chain(inputs),
             self.table,

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `evidence`, `limits`, `record` | all that was observed; the requirement in figures; one instrument's readings |
 //! | `subject`, `combined` | follow the course of an instrument, a consensus or a formula |
+//! | `paired`, `in_set`, `summary` | judge each point of a sweep, or each step of a sequence, instead of a course |
 //! | `lost` | which losses count against a requirement |
 //! | `tally`, `side`, `sums`, `kinetic` | summarize a course in bounded memory |
 //! | `decision` | the rule |
@@ -26,9 +27,11 @@ mod decision;
 mod episode;
 mod evidence;
 mod figures;
+mod in_set;
 mod kinetic;
 mod limits;
 mod lost;
+mod paired;
 mod quiet;
 mod reasons;
 mod record;
@@ -36,22 +39,27 @@ mod remarks;
 mod sample;
 mod side;
 mod subject;
+mod summary;
 mod sums;
 mod tally;
 mod untimely;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_manifest::spec::{Method, Requirement, Subject};
+use inquisitor_manifest::spec::{Method, Requirement, Subject, Term};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 pub(crate) use self::advice::max_loss_for;
 use self::alarms::Alarms;
 pub use self::carryover::{Carryover, Clock};
+pub(crate) use self::combined::{Part, calculate};
+use self::decision::Cause;
 pub(crate) use self::evidence::Evidence;
 use self::limits::Limits;
 pub use self::limits::lead_in;
+use self::paired::Paired;
 use self::reasons::SubjectReasons;
+pub(crate) use self::record::Value;
 use self::record::{Kind, Record};
 pub use self::remarks::ERROR_CODES;
 use self::subject::{Judge, Judged};
@@ -60,9 +68,10 @@ use crate::alarm::Transition;
 use crate::arbitration;
 use crate::derived::formula::Formula;
 use crate::finding::{
-    Combination, Decision, Present, RecordFinding, Remark, RequirementFinding, State, SubjectFinding,
-    SubjectReason,
+    Combination, Decision, PointCheck, Present, RecordFinding, Remark, RequirementFinding, State,
+    SubjectFinding, SubjectReason, Unjudged,
 };
+use crate::table::Table;
 use crate::witnesses::measuring;
 
 /// The subject name of the consensus.
@@ -71,19 +80,31 @@ const CONSENSUS: &str = "consensus";
 /// and the highest value of each interval are kept.
 const STRETCHES: usize = 1000;
 
-/// Judges every requirement. Returns the findings, remarks about the records, and the carryover for the next
-/// finding of a running inquiry.
-pub(crate) fn judge(
-    evidence: &Evidence<'_, '_>,
-    carryover: &Carryover,
-) -> (Vec<RequirementFinding>, Vec<Remark>, Carryover) {
+/// The results of all requirements.
+pub(crate) struct Answers {
+    pub(crate) findings: Vec<RequirementFinding>,
+    /// Remarks about the records.
+    pub(crate) remarks: Vec<Remark>,
+    /// The decisions at the points of a sweep, each with the index of its point.
+    pub(crate) checks: Vec<(usize, PointCheck)>,
+}
+
+/// Judges every requirement. Also returns the carryover for the next finding of a running inquiry.
+pub(crate) fn judge(evidence: &Evidence<'_, '_>, carryover: &Carryover) -> (Answers, Carryover) {
     let mut next = evidence.remember(carryover);
     let mut findings = Vec::new();
     let mut remarks = Vec::new();
+    let mut checks = Vec::new();
     for (position, asked) in evidence.plan.requirements.iter().enumerate() {
         let courses = next.courses.entry(asked.id.clone()).or_default();
-        let (mut finding, mut own_remarks) =
-            evidence.requirement(position, carryover, next.settled, courses, &mut next.transitions);
+        let (mut finding, mut own_remarks) = evidence.requirement(
+            position,
+            carryover,
+            next.settled,
+            courses,
+            &mut next.transitions,
+            &mut checks,
+        );
         let is_running = evidence.clock.is_some_and(|clock| !clock.has_ended);
         let never_read = Present { state: State::NoData, since: finding.from };
         for subject in &mut finding.subjects {
@@ -99,13 +120,15 @@ pub(crate) fn judge(
     if let Some((watch, clock)) = carryover.watch.as_ref().zip(evidence.clock) {
         next.transitions.extend(alarms::unwatched(evidence.plan, &findings, watch, clock.now));
     }
-    (findings, remarks, next)
+    (Answers { findings, remarks, checks }, next)
 }
 
 /// A measured quantity that a requirement uses, with its instruments and their records.
 struct Input<'t, 'a> {
     /// The instruments that are expected to measure the quantity.
     ids: Vec<&'t str>,
+    /// Whether the formula names the instrument, as in `dut.temperature`.
+    is_named: bool,
     /// The records of all instruments. Records of instruments that the requirement does not list are
     /// included, because they show that the inquiry was still running.
     records: Vec<Record<'t, 'a>>,
@@ -120,7 +143,7 @@ impl<'t, 'a> Input<'t, 'a> {
 
 impl<'t, 'a: 't> Evidence<'t, 'a> {
     /// Returns the finding of the requirement at `position` in the plan, and remarks on its records. Adds the
-    /// requirement's alarm transitions to `transitions`.
+    /// requirement's alarm transitions to `transitions`, and its decisions at points to `checks`.
     fn requirement(
         &self,
         position: usize,
@@ -128,17 +151,19 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         settled: Option<Timestamp>,
         courses: &mut BTreeMap<String, Tally>,
         transitions: &mut Vec<Transition>,
+        checks: &mut Vec<(usize, PointCheck)>,
     ) -> (RequirementFinding, Vec<Remark>) {
         let asked = &self.plan.requirements[position];
         let derived = self.plan.derived.iter().find(|derived| derived.quantity == asked.quantity);
-        let formula = self.formulas.get(asked.quantity.as_str());
+        let formula = self.pairing.formulas.get(&asked.quantity);
+        let variable = self.pairing.variable(Term::of(&asked.quantity));
         let mut inputs: Vec<Input<'_, '_>> = match formula {
             Some(formula) => formula
-                .iter()
-                .flat_map(|formula| &formula.names)
-                .map(|name| self.input(asked, carryover, name))
+                .into_iter()
+                .flat_map(Formula::terms)
+                .map(|term| self.input(asked, carryover, term))
                 .collect(),
-            None => vec![self.input(asked, carryover, &asked.quantity)],
+            None => vec![self.input(asked, carryover, Term::of(&asked.quantity))],
         };
         let (from, until) = self.period(asked, &inputs);
         inputs
@@ -150,7 +175,8 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             self.table.quantity_named(&asked.quantity).and_then(|number| self.units[number as usize]);
         let unit =
             derived.map(|derived| derived.unit.as_str()).or(measured).or(carryover.unit(&asked.quantity));
-        let unit = unit.or(asked.unit.as_deref()).unwrap_or("1");
+        let unit =
+            unit.or(variable.map(|variable| variable.unit.as_str())).or(asked.unit.as_deref()).unwrap_or("1");
         let mut finding = RequirementFinding {
             id: asked.id.clone(),
             quantity: asked.quantity.clone(),
@@ -160,6 +186,8 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             expression: derived.map(|derived| derived.expression.clone()),
             min: asked.min,
             max: asked.max,
+            within: asked.within.clone(),
+            paired_by: None,
             max_mkt: asked.max_mkt,
             from,
             until,
@@ -194,9 +222,53 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         let combination =
             Combination { is_median: !is_weighted, max_faulty: arbitration.max_faulty as usize };
         finding.combination = (asked.of == Some(Subject::Consensus)).then_some(combination);
+
+        let of_variable = variable.map(|variable| Formula::quantity(&variable.name));
+        let usable = formula.and_then(Result::ok).or(of_variable.as_ref());
+        let terms = usable.map_or_else(|| vec![Term::of(&asked.quantity)], Formula::terms);
+        let mut listed = Vec::new();
+        if !asked.instruments.is_empty() {
+            listed = measuring(self.plan, self.table, &asked.quantity, &asked.instruments);
+        }
+        let paired = Paired {
+            evidence: self,
+            asked,
+            formula: usable,
+            terms: &terms,
+            listed: &listed,
+            limits: &limits,
+            combination,
+        };
+        if matches!(formula, Some(Err(_))) {
+            checks.extend(paired.unmeasured());
+        } else if self.clock.is_none() {
+            let selections = paired.subjects();
+            let mut records = inputs.iter().flat_map(|input| input.of(&input.ids));
+            let has_untimed_rows =
+                records.any(|record| record.kind == Kind::Untimed && record.points().len() > 1);
+            finding.paired_by = paired.paired_by(&selections, has_untimed_rows);
+            if finding.paired_by.is_some() {
+                checks.extend(paired.judge(&selections, &mut finding));
+                finding.decision =
+                    finding.subjects.iter().map(|subject| subject.decision).max().unwrap_or_default();
+                if finding.decision != Decision::Undecided {
+                    finding.advice_details.clear();
+                }
+                return (finding, Vec::new());
+            }
+        }
+
+        let all = self.pairing.select(&terms, &listed);
+        let has_failed_setting = all.failed_setting(|_| true).is_some();
+        if has_failed_setting {
+            inputs
+                .iter_mut()
+                .flat_map(|input| &mut input.records)
+                .for_each(|record| record.drop_unset(&all.unset));
+        }
         let mut judge =
             Judge { evidence: self, carryover, asked, limits: &limits, period, combination, courses };
-        let (subjects, refused) = match formula {
+        let (mut subjects, refused) = match formula {
             None => measured_subjects(&mut judge, &inputs[0]),
             Some(Ok(formula)) => derived_subjects(&mut judge, formula, &inputs),
             Some(Err(cause)) => {
@@ -205,12 +277,27 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             }
         };
 
+        for judged in &mut subjects {
+            let is_instrument = self.plan.instruments.contains_key(&judged.name) && derived.is_none();
+            if let Some(step) = all.failed_setting(|id| !is_instrument || id == judged.name) {
+                judged.add_doubt(Cause::Unjudged(Unjudged::SettingFailed {
+                    step: self.plan.steps[step].name.clone(),
+                }));
+            }
+        }
         finding.subjects =
             subjects.iter().map(|judged| figures::of(self, judged, &limits, unit, period)).collect();
         for (subject, judged) in finding.subjects.iter_mut().zip(&subjects) {
             let is_derived = derived.is_some();
-            subject.reasons_details =
-                SubjectReasons { evidence: self, judged, limits: &limits, unit, is_derived }.all();
+            subject.reasons_details = SubjectReasons {
+                evidence: self,
+                judged,
+                limits: &limits,
+                unit,
+                is_derived,
+                is_paired: false,
+            }
+            .all();
             finding.records.extend(judged.records.iter().map(|record| RecordFinding {
                 instrument: record.id.to_owned(),
                 quantity: self.table.quantities[record.of.1 as usize].to_owned(),
@@ -222,7 +309,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         }
         finding.subjects.extend(refused);
         finding.decision = finding.subjects.iter().map(|subject| subject.decision).max().unwrap_or_default();
-        if finding.decision == Decision::Undecided {
+        if finding.decision == Decision::Undecided && !has_failed_setting {
             finding.advice_details = advice::of(self, &limits, &subjects);
         }
         let records: Vec<&Record<'_, '_>> =
@@ -253,7 +340,12 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             .collect()
     }
 
-    fn input(&self, asked: &'t Requirement, carryover: &'t Carryover, quantity: &'t str) -> Input<'t, 'a> {
+    fn input(&self, asked: &'t Requirement, carryover: &'t Carryover, term: Term<'t>) -> Input<'t, 'a> {
+        let quantity = term.quantity;
+        let records = Record::all(self, asked, quantity);
+        if let Some(id) = term.instrument {
+            return Input { ids: vec![id], is_named: true, records };
+        }
         let is_input = quantity != asked.quantity;
         let listed = if is_input { &[] } else { asked.instruments.as_slice() };
         let mut ids = measuring(self.plan, self.table, quantity, listed);
@@ -268,7 +360,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         if let Some(stints) = carryover.stints.get(&asked.id) {
             ids.retain(|id| stints.contains_key(*id));
         }
-        Input { ids, records: Record::all(self, asked, quantity) }
+        Input { ids, is_named: false, records }
     }
 
     fn period(&self, asked: &Requirement, inputs: &[Input<'_, '_>]) -> (Timestamp, Timestamp) {
@@ -302,15 +394,20 @@ fn measured_subjects<'r, 't, 'a>(
             None => (vec![judge.consensus(CONSENSUS, &input.ids, &input.of(&input.ids))], Vec::new()),
         };
     }
+    (judge.each(&input.ids, |judge, id| judge.alone(id, input.of(&[id]).pop())), copies(table, asked))
+}
+
+/// Returns the findings of the instruments that read the same data as another one.
+fn copies(table: &Table<'_>, asked: &Requirement) -> Vec<SubjectFinding> {
     let is_asked =
         |id: &str| asked.instruments.is_empty() || asked.instruments.iter().any(|listed| listed == id);
     let copies = table
         .duplicates
         .iter()
         .filter(|((quantity, id), first)| *quantity == asked.quantity && is_asked(id) && is_asked(first));
-    let copies = copies
-        .map(|((_, id), first)| unanswered(id, SubjectReason::SameData { original: (*first).to_owned() }));
-    (judge.each(&input.ids, |judge, id| judge.alone(id, input.of(&[id]).pop())), copies.collect())
+    copies
+        .map(|((_, id), first)| unanswered(id, SubjectReason::SameData { original: (*first).to_owned() }))
+        .collect()
 }
 
 fn derived_subjects<'r, 't, 'a>(
@@ -319,10 +416,16 @@ fn derived_subjects<'r, 't, 'a>(
     inputs: &'r [Input<'t, 'a>],
 ) -> Subjects<'r, 't, 'a> {
     let asked = judge.asked;
-    if asked.of == Some(Subject::EachInstrument) {
-        let ids: BTreeSet<&str> = inputs.iter().flat_map(|input| &input.ids).copied().collect();
+    if asked.of == Some(Subject::EachInstrument) && !inputs.iter().all(|input| input.is_named) {
+        let ids: BTreeSet<&str> =
+            inputs.iter().filter(|input| !input.is_named).flat_map(|input| &input.ids).copied().collect();
         let each = |judge: &mut Judge<'r, 't, 'a>, id: &str| {
-            let own: Vec<_> = inputs.iter().map(|input| (vec![id], input.of(&[id]))).collect();
+            let mut own = Vec::new();
+            for input in inputs {
+                let ids = if input.is_named { input.ids.clone() } else { vec![id] };
+                let records = input.of(&ids);
+                own.push((ids, records));
+            }
             judge.derived(id, formula, &own, STRETCHES / ids.len())
         };
         return (judge.each(&Vec::from_iter(ids.iter().copied()), each), Vec::new());

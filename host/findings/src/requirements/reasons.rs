@@ -28,6 +28,8 @@ pub(super) struct SubjectReasons<'r, 't, 'a> {
     /// The quantity's unit.
     pub(super) unit: &'r str,
     pub(super) is_derived: bool,
+    /// Whether the readings are those of one set, whose times do not matter.
+    pub(super) is_paired: bool,
 }
 
 impl SubjectReasons<'_, '_, '_> {
@@ -170,7 +172,7 @@ impl SubjectReasons<'_, '_, '_> {
     }
 
     fn has_times(&self) -> bool {
-        self.judged.records.iter().all(|record| record.kind != Kind::Untimed)
+        !self.is_paired && self.judged.records.iter().all(|record| record.kind != Kind::Untimed)
     }
 
     fn time(&self, time: Timestamp) -> Option<Timestamp> {

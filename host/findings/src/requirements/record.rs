@@ -8,6 +8,7 @@ use super::limits::Limits;
 use super::sample::Sample;
 use super::tally::Period;
 use crate::arithmetic::mean_of;
+use crate::pairing::Unset;
 use crate::points::{Point, PointList, Points};
 use crate::reading;
 use crate::table::{Place, Row, Table};
@@ -50,22 +51,54 @@ pub(super) enum Kind {
 
 /// A reading, or the mean of the readings of one moment.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Value {
+pub(crate) struct Value {
     pub(super) time: Timestamp,
-    pub(super) value: f64,
+    pub(crate) value: f64,
     /// The least and the greatest of the readings that `value` is the mean of.
     pub(super) extremes: [f64; 2],
     /// The instrument's own standard uncertainty; NaN if none is stated.
-    pub(super) own: f64,
+    pub(crate) own: f64,
     /// The standard uncertainty of the instrument's calibration reference.
-    pub(super) shared: f64,
+    pub(crate) shared: f64,
 }
 
 impl Value {
+    /// Creates a value whose time does not matter.
+    pub(crate) fn new(value: f64, own: f64, shared: f64) -> Self {
+        Self { time: Timestamp::EPOCH, value, extremes: [value; 2], own, shared }
+    }
+
+    /// Returns the mean of the values that are numbers.
+    pub(crate) fn mean(values: &[Self]) -> Option<Self> {
+        if let [only] = values {
+            return Some(*only).filter(|only| !only.value.is_nan());
+        }
+        let usable: Vec<Self> = values.iter().copied().filter(|one| !one.value.is_nan()).collect();
+        (!usable.is_empty()).then(|| Self::mean_of(usable[0], &usable.iter().copied()))
+    }
+
+    /// Returns the mean of `values`, which begin with `first`.
+    fn mean_of(first: Self, values: &(impl ExactSizeIterator<Item = Self> + Clone)) -> Self {
+        let mean = |part: fn(Self) -> f64| mean_of(values.clone().map(part)).unwrap_or(f64::NAN);
+        let least = values.clone().map(|one| one.value).fold(first.value, f64::min);
+        let greatest = values.clone().map(|one| one.value).fold(first.value, f64::max);
+        Self {
+            value: mean(|one| one.value).clamp(least, greatest),
+            extremes: [least, greatest],
+            own: mean(|one| one.own),
+            shared: mean(|one| one.shared),
+            ..first
+        }
+    }
+
+    /// Returns the standard uncertainty, or NaN if none is stated.
+    pub(crate) fn uncertainty(&self) -> f64 {
+        if self.shared > 0.0 { libm::hypot(self.own, self.shared) } else { self.own }
+    }
+
     pub(super) fn sample(&self) -> Sample {
-        let uncertainty = if self.shared > 0.0 { libm::hypot(self.own, self.shared) } else { self.own };
         // `max` turns NaN into zero.
-        Sample { time: self.time, value: self.value, uncertainty: uncertainty.max(0.0) }
+        Sample { time: self.time, value: self.value, uncertainty: self.uncertainty().max(0.0) }
     }
 
     /// Returns the lowest or the highest reading of this moment, if a limit separates it from `value`. The
@@ -85,6 +118,36 @@ pub(super) struct Excluded {
     /// Whether the reading may be a real value and not a sensor fault. If so, the decision on the subject
     /// cannot be "conforms".
     pub(super) may_be_true: bool,
+}
+
+impl Excluded {
+    /// Describes a row that the axiom at the position `axiom` excluded. Returns `None` if the row lies within
+    /// `limits`, or has no value.
+    pub(super) fn of(
+        evidence: &Evidence<'_, '_>,
+        row: Row,
+        axiom: Option<usize>,
+        limits: Option<&Limits>,
+    ) -> Option<Self> {
+        let table = evidence.table;
+        let unit = evidence.units[table.quantity[row as usize] as usize].unwrap_or("1");
+        let value = Some(table.value[row as usize]).filter(|value| !value.is_nan())?;
+        let side = limits.map(|limits| limits.beyond(value).ok_or(())).transpose().ok()?;
+        let is_refuted = match axiom.and_then(|axiom| evidence.plan.falsification.axioms.get(axiom)) {
+            Some(Axiom::Rate { .. }) => true,
+            Some(Axiom::Bounds { unit: written, min, max, .. }) => side.is_none_or(|side| {
+                let written = written.as_deref().unwrap_or(table.units[table.unit[row as usize] as usize]);
+                let convert = |bound: &f64| Some(Converter::between(written, unit).ok()?.value(*bound));
+                [min, max]
+                    .into_iter()
+                    .flatten()
+                    .filter_map(convert)
+                    .any(|bound| side.turned(bound) > side.limit)
+            }),
+            _ => false,
+        };
+        Some(Self { row, time: table.time[row as usize], value, may_be_true: !is_refuted })
+    }
 }
 
 impl<'t, 'a> Record<'t, 'a> {
@@ -154,6 +217,13 @@ impl<'t, 'a> Record<'t, 'a> {
         }
     }
 
+    /// Drops the readings that may be those of another state, because a device was not set before them.
+    pub(super) fn drop_unset(&mut self, unset: &Unset) {
+        let rows = self.points().iter().map(|point| point.row);
+        let kept = rows.filter(|row| unset.in_doubt(self.table.step(*row)).is_none()).collect();
+        self.list = self.list.with_rows(kept);
+    }
+
     pub(super) fn points(&self) -> Points<'_> {
         self.list.all()
     }
@@ -195,18 +265,7 @@ impl<'t, 'a> Record<'t, 'a> {
         if points.len() == 1 {
             return first;
         }
-        let mean = |part: fn(Value) -> f64| {
-            mean_of(points.iter().map(|point| part(self.value(point)))).unwrap_or(f64::NAN)
-        };
-        let values = || points.iter().map(|point| point.value);
-        let [least, greatest] = [values().fold(first.value, f64::min), values().fold(first.value, f64::max)];
-        Value {
-            value: mean(|one| one.value).clamp(least, greatest),
-            extremes: [least, greatest],
-            own: mean(|one| one.own),
-            shared: mean(|one| one.shared),
-            ..first
-        }
+        Value::mean_of(first, &points.iter().map(|point| self.value(point)))
     }
 
     /// Splits `points` into groups, one for each moment.
@@ -294,27 +353,9 @@ impl<'t, 'a> Record<'t, 'a> {
     /// Returns the record's excluded readings that lie beyond the limits, in time order. An input of a
     /// formula has no limits, so all of its excluded readings are returned.
     pub(super) fn excluded(&self, evidence: &Evidence<'t, 'a>, limits: Option<&Limits>) -> Vec<Excluded> {
-        let table = self.table;
-        let unit = evidence.units[self.of.1 as usize].unwrap_or("1");
         let excluded = |(row, axiom): (Row, Option<usize>)| {
-            let value = Some(table.value[row as usize]).filter(|value| !value.is_nan())?;
-            let side = limits.map(|limits| limits.beyond(value).ok_or(())).transpose().ok()?;
-            let is_refuted = match axiom.and_then(|axiom| evidence.plan.falsification.axioms.get(axiom)) {
-                Some(Axiom::Rate { .. }) => true,
-                Some(Axiom::Bounds { unit: written, min, max, .. }) => side.is_none_or(|side| {
-                    let written =
-                        written.as_deref().unwrap_or(table.units[table.unit[row as usize] as usize]);
-                    let convert = |bound: &f64| Some(Converter::between(written, unit).ok()?.value(*bound));
-                    [min, max]
-                        .into_iter()
-                        .flatten()
-                        .filter_map(convert)
-                        .any(|bound| side.turned(bound) > side.limit)
-                }),
-                _ => false,
-            };
-            let time = if self.kind == Kind::Untimed { self.span.0 } else { table.time[row as usize] };
-            Some(Excluded { row, time, value, may_be_true: !is_refuted })
+            let one = Excluded::of(evidence, row, axiom, limits)?;
+            Some(if self.kind == Kind::Untimed { Excluded { time: self.span.0, ..one } } else { one })
         };
         let mut excluded: Vec<Excluded> = self.exclusions(evidence).filter_map(excluded).collect();
         excluded.sort_by_key(|one| (one.time, one.row));

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_manifest::spec::{Extent, Requirement};
+use inquisitor_manifest::spec::{Extent, Requirement, Term};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::carryover::Carryover;
@@ -58,12 +58,46 @@ pub(super) struct Judged<'r, 't, 'a> {
 }
 
 impl<'t> Judged<'_, 't, '_> {
+    pub(super) fn without_records(period: Period, tally: Tally, causes: Vec<Cause>) -> Self {
+        Self {
+            name: String::new(),
+            period,
+            tally,
+            recent: None,
+            causes,
+            records: Vec::new(),
+            excluded: None,
+            silent: Vec::new(),
+            members: Vec::new(),
+            course: Vec::new(),
+            lost: Vec::new(),
+        }
+    }
+
+    /// Adds a cause that leaves the subject undecided. It comes first among those that do not fail it.
+    pub(super) fn add_doubt(&mut self, cause: Cause) {
+        let fails = |cause: &&Cause| decide(std::slice::from_ref(cause)) == Decision::DoesNotConform;
+        let failures = self.causes.iter().take_while(fails).count();
+        self.causes.insert(failures, cause);
+    }
+
+    /// Lets the members of a consensus decide, if `needed` of them conform alone or fail alone.
+    pub(super) fn count_members(&mut self, needed: usize) {
+        let count = |decision| self.members.iter().filter(|(_, alone)| *alone == decision).count();
+        let failing = count(Decision::DoesNotConform);
+        if count(Decision::Conforms) >= needed {
+            self.causes.clear();
+        } else if failing >= needed && decide(&self.causes) != Decision::DoesNotConform {
+            self.causes.insert(0, Cause::EachFails(failing));
+        }
+    }
+
     /// Whether an instrument has several different readings for one moment in the subject's period.
     pub(super) fn has_several(&self) -> bool {
         self.records.iter().any(|record| record.ambiguous(self.period).next().is_some())
     }
 
-    fn add_losses(&mut self, lost: Vec<&'t Span>) {
+    pub(super) fn add_losses(&mut self, lost: Vec<&'t Span>) {
         let max_gap = self.records.iter().map(|record| record.max_gap).min().unwrap_or(TimeSpan::ZERO);
         lost::add_cause(&mut self.causes, &lost, &self.tally, max_gap);
         self.lost = lost;
@@ -174,13 +208,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         }
         judged.lost = lost::not_outvoted(&members, &faulty, needed);
         lost::add_cause(&mut judged.causes, &judged.lost, &judged.tally, TimeSpan::ZERO);
-        let count = |decision| judged.members.iter().filter(|(_, alone)| *alone == decision).count();
-        let failing = count(Decision::DoesNotConform);
-        if count(Decision::Conforms) >= needed {
-            judged.causes.clear();
-        } else if failing >= needed && decide(&judged.causes) != Decision::DoesNotConform {
-            judged.causes.insert(0, Cause::EachFails(failing));
-        }
+        judged.count_members(needed);
         judged
     }
 
@@ -199,15 +227,17 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let mut groups = Vec::new();
         let mut causes = Vec::new();
         let mut silent = Vec::new();
-        for ((ids, records), quantity) in inputs.iter().zip(&formula.names) {
+        for ((ids, records), Term { quantity, .. }) in inputs.iter().zip(formula.terms()) {
             let spare = self.combination.max_faulty.min(ids.len().saturating_sub(1) / 2);
             groups.push(Group { records: records.clone(), needed: (ids.len() - spare).max(1) });
             for id in ids {
                 let record = records.iter().copied().find(|record| record.id == *id);
                 causes.extend(self.unjudged(id, quantity, record).map(Cause::Unjudged));
                 if record.is_none_or(|record| record.points().is_empty()) {
-                    silent
-                        .push(SilentInput { instrument: (*id).to_owned(), quantity: Some(quantity.clone()) });
+                    silent.push(SilentInput {
+                        instrument: (*id).to_owned(),
+                        quantity: Some(quantity.to_owned()),
+                    });
                 }
             }
         }
@@ -397,18 +427,13 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let Tallies { period, kept, all: tally, recent, .. } = tallies;
         self.courses.extend(used.unwrap_or(Some(kept)).map(|kept| (id_of(name).to_owned(), kept)));
         let of_period = excluded.iter().filter(|one| (period.from..=period.until).contains(&one.time));
+        let causes = decision::causes(self.limits, &tally);
         Judged {
             name: name.to_owned(),
-            period,
-            causes: decision::causes(self.limits, &tally),
-            tally,
             recent,
             records,
             excluded: of_period.min_by_key(|one| (!one.may_be_true, one.time)).copied(),
-            silent: Vec::new(),
-            members: Vec::new(),
-            course: Vec::new(),
-            lost: Vec::new(),
+            ..Judged::without_records(period, tally, causes)
         }
     }
 }

@@ -28,3 +28,6 @@ mod requirements;
 mod revisions;
 mod rule;
 mod state;
+mod sweeps;
+mod sweeps_simulated;
+mod waveforms;

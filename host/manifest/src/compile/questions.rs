@@ -10,7 +10,7 @@ use crate::diagnostic::{Code, list_all, quote};
 use crate::plan::ANY_QUANTITY;
 use crate::spec::{
     Axiom, Derived, Falsification, MAX_HISTORY, Manifest, Method, Requirement, SETTLING_ROUNDS, Subject,
-    WrittenExecution,
+    Term, WrittenExecution,
 };
 use crate::tree::At;
 
@@ -24,6 +24,7 @@ impl<'a> Compiler<'a> {
             return;
         }
         let plugins: Vec<&PluginInfo> = resolved.iter().flatten().map(AsRef::as_ref).collect();
+        self.names_of_variables(&plugins);
         self.derived_quantities(&plugins);
         let manifest = self.manifest;
         let listed = self.field(&[Manifest::REQUIREMENTS]);
@@ -76,10 +77,22 @@ impl<'a> Compiler<'a> {
 
     fn requirement(&mut self, at: Option<At<'a>>, path: &str, asked: &Requirement, plugins: &[&PluginInfo]) {
         let quantity_at = at.and_then(|at| at.get(Requirement::QUANTITY));
-        if let Some(derived) = self.manifest.derived.iter().find(|derived| derived.quantity == asked.quantity)
-        {
-            let unit = asked.unit.as_deref().unwrap_or(&derived.unit);
-            if let Err(reason) = self.catalogue.check_conversion(&derived.unit, unit) {
+        let manifest = self.manifest;
+        let derived = manifest.derived.iter().find(|derived| derived.quantity == asked.quantity);
+        let variable = self.variables().find(|(name, _)| *name == asked.quantity);
+        let own_unit =
+            derived.map(|derived| derived.unit.as_str()).or(variable.map(|(_, sweep)| sweep.unit.as_str()));
+        if let Some(within) = &asked.within {
+            self.within(at, path, within, asked.unit.as_deref().or(own_unit));
+        }
+        if let Some(own_unit) = own_unit {
+            let mut ids: Vec<&str> = manifest.instruments.iter().map(|one| one.id.as_str()).collect();
+            ids.retain(|id| {
+                asked.instruments.is_empty() || asked.instruments.iter().any(|listed| listed == id)
+            });
+            self.times_at_points(at, path, &ids);
+            let unit = asked.unit.as_deref().unwrap_or(own_unit);
+            if let Err(reason) = self.catalogue.check_conversion(own_unit, unit) {
                 let message = format!("{} has another unit: {reason}", quote(&asked.quantity));
                 let unit_at = at.and_then(|at| at.get(Requirement::UNIT));
                 self.complain(unit_at, &format!("{path}.unit"), Code::ImpossibleRequirement, message, None);
@@ -87,7 +100,7 @@ impl<'a> Compiler<'a> {
             return;
         }
         let instruments = self.manifest.instruments.iter().zip(plugins);
-        let measuring: Vec<(&str, &PluginInfo)> = instruments
+        let mut measuring: Vec<(&str, &PluginInfo)> = instruments
             .filter(|(instrument, _)| {
                 asked.instruments.is_empty() || asked.instruments.contains(&instrument.id)
             })
@@ -121,6 +134,10 @@ impl<'a> Compiler<'a> {
                 self.complain(unit_at, &format!("{path}.unit"), Code::ImpossibleRequirement, message, None);
             }
         }
+        let members = measuring.iter().map(|(id, _)| self.members_of(id).len()).sum();
+        self.times_at_points(at, path, &Vec::from_iter(measuring.iter().map(|(id, _)| *id)));
+        // An instrument that is only set, such as a supply, gives no readings that could be judged.
+        measuring.retain(|(id, _)| !asked.instruments.is_empty() || self.is_measuring(id));
         if asked.of.is_none() && measuring.len() > 1 {
             let message = format!(
                 "{} instruments may measure {}, and the requirement does not say of whom it must hold",
@@ -131,7 +148,6 @@ impl<'a> Compiler<'a> {
                         measure the same, or list one of them under `instruments`";
             self.complain(at, path, Code::MissingField, message, Some(help.to_owned()));
         }
-        let members = measuring.iter().map(|(id, _)| self.members_of(id).len()).sum();
         self.quorum(at, path, asked, members);
         let undeclared = measuring.iter().any(|(_, plugin)| !declares(plugin, &asked.quantity));
         if asked.instruments.is_empty() && undeclared && measuring.len() > 1 {
@@ -169,6 +185,7 @@ impl<'a> Compiler<'a> {
             .flat_map(|plugin| &plugin.quantities)
             .map(|quantity| quantity.name.as_str())
             .collect();
+        known.extend(self.variables().map(|(name, _)| name.as_str()));
         let manifest = self.manifest;
         let listed = self.field(&[Manifest::DERIVED]);
         for (index, derived) in manifest.derived.iter().enumerate() {
@@ -187,20 +204,15 @@ impl<'a> Compiler<'a> {
                         None,
                     );
                 }
-                Ok(names) if !known.contains(ANY_QUANTITY) => {
-                    for name in names.iter().filter(|name| !known.contains(name.as_str())) {
-                        let message = format!("no declared instrument measures {}", quote(name));
-                        let help = format!("known here: {}", list_all(known.iter().copied()));
-                        self.complain(
-                            expression_at,
-                            &format!("{path}.expression"),
-                            Code::ImpossibleRequirement,
-                            message,
-                            Some(help),
-                        );
+                Ok(names) => {
+                    for name in &names {
+                        let Some((message, help)) = self.unusable(Term::parse(name), &known) else {
+                            continue;
+                        };
+                        let path = format!("{path}.expression");
+                        self.complain(expression_at, &path, Code::ImpossibleRequirement, message, Some(help));
                     }
                 }
-                Ok(_) => {}
             }
             if !known.insert(&derived.quantity) {
                 let message = format!("there is another quantity {} already", quote(&derived.quantity));
@@ -208,6 +220,39 @@ impl<'a> Compiler<'a> {
                 self.complain(quantity_at, &format!("{path}.quantity"), Code::DuplicateName, message, None);
             }
         }
+    }
+
+    /// Returns a message and a help if a formula cannot use a term. `known` has the names of the quantities.
+    fn unusable(&self, term: Term<'_>, known: &BTreeSet<&str>) -> Option<(String, String)> {
+        let manifest = self.manifest;
+        if !known.contains(ANY_QUANTITY) && !known.contains(term.quantity) {
+            let message = format!("no declared instrument measures {}", quote(term.quantity));
+            return Some((message, format!("known here: {}", list_all(known.iter().copied()))));
+        }
+        if term.is_plain() {
+            return None;
+        }
+        let written = quote(&term.to_string());
+        if manifest.instruments.iter().any(|one| one.probe_interval.is_some()) {
+            let message =
+                format!("{written} is for inquiries that run once, and this one has a `probeInterval`");
+            return Some((
+                message,
+                "let the instrument report this as a quantity with a name of its own".to_owned(),
+            ));
+        }
+        if manifest.derived.iter().any(|one| one.quantity == term.quantity)
+            || self.variables().any(|(name, _)| name == term.quantity)
+        {
+            let message =
+                format!("{written} needs readings, and no instrument reads {}", quote(term.quantity));
+            return Some((message, "name a measured quantity".to_owned()));
+        }
+        let ids = || self.members.iter().flatten().map(|member| member.id.as_str());
+        let unknown = term.instrument.filter(|named| ids().all(|id| id != *named))?;
+        let help =
+            format!("instruments: {}; in a formula, an id has only letters, digits and `_`", list_all(ids()));
+        Some((format!("there is no instrument {}", quote(unknown)), help))
     }
 
     /// Warns about a limit that is written as an axiom. An axiom only excludes impossible readings. It does

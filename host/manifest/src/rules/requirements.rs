@@ -6,7 +6,9 @@ use super::Rules;
 use crate::declare::{Declared, ValueKind, date};
 use crate::diagnostic::{Code, Diagnostic};
 use crate::path::Path;
-use crate::spec::{Allowance, Decision, DecisionRuleName, Extent, Manifest, Requirement, WarningLimits};
+use crate::spec::{
+    Allowance, Decision, DecisionRuleName, Extent, Manifest, Requirement, WarningLimits, Within,
+};
 use crate::tree::At;
 
 impl Rules<'_> {
@@ -32,6 +34,7 @@ impl Rules<'_> {
             self.period(requirement, &path);
             self.recorded_period(requirement, &path);
             self.allowances(requirement, &path);
+            self.within(requirement, &path);
             self.warning(requirement, &path);
             self.alarm(requirement, &path);
             if let Some(rule) = requirement.at(&[Requirement::DECISION, Decision::RULE])
@@ -44,6 +47,29 @@ impl Rules<'_> {
                 self.push(risk, Code::IgnoredField, &path.field(Decision::RISK), message, help);
             }
         }
+    }
+
+    fn within(&mut self, requirement: At<'_>, path: &Path<'_>) {
+        let Some(at) = requirement.get(Requirement::WITHIN) else { return };
+        let path = path.field(Requirement::WITHIN);
+        let has = |field| at.get(field).is_some();
+        let (message, help) =
+            if requirement.get(Requirement::MIN).or(requirement.get(Requirement::MAX)).is_some() {
+                (
+                    "`within` sets both limits, so it cannot have `min` or `max` beside it",
+                    "write two requirements",
+                )
+            } else if has(Within::PERCENT) && !has(Within::OF) && !has(Within::AROUND) {
+                ("`percent` does not say of what", "name a variable, such as `of: setpoint`")
+            } else if has(Within::OF) && !has(Within::PERCENT) {
+                (
+                    "`of` has no effect without `percent`",
+                    "add `percent`, or write `around` for the middle of the limits",
+                )
+            } else {
+                return;
+            };
+        self.push(at, Code::Conflict, &path, message.to_owned(), Some(help.to_owned()));
     }
 
     fn period(&mut self, requirement: At<'_>, path: &Path<'_>) {

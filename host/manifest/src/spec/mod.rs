@@ -48,6 +48,7 @@ mod requirements;
 mod serial;
 mod sources;
 mod sweep;
+mod term;
 
 use serde_json::{Map, Value};
 
@@ -68,6 +69,7 @@ pub use self::requirements::*;
 pub use self::serial::*;
 pub use self::sources::*;
 pub use self::sweep::*;
+pub use self::term::*;
 
 /// The maximum number of steps in a plan. A step that runs on every instrument counts once for each.
 pub const MAX_STEPS: usize = 20_000;

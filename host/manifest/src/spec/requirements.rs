@@ -5,8 +5,10 @@ use serde::{Deserialize, Serialize};
 
 use super::MAX_INSTRUMENTS;
 use super::monitoring::AlarmRule;
+use super::term::WaveformFigure;
 use crate::declare::{
-    Declared, TextRule, converted, date, duration, duration_at_least, list, list_of, number_above,
+    Declared, TextRule, converted, date, duration, duration_at_least, list, list_of, not_negative,
+    number_above,
 };
 
 /// The maximum number of requirements, and also of derived quantities. For each requirement, a continuous
@@ -15,7 +17,7 @@ pub(super) const MAX_REQUIREMENTS: usize = 64;
 
 /// The limits that a quantity must stay within over a period.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
-#[object(one_of(min, max, max_mkt))]
+#[object(one_of(min, max, within, max_mkt))]
 pub struct Requirement {
     /// An id that is unique in the manifest. The default is the name of the quantity.
     ///
@@ -32,6 +34,9 @@ pub struct Requirement {
     pub min: Option<f64>,
     /// Largest value that conforms.
     pub max: Option<f64>,
+    /// Limits that depend on the point of a sweep.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub within: Option<Within>,
     /// The upper limit for the mean kinetic temperature of the whole period.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_mkt: Option<f64>,
@@ -76,6 +81,31 @@ pub struct Requirement {
     /// How measurement uncertainty enters the decision.
     #[field(value = converted(Decision::into_rule), default = DecisionRule::GuardBand { risk: DEFAULT_RISK })]
     pub decision: DecisionRule,
+}
+
+/// Limits that depend on the point of a sweep: `around` ± (`percent` % of `of` + `plus`).
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, Declared)]
+#[object(one_of(percent, plus))]
+pub struct Within {
+    /// The part of the tolerance that grows with a variable, in percent.
+    #[field(value = not_negative())]
+    pub percent: Option<f64>,
+    /// The variable that `percent` refers to. The default is `around`.
+    #[field(value = TextRule::Name)]
+    pub of: Option<String>,
+    /// The fixed part of the tolerance, in the requirement's unit.
+    #[field(value = not_negative())]
+    pub plus: Option<f64>,
+    /// The variable whose value is the middle of the limits. By default, the middle is 0.
+    #[field(value = TextRule::Name)]
+    pub around: Option<String>,
+}
+
+impl Within {
+    /// Returns the name of the variable that `percent` refers to.
+    pub fn basis(&self) -> Option<&String> {
+        self.of.as_ref().or(self.around.as_ref())
+    }
 }
 
 /// Inner limits, beyond which the present state is a warning.
@@ -221,4 +251,18 @@ pub struct Derived {
     /// A formula that uses the names of other quantities, such as `mass / volume`.
     #[field(value = TextRule::Expression)]
     pub expression: String,
+}
+
+impl Derived {
+    /// Returns whether the formula may name an instrument or a figure of a waveform. A member that reads only
+    /// data format 9 would refuse such a formula.
+    pub fn needs_format_10(&self) -> bool {
+        let starts_name = |after: &str| {
+            after.trim_start().starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
+        };
+        let is_called =
+            |name: &str| self.expression.split(name).skip(1).any(|after| after.trim_start().starts_with('('));
+        self.expression.split('.').skip(1).any(starts_name)
+            || WaveformFigure::ALL.iter().any(|figure| is_called(figure.name()))
+    }
 }

@@ -1,11 +1,12 @@
 //! The answer to a requirement in words: a short verdict, and a sentence that can be quoted.
 
 use inquisitor_findings::finding::{Decision, Excursion, RequirementFinding, SubjectFinding};
-use inquisitor_findings::format::{counted, elapsed, significant, with_unit};
+use inquisitor_findings::format::{counted, elapsed, plain, significant, with_unit};
+use inquisitor_manifest::spec::Within;
 use inquisitor_values::Timestamp;
 
 use super::reader::Reader;
-use super::scale::Scale;
+use super::scale::{Scale, difference_unit};
 use super::subject;
 
 /// The maximum number of subjects that a sentence names. The rest are only counted.
@@ -131,6 +132,9 @@ fn reasons(subjects: &[&SubjectFinding], scale: &Scale, reader: Reader<'_>) -> V
 /// Formats the limits, such as `2 to 8 °C` or `at least 2 °C`.
 pub fn limits(finding: &RequirementFinding) -> String {
     let scale = Scale::of(finding);
+    if let Some(within) = &finding.within {
+        return tolerance(within, finding.written_unit.as_ref().unwrap_or(&finding.unit));
+    }
     let value = |value: f64| scale.limit_number(value);
     let kinetic = finding.max_mkt.map(|max| format!("an MKT of at most {}", scale.limit(max)));
     let range = match (finding.min, finding.max) {
@@ -140,6 +144,21 @@ pub fn limits(finding: &RequirementFinding) -> String {
         (None, None) => return kinetic.unwrap_or_else(|| "any value".to_owned()),
     };
     with_unit(&range, scale.unit()) + &kinetic.map(|kinetic| format!(" with {kinetic}")).unwrap_or_default()
+}
+
+/// Formats limits that depend on the point, such as `setpoint ± (0.1 % of setpoint + 0.002 V)`.
+fn tolerance(within: &Within, unit: &str) -> String {
+    let share =
+        within.percent.zip(within.basis()).map(|(percent, of)| format!("{} % of {of}", plain(percent)));
+    let fixed = within.plus.map(|plus| with_unit(&plain(plus), difference_unit(unit)));
+    let width = match (share, fixed) {
+        (Some(share), Some(fixed)) => format!("({share} + {fixed})"),
+        (share, fixed) => share.or(fixed).unwrap_or_default(),
+    };
+    match &within.around {
+        Some(around) => format!("{around} ± {width}"),
+        None => format!("± {width}"),
+    }
 }
 
 /// Describes the decision rule, such as `guard band 0.28 K; risk of a false statement at most 5 % for each
@@ -170,7 +189,7 @@ pub fn rule_in_words(finding: &RequirementFinding) -> String {
 fn period(finding: &RequirementFinding, reader: Reader<'_>) -> String {
     let is_untimed =
         !finding.records.is_empty() && finding.records.iter().all(|record| record.max_gap.is_none());
-    if finding.until == Timestamp::EPOCH || is_untimed {
+    if finding.until == Timestamp::EPOCH || is_untimed || finding.paired_by.is_some() {
         // There is no period to state if there are no readings, or if the readings have no times.
         return String::new();
     }

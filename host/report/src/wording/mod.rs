@@ -39,6 +39,7 @@ pub use self::reason::reasons;
 pub use self::remark::remarks;
 pub use self::remedy::advice;
 pub use self::scale::{Scale, difference_unit};
+pub use self::subject::point;
 
 /// Completes a finding with its sentences, worded for the author of a manifest.
 pub fn word(draft: Draft) -> Finding {

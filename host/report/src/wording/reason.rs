@@ -106,6 +106,16 @@ pub(super) fn sentence(finding: &Finding, reason: &Reason, reader: Reader<'_>) -
                 reader.stored_sentence(message)
             )
         }
+        Reason::SettingFailed { step, message } => {
+            format!(
+                "step {step}, on which later measurements rely, did not complete: {}",
+                reader.stored_sentence(message)
+            )
+        }
+        Reason::Points { measured, points } if measured == points => {
+            format!("values were taken at {}", counted(*points, "point"))
+        }
+        Reason::Points { measured, points } => format!("values were taken at {measured} of {points} points"),
         Reason::Remark { position } => {
             remark::sentence(finding, finding.remarks_details.get(*position)?, reader)
         }

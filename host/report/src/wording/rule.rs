@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::coverage;
-use inquisitor_findings::finding::{ACTIVATION_ENERGY, Combination, Permitted, RequirementFinding};
+use inquisitor_findings::finding::{ACTIVATION_ENERGY, Combination, PairedBy, Permitted, RequirementFinding};
 use inquisitor_findings::format::{elapsed_in_full, plain, significant, with_unit};
 use inquisitor_values::TimeSpan;
 
@@ -14,6 +14,9 @@ use super::scale::{Scale, difference_unit};
 /// Returns the decision rule as a list with one item for each step.
 pub fn steps(finding: &RequirementFinding) -> Vec<String> {
     let scale = Scale::of(finding);
+    if let Some(paired_by) = finding.paired_by {
+        return paired(finding, paired_by, &scale);
+    }
     let mut steps = vec![format!(
         "The limits are {}. Readings of the period count, corrected by their calibration. A reading that an axiom excluded is missing.",
         limits(finding)
@@ -58,6 +61,41 @@ pub fn steps(finding: &RequirementFinding) -> Vec<String> {
         "These facts also leave a record undecided: rows that could not be read, a failed step, \
          and an excluded reading beyond a limit, unless a consensus outvoted it, or a rate axiom or a bounds axiom wider than the \
          limits excluded it."
+            .to_owned(),
+    );
+    steps
+}
+
+/// Returns the rule for readings that are not judged over time.
+fn paired(finding: &RequirementFinding, paired_by: PairedBy, scale: &Scale) -> Vec<String> {
+    let (place, pairing) = match paired_by {
+        PairedBy::Point => {
+            ("point", "Each point is judged with its own readings, and its variables count as exact.")
+        }
+        PairedBy::Step => ("step", "Each step's reading is judged with those of the latest earlier steps."),
+        PairedBy::Call => ("waveform", "The samples of two waveforms pair by their position."),
+        PairedBy::Row => ("row", "Each row is judged with its own values."),
+    };
+    let mut steps = vec![format!(
+        "The limits are {}. {pairing} Readings are corrected by their calibration. A reading that an axiom excluded is missing.",
+        limits(finding)
+    )];
+    if let Some(expression) = &finding.expression {
+        steps.push(format!(
+            "{} = {expression} is calculated for each {place}. Its uncertainty is propagated from the inputs, which are taken as \
+             independent unless their calibrations share a reference.",
+            finding.quantity
+        ));
+    }
+    steps.push(guard_band(finding, scale));
+    steps.push(format!(
+        "A {place} does not conform if a value lies beyond a limit by more than w. It conforms if every value is inside the limits by \
+         at least w. Otherwise, or if a value is missing, it is undecided. The worst {place} decides."
+    ));
+    steps.extend(finding.combination.map(consensus));
+    steps.push(
+        "These facts also leave the requirement undecided: an earlier step that failed to set a device, rows that could not be read, \
+         and an excluded reading that may be true."
             .to_owned(),
     );
     steps

@@ -4,7 +4,8 @@ use inquisitor_findings::finding::{
     Counted, Decision, Exceedance, ExcludedBy, InstrumentReading, JudgedReading, NoReadingCause, Overload,
     Side, SilentInput, SubjectFinding, SubjectReason,
 };
-use inquisitor_findings::format::{counted, elapsed, elapsed_beside, elapsed_in_full};
+use inquisitor_findings::format::{counted, elapsed, elapsed_beside, elapsed_in_full, plain, with_unit};
+use inquisitor_manifest::spec::Variable;
 use inquisitor_values::{Parameter, Setting, TimeSpan, Timestamp};
 
 use super::reader::Reader;
@@ -42,6 +43,12 @@ pub(super) fn summary(subject: &SubjectFinding, scale: &Scale, reader: Reader<'_
         }
     }
     facts.join("; ")
+}
+
+/// Names a point of a sweep, such as `point 7 (setpoint = 7 V)`.
+pub fn point(number: usize, variables: &[Variable]) -> String {
+    let value = |one: &Variable| format!("{} = {}", one.name, with_unit(&plain(one.value), &one.unit));
+    format!("point {number} ({})", variables.iter().map(value).collect::<Vec<_>>().join(", "))
 }
 
 /// A sentence in two parts: a short fact, and the details that follow it in the long form.
@@ -202,8 +209,52 @@ impl Writer<'_> {
                 reader.setting(&Setting::OfEachInstrument),
                 reader.setting(&Setting::OfConsensus)
             )),
+            SubjectReason::AtPoint { number, variables, cause } => {
+                self.placed(&format!("at {}", point(*number, variables)), cause)
+            }
+            SubjectReason::AtStep { step, cause } => self.placed(&format!("at step {step}"), cause),
+            SubjectReason::OutsidePoints { cause } => self.placed("outside the points", cause),
+            SubjectReason::MorePoints { failing, undecided } => Sentence::fact(match (failing, undecided) {
+                (_, 0) => format!("{failing} more out of limits"),
+                (0, _) => format!("{undecided} more undecided"),
+                _ => format!("{failing} more out of limits, and {undecided} undecided"),
+            }),
             SubjectReason::Sentence { text } => Sentence::fact(reader.stored_sentence(text)),
         }
+    }
+
+    /// Words the reason for the decision at one place. The subject's counts cover all places, so the sentence
+    /// does not use them.
+    fn placed(&self, place: &str, cause: &SubjectReason) -> Sentence {
+        let scale = self.scale;
+        let Sentence { fact, details } = match cause {
+            SubjectReason::BeyondLimit { exceedance: Exceedance { side, limit, extreme, .. }, .. } => {
+                let direction = if *side == Side::Upper { "above" } else { "below" };
+                Sentence::fact(format!(
+                    "{} is {direction} {}",
+                    scale.beside(extreme.value, *limit),
+                    scale.limit(*limit)
+                ))
+            }
+            SubjectReason::NearLimit { limit, reading, guard_band, .. } => Sentence::new(
+                format!(
+                    "{} is within {} of the {} limit",
+                    scale.beside(reading.value, *limit),
+                    scale.difference(reading.value, *guard_band),
+                    scale.limit(*limit)
+                ),
+                " (the guard band)",
+            ),
+            SubjectReason::ExcludedInputs { .. } => {
+                Sentence::fact("an excluded reading of an input may be true")
+            }
+            SubjectReason::ExcludedBeyondLimits { example: Some(example), .. } => Sentence::fact(format!(
+                "the excluded reading {} lies beyond the limits",
+                self.reading(*example)
+            )),
+            other => self.sentence(other),
+        };
+        Sentence::new(format!("{place}, {fact}"), details)
     }
 
     fn exceedance(&self, exceedance: &Exceedance) -> Sentence {

@@ -6,6 +6,10 @@ use inquisitor_values::Parameter;
 
 use super::reader::Reader;
 
+/// The sentence for readings of which nothing tells which belong together.
+pub(super) const NOT_PAIRED: &str = "the readings cannot be paired, because some have no counterpart at their point, in an \
+                                     earlier step or in their row";
+
 /// Returns the sentence that states which data were not evaluated, and why.
 pub(crate) fn cause(cause: &Unjudged, reader: Reader<'_>) -> String {
     match cause {
@@ -23,6 +27,20 @@ pub(crate) fn cause(cause: &Unjudged, reader: Reader<'_>) -> String {
         ),
         Unjudged::StepFailed { step } => {
             format!("the step {step} failed, so nobody knows what it would have read")
+        }
+        Unjudged::SettingFailed { step } => {
+            format!("the step {step} did not complete, so nobody knows in which state the later readings were taken")
+        }
+        Unjudged::NotMeasured { step, quantity } => format!("the step {step} gave no reading of {quantity}"),
+        Unjudged::NoWaveformFigure { step, term } => format!(
+            "the readings of the step {step} give no {term}: that needs several samples, none of them excluded, and \
+             for a rise time their times and a whole rising edge"
+        ),
+        Unjudged::NotPaired => NOT_PAIRED.to_owned(),
+        Unjudged::NoFormulaResult => "the formula has no result for some readings".to_owned(),
+        Unjudged::NoPeriod => {
+            "its values are judged one by one, and not over time; leave out the period, the longest gap and the allowances"
+                .to_owned()
         }
         Unjudged::IncomparableReading { instrument, quantity } => {
             format!(

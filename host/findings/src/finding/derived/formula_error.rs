@@ -31,7 +31,7 @@ pub enum FormulaError {
     /// The formula uses an unsupported function or operator.
     #[error(
         "there is no `{name}`; there are + - * / and sqrt, exp, ln, log10, sin, cos, tan, asin, acos, atan, abs, \
-         min, max, pow"
+         min, max, pow, peak_to_peak, rms, rise_time"
     )]
     UnknownFunction {
         /// The function or operator.
@@ -46,6 +46,12 @@ pub enum FormulaError {
         takes: usize,
         /// The number of arguments that the formula passes.
         given: usize,
+    },
+    /// A function of a waveform has another argument than the name of a quantity.
+    #[error("`{function}` takes the name of one measured quantity, as in `{function}(voltage)`")]
+    NotAWaveform {
+        /// Name of the function.
+        function: String,
     },
     /// The formula is too long after its derived quantities are replaced by their own formulas.
     #[error("with the derived quantities that it uses, the formula has more than {limit} operations")]

@@ -171,6 +171,11 @@ pub enum Regressor {
         /// Name of the attribute.
         name: String,
     },
+    /// A variable of `for_each`, or a quantity that pairs with one or with a derived quantity.
+    Quantity {
+        /// Its name.
+        name: String,
+    },
     /// The readings of another quantity or another instrument.
     Readings {
         /// Name of their quantity.

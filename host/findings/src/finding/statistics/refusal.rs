@@ -64,6 +64,10 @@ pub enum TestRefusal {
         /// The number of readings in the second group.
         second: usize,
     },
+    /// Nothing tells which readings belong together.
+    NotPaired,
+    /// The instruments of a test of equivalence agree where they were read, but a reading is missing.
+    IncompleteComparison,
     /// The readings leave no degrees of freedom.
     NoDegreesOfFreedom,
     /// A number in the test's result is infinite or NaN.

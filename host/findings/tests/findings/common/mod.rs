@@ -1,6 +1,7 @@
 //! Plans and observations for tests.
 #![allow(dead_code, unreachable_pub)]
 
+pub mod bench;
 pub mod manual;
 
 use std::collections::BTreeMap;
@@ -164,6 +165,7 @@ pub fn storage(of: Subject) -> Requirement {
         unit: Some("Cel".to_owned()),
         min: Some(2.0),
         max: Some(8.0),
+        within: None,
         max_mkt: None,
         of: Some(of),
         instruments: Vec::new(),

@@ -5,6 +5,7 @@ use inquisitor_findings::format::{elapsed, significant, with_unit};
 
 use super::estimate::no_interval;
 use crate::wording::reader::Reader;
+use crate::wording::unjudged::NOT_PAIRED;
 
 /// Why a derived quantity has no result.
 pub fn no_result(why: &NoResult, reader: Reader<'_>) -> String {
@@ -16,6 +17,13 @@ pub fn no_result(why: &NoResult, reader: Reader<'_>) -> String {
         }
         NoResult::NotReadTogether { quantities } => {
             format!("{} were not read at the same times", quantities.join(" and "))
+        }
+        NoResult::NotPaired => NOT_PAIRED.to_owned(),
+        NoResult::NoCompleteRow => "no point or step has a usable value of all its quantities".to_owned(),
+        NoResult::VariableIsMeasured { quantity } => {
+            format!(
+                "{quantity} is both a variable and a quantity that an instrument read; rename the variable"
+            )
         }
         NoResult::RecordTooShort => no_interval(Some(NoInterval::RecordTooShort), reader),
         NoResult::UndefinedAtEstimates => "the formula has no result for these values".to_owned(),
@@ -51,6 +59,11 @@ pub fn derived_note(note: &DerivedNote) -> String {
             "{quantity} covers {} of {}: only then were all its quantities read",
             elapsed(*covered),
             elapsed(*whole)
+        ),
+        DerivedNote::MeanOfResults { quantity, results, least, greatest, unit } => format!(
+            "this value of {quantity} is the mean of {results} results, from {} to {}",
+            significant(*least, 5),
+            with_unit(&significant(*greatest, 5), unit)
         ),
         DerivedNote::Median { quantity } => {
             format!("a few extreme values would decide the mean of {quantity}, so it is the median")

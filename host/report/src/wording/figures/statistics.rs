@@ -121,6 +121,7 @@ fn regressor(x: &Regressor) -> String {
         }
         Regressor::Position => "position, from 0".to_owned(),
         Regressor::Attribute { name } => format!("attribute {name}"),
+        Regressor::Quantity { name } => name.clone(),
         Regressor::Readings { quantity, instrument } => format!("{quantity} of {instrument}"),
     }
 }
@@ -146,6 +147,10 @@ pub(super) fn test_refusal(refusal: &TestRefusal) -> String {
             format!("{}: it needs at least two values, and there are {values}", tested_values(of))
         }
         TestRefusal::Autocorrelated { of } => autocorrelated(of),
+        TestRefusal::NotPaired => crate::wording::unjudged::NOT_PAIRED.to_owned(),
+        TestRefusal::IncompleteComparison => {
+            "the instruments agree where they were read, but a reading is missing at some point".to_owned()
+        }
         TestRefusal::UnequalCounts { first, second } => unequal_counts(*first, *second),
         TestRefusal::NoDegreesOfFreedom => "the readings leave no degrees of freedom".to_owned(),
         TestRefusal::NotFinite => {
