@@ -23,6 +23,9 @@ const COMPARED_ROWS: usize = 1 << 17;
 /// A column with at most this many rows is judged whole.
 const COMPARED_WHOLE: usize = 1_000_000;
 
+/// The attribute that holds [`Output::skipped_rows`].
+const SKIPPED_ROWS: &str = "inquisitor:skipped-rows";
+
 /// The result of one column.
 struct Output<'p> {
     column: &'p ValueColumn,
@@ -37,6 +40,9 @@ struct Output<'p> {
     losses: Losses,
     /// The times of the rows without a value, if each value holds until the next row.
     outages: Vec<i64>,
+    /// A digest of the numbers of the rows that are left out or change their place, if there are any. Without times, the
+    /// host pairs two columns by position, which is right only if their digests are equal.
+    skipped_rows: Option<i64>,
 }
 
 /// Whether the column becomes a series. Integers stay integers, unless they have an uncertainty and so are measured numbers.
@@ -123,7 +129,14 @@ impl<'p> Output<'p> {
             unspecified: 0,
             losses: Losses::default(),
             outages: Vec::new(),
+            skipped_rows: None,
         }
+    }
+
+    fn note_skipped(&mut self, row: i64) {
+        // This is the prime of the FNV hash.
+        let before = self.skipped_rows.unwrap_or(1).wrapping_mul(0x100_0000_01b3);
+        self.skipped_rows = Some(before ^ row);
     }
 
     /// Add a batch's values to the series.
@@ -150,6 +163,7 @@ impl<'p> Output<'p> {
             self.losses.pass_all(time.flatten().as_slice());
             let Some(&value) = values.get(row).filter(|value| value.is_finite()) else {
                 self.series.skip(time.flatten());
+                self.note_skipped(position(batch, row));
                 self.outages.extend(time.flatten().filter(|_| plan.on_change));
                 continue;
             };
@@ -166,7 +180,11 @@ impl<'p> Output<'p> {
                 continue;
             }
             let specified = plan.accuracy.map(|accuracy| accuracy.uncertainty(value));
-            self.unspecified += u64::from(specified == Some(None));
+            if specified == Some(None) {
+                self.unspecified += 1;
+                // A value without an uncertainty moves to the end of the series, which differs from leaving it out.
+                self.note_skipped(!position(batch, row));
+            }
             self.series.push(value, time.flatten(), uncertainty.or(specified).flatten());
         }
         Ok(())
@@ -183,6 +201,7 @@ impl<'p> Output<'p> {
             }
             let Some(value) = batch.value(&self.column.name, row)? else {
                 self.series.skip(None);
+                self.note_skipped(position(batch, row));
                 continue;
             };
             let time = times.as_ref().map(|times| times.get(row).copied());
@@ -231,6 +250,7 @@ impl<'p> Output<'p> {
         };
         self.losses.add(number, time, format_args!("{value} in column {:?}", self.column.name), lacks);
         self.series.skip(time);
+        self.note_skipped(position(batch, row));
     }
 
     /// Whether the values come from several sensors: at least a third of them differ from another value with the same
@@ -289,6 +309,14 @@ impl<'p> Output<'p> {
         if let rows @ 1.. = self.unspecified {
             log::warn!(rows = rows; "`accuracy` does not cover {rows} values of `{}`; they have no uncertainty", column.name);
         }
+        if let Some(digest) = self.skipped_rows
+            && plan.time.is_none()
+        {
+            self.series.set_attribute(SKIPPED_ROWS, digest);
+            for reading in &mut self.singles {
+                reading.attributes.push((SKIPPED_ROWS.to_owned(), digest.into()));
+            }
+        }
         self.finish_singles(observation)?;
         std::mem::take(&mut self.losses).finish(&column.quantity, || context.now(), observation)?;
         if self.series.is_empty() {
@@ -325,6 +353,11 @@ impl<'p> Output<'p> {
         }
         Ok(singles.into_iter().try_for_each(|reading| observation.push(reading))?)
     }
+}
+
+/// The position of a batch's row among all rows, from 0.
+fn position(batch: &Batch, row: usize) -> i64 {
+    (batch.first_row() + row as u64).cast_signed()
 }
 
 /// The median; zero for an empty list.

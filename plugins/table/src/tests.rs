@@ -294,3 +294,16 @@ fn the_quantity_of_a_dotted_path_is_its_last_part() {
     let error = observe(csv, json!({ "value": ["DS18B20.Temperature", "air.temperature"] })).unwrap_err();
     assert!(error.to_string().contains("would both be the quantity `temperature`"), "{error}");
 }
+
+#[test]
+fn columns_without_times_say_whether_they_lack_the_same_rows() {
+    let digest = |column: &str| {
+        let csv = "a,b,c,d\n,1.5,,1.5\n2.5,,2.5,2.5\n3.5,3.5,3.5,3.5\n";
+        let observation = observe(csv, json!({ "value": column })).unwrap();
+        observation.series()[0].attributes.clone()
+    };
+    assert_eq!(digest("a"), digest("c"));
+    assert_ne!(digest("a"), digest("b"));
+    assert_eq!(digest("a")[0].0, "inquisitor:skipped-rows");
+    assert!(digest("d").is_empty());
+}

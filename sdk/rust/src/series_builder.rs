@@ -1,7 +1,7 @@
 //! Collects a series of unknown length from the rows of a source.
 
 use crate::error::Error;
-use crate::reading::{Observation, Series};
+use crate::reading::{Observation, Series, Value};
 
 /// Most readings that a host takes from one step, if they come from a file. A reading with an uncertainty of its own
 /// counts as one and a half. That many fit into the memory that a call has by default.
@@ -78,6 +78,11 @@ impl SeriesBuilder {
     pub fn skip(&mut self, time: Option<i64>) {
         self.skipped += 1;
         self.silence = time.into_iter().fold(self.silence, widened);
+    }
+
+    /// Add an attribute to all readings, also to the earlier ones.
+    pub fn set_attribute(&mut self, name: impl Into<String>, value: impl Into<Value>) {
+        self.template.attributes.push((name.into(), value.into()));
     }
 
     /// The number of readings.
