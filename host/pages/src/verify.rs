@@ -10,7 +10,7 @@ use http::HeaderMap;
 use inquisitor_app::App;
 use inquisitor_app::gate::{Action, Principal, signers};
 use inquisitor_proof::timestamp::{Certificates, MAX_ANSWER};
-use inquisitor_proof::{Auditor, Bundle, Outcome, Verification, verify};
+use inquisitor_proof::{Auditor, Bundle, HeldFile, Outcome, Verification, verify};
 use inquisitor_report::changes::release_of;
 use inquisitor_report::printable;
 use inquisitor_server::api::auth::Caller;
@@ -86,7 +86,7 @@ fn sort(files: &[(String, Bytes)], limit: u64) -> Result<(Bundle, Auditor<'stati
                 continue;
             }
         }
-        held.reports.push((name.clone(), Auditor::digest_of(bytes, limit)));
+        held.reports.push(HeldFile::new(name.clone(), bytes, limit));
     }
     Ok((bundle.map_err(HttpError::bad_request)?, held))
 }

@@ -219,6 +219,7 @@ fn samples() -> Vec<(Code, String, &'static str, &'static str, &'static str)> {
         (Code::Conflict, good_with("requirements: [{ id: r, quantity: temperature, max: 8, from: 2026-02-02, until: 2026-02-01 }]"), "requirements[0].until", "2026-02-01", "ends before it begins"),
         (Code::InvalidValue, good_with("requirements: [{ id: r, quantity: temperature, max: 8, from: yesterday }]"), "requirements[0].from", "yesterday", "write a date"),
         (Code::InvalidValue, good_but("id: t,", "id: t, calibration: { date: 2026-01-01, drift: 0.05 K },"), "instruments[0].calibration.drift", "0.05 K", "as `0.05/a`"),
+        (Code::InvalidCertificate, good_but("id: t,", "id: t, calibration: { file: c.pdf },"), "instruments[0].calibration.file", "c.pdf", "into `points`"),
         (Code::MissingField, good_but("instruments:\n", "instruments:\n  - { type: thermal, id: u, parameters: { channel: 2 } }\n") + "requirements: [{ id: r, quantity: temperature, max: 8 }]", "requirements[0]", "{ id: r, quantity: temperature, max: 8 }", "`of: each_instrument`"),
         (Code::HistoryTooShort, good_but("id: t,", "id: t, probeInterval: 10s,") + "execution: { history: 8 }\nrequirements: [{ id: r, quantity: temperature, max: 8 }]", "execution.history", "8", "history: 16"),
         (Code::UnlistedInstruments, good_but("instruments:\n", "instruments:\n  - { type: table, id: u }\n") + "requirements: [{ id: r, quantity: temperature, max: 8, of: consensus }]", "requirements[0]", "{ id: r, quantity: temperature, max: 8, of: consensus }", "`instruments: [u, t]`"),
