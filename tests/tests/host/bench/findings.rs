@@ -63,7 +63,7 @@ requirements: [{{ quantity: voltage, min: 0, max: 5 }}]
     assert_eq!(*cause, serde_json::json!({ "code": "setting_failed", "step": "switch-on" }));
     let verified = run(["verify", bundle]);
     assert!(
-        verified.stdout.contains("drawn again, with the same figures"),
+        verified.stdout.contains("AGREES: INCONCLUSIVE follows"),
         "{}{}",
         verified.stdout,
         verified.stderr
