@@ -1,6 +1,5 @@
 //! The files that are attached to a PDF report: the finding as JSON, and the readings as CSV.
 
-use std::borrow::Cow;
 use std::collections::HashSet;
 use std::io::{self, BufWriter, Write};
 
@@ -15,8 +14,8 @@ use jiff::fmt::temporal::DateTimePrinter;
 use jiff::tz::Offset;
 
 use crate::ReportError;
+use crate::csv::cell;
 use crate::document::Attachment;
-use crate::text::printable;
 use crate::times::Times;
 use crate::wording::Scale;
 
@@ -185,27 +184,9 @@ fn finite(number: f64, write: impl Fn(f64) -> String) -> String {
     if number.is_finite() { write(number) } else { String::new() }
 }
 
-/// Formats text as a CSV cell. Text that looks like a formula gets a leading apostrophe, so that a
-/// spreadsheet does not evaluate it.
-fn cell(text: &str) -> Cow<'_, str> {
-    let mut text = printable(text);
-    if text.trim_start().starts_with(['=', '+', '-', '@']) {
-        text = format!("'{text}").into();
-    }
-    if text.contains([',', ';', '"']) { format!("\"{}\"", text.replace('"', "\"\"")).into() } else { text }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_name_is_never_a_formula() {
-        assert_eq!(cell("logger-a"), "logger-a");
-        assert_eq!(cell("-80 freezer"), "'-80 freezer");
-        assert_eq!(cell("\t=SUM(1,2)"), "\"' =SUM(1,2)\"");
-        assert_eq!(cell("say \"@\""), "\"say \"\"@\"\"\"");
-    }
 
     #[test]
     fn a_file_that_is_too_large_is_left_out() {

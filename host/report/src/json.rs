@@ -3,26 +3,31 @@
 
 use inquisitor_findings::finding::{
     ACTIVATION_ENERGY, BeliefFinding, Categorical, DerivedFinding, Estimate, Exclusion, ExclusionCount,
-    InstrumentSummary, Reason, Remark, RequirementFinding, Silence, TestResult, Undetermined, Verdict,
-    lacks_reasons, lacks_remarks,
+    InstrumentSummary, PointFinding, Reason, Remark, RequirementFinding, Silence, TestResult, Undetermined,
+    Verdict, lacks_reasons, lacks_remarks,
 };
 use inquisitor_findings::format;
 use inquisitor_findings::loss::InstrumentLoss;
 use inquisitor_manifest::plan::PlannedInstrument;
-use inquisitor_manifest::spec::{ArtifactKind, Axiom, Belief, Calibration, Requirement};
+use inquisitor_manifest::spec::{ArtifactKind, Axiom, Belief, Calibration, InputValue, Requirement};
 use inquisitor_values::InquiryId;
 use serde::Serialize;
 
 use crate::times::Times;
 use crate::wording::{Reader, answer, rule};
-use crate::{AlarmLog, ReportError, ReportInput, SOFTWARE, StepOutcome, kind_name};
+use crate::{AlarmLog, ReportError, ReportInput, SOFTWARE, StepOutcome, failed_cleanups, kind_name};
 
 /// The fields that every report has, followed by those that depend on its kind.
 #[derive(Serialize)]
 struct Report<'a> {
+    /// A warning for each cleanup step that failed. It comes first, because a device may still be on.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    failed_cleanups: Vec<String>,
     report: &'static str,
     title: &'a str,
     verdict: Verdict,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    inputs: &'a [InputValue],
     reasons: &'a [String],
     #[serde(skip_serializing_if = "lacks_reasons")]
     reasons_details: &'a [Reason],
@@ -33,6 +38,8 @@ struct Report<'a> {
     /// The activation energy that is used for every mean kinetic temperature.
     activation_energy_kj_per_mol: f64,
     requirements: &'a [RequirementFinding],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    points: &'a [PointFinding],
     estimates: &'a [Estimate],
     undetermined: &'a [Undetermined],
     derived: &'a [DerivedFinding],
@@ -133,9 +140,11 @@ pub(crate) fn write(
     let is_detailed = kind == ArtifactKind::DetailedReport;
     let has_evidence = kind != ArtifactKind::ExecutiveSummary;
     let report = Report {
+        failed_cleanups: failed_cleanups(input.steps),
         report: kind_name(kind),
         title,
         verdict: finding.verdict,
+        inputs: &finding.inputs,
         reasons: &finding.reasons,
         reasons_details: &finding.reasons_details,
         remarks: &finding.remarks,
@@ -151,6 +160,7 @@ pub(crate) fn write(
             .collect(),
         activation_energy_kj_per_mol: ACTIVATION_ENERGY,
         requirements: &finding.requirements,
+        points: &finding.points,
         estimates: &finding.estimates,
         undetermined: &finding.undetermined,
         derived: &finding.derived,

@@ -7,7 +7,7 @@
 //! and its readings. The engine stores the output of [`render`] and [`chart()`].
 //!
 //! Names, messages and values come from untrusted manifests and plugins. Text reaches a reader only through
-//! the writers of `document` and `drawing`, which escape it, through `attachments`, which keeps formulas out
+//! the writers of `document` and `drawing`, which escape it, through [`csv`], which keeps formulas out
 //! of a spreadsheet, or through [`printable`], which replaces control characters so that the text is safe for
 //! a terminal.
 //!
@@ -16,7 +16,10 @@
 //! | `reports`, `json`, `console`, `overview` | say what each report, the terminal and a page contain |
 //! | [`wording`] | puts the reasons, remarks and advice of a finding into sentences |
 //! | `verdict`, `key_figures`, `files`, `times`, `text` | the other wording that all of them share |
+//! | `points`, `cleanup` | the table of a sweep, and the warning about a failed cleanup |
+//! | `results` | writes a run as CSV and as JUnit XML |
 //! | `changes` | lists what changed, made or left out a value |
+//! | [`certificate`] | writes a calibration certificate, and reads it back |
 //! | `appendix` | attaches a bundle to a finished PDF |
 //! | `audience` | puts advice into the reader's terms |
 //! | `document`, `attachments` | write a report as Markdown, HTML or PDF, and the files within a PDF |
@@ -25,9 +28,12 @@
 pub mod appendix;
 mod attachments;
 mod audience;
+pub mod certificate;
 pub mod changes;
 mod chart;
+mod cleanup;
 mod console;
+pub mod csv;
 mod document;
 mod drawing;
 mod files;
@@ -36,7 +42,9 @@ mod key_figures;
 mod losses;
 mod overview;
 mod parameters;
+mod points;
 mod reports;
+mod results;
 pub mod sensor_form;
 mod step_outcome;
 mod text;
@@ -56,13 +64,16 @@ use serde::Serialize;
 
 use crate::attachments::Attachments;
 pub use crate::audience::{Audience, as_option, label_of};
-pub use crate::chart::{Chart, Line, Plot, chart, check_chart};
+pub use crate::chart::{Chart, Line, Plot, chart, check_chart, point_chart};
+pub use crate::cleanup::{failed_cleanup, failed_cleanups};
 pub use crate::console::console_summary;
 use crate::document::Properties;
 pub use crate::files::about_file;
 pub use crate::losses::cause as cause_in_words;
 pub use crate::overview::{FileOverview, Overview, RequirementOverview, SubjectOverview, reading_in_words};
+pub use crate::points::{PointColumn, PointRow, PointTable, is_judged_by_point};
 use crate::reports::Report;
+pub use crate::results::{Junit, write_points, write_readings};
 pub use crate::step_outcome::{StepOutcome, StepStatus};
 pub use crate::text::{printable, shell_word};
 pub use crate::times::Times;
@@ -160,6 +171,9 @@ pub fn render(
     input: &ReportInput<'_>,
     numbers: &Numbers<'_>,
 ) -> Result<Vec<u8>, ReportError> {
+    if artifact.kind == ArtifactKind::CalibrationCertificate {
+        return certificate::render(artifact, input, numbers);
+    }
     let options = parameters::artifact(&artifact.parameters).map_err(ReportError::Parameters)?;
     let title = options.title.as_deref().unwrap_or(&input.plan.name);
     let period = input.log.and_then(|log| log.period.as_deref());
@@ -199,6 +213,9 @@ pub fn is_report(tail: &[u8]) -> bool {
 /// Returns the problems with an artifact's parameters, if any. This allows validating them before an inquiry
 /// runs.
 pub fn check_artifact(artifact: &Artifact) -> Vec<ParameterProblem> {
+    if artifact.kind == ArtifactKind::CalibrationCertificate {
+        return certificate::check(artifact);
+    }
     parameters::artifact(&artifact.parameters).err().unwrap_or_default()
 }
 
@@ -220,6 +237,7 @@ pub(crate) fn kind_name(kind: ArtifactKind) -> &'static str {
         ArtifactKind::DetailedReport => "detailed_report",
         ArtifactKind::ConsoleSummary => "console_summary",
         ArtifactKind::ComplianceReport => "compliance_report",
+        ArtifactKind::CalibrationCertificate => "calibration_certificate",
     }
 }
 

@@ -9,7 +9,7 @@ use crate::key_figures::{self, KeyFigures};
 use crate::text::{capitalized, estimated, reading_of, sentence};
 use crate::times::Times;
 use crate::wording::{self, Reader, Scale, answer};
-use crate::{Audience, Summary, files, verdict};
+use crate::{Audience, Summary, files, points, verdict};
 
 /// The width of [`Overview::text`], in columns.
 const TEXT_WIDTH: usize = 110;
@@ -119,7 +119,10 @@ impl Overview {
             headlines,
             remarks,
             advice: advice.collect(),
-            requirements: requirements.iter().map(|asked| requirement(asked, audience, times)).collect(),
+            requirements: requirements
+                .iter()
+                .map(|asked| requirement(finding, asked, audience, times))
+                .collect(),
             files: files::accounts(input.steps, times).into_iter().map(file).collect(),
             text: plain_summary(input, audience, TEXT_WIDTH, times),
         }
@@ -135,7 +138,7 @@ pub fn reading_in_words(finding: &Finding, quantity: &str, value: f64) -> String
 /// Formats the results of an inquiry that only measures. Derived quantities come first, because the other
 /// quantities are their inputs.
 fn measured(finding: &Finding) -> Vec<String> {
-    let derived = finding.derived.iter().filter_map(|one| {
+    let derived = points::other_derived(finding).filter_map(|one| {
         let result = one.result.as_ref()?;
         Some((&one.quantity, format::plus_minus(result.value, Some(result.expanded_uncertainty), &one.unit)))
     });
@@ -143,10 +146,16 @@ fn measured(finding: &Finding) -> Vec<String> {
     derived.chain(estimates).map(|(quantity, value)| format!("{}: {value}", capitalized(quantity))).collect()
 }
 
-fn requirement(asked: &RequirementFinding, audience: Audience, times: &Times) -> RequirementOverview {
+fn requirement(
+    finding: &Finding,
+    asked: &RequirementFinding,
+    audience: Audience,
+    times: &Times,
+) -> RequirementOverview {
     let scale = Scale::of(asked);
     let with_unit = |number: String| format::with_unit(&number, scale.unit());
-    let subject = |figures: KeyFigures<'_>| SubjectOverview {
+    let is_by_point = points::is_judged_by_point(finding, asked);
+    let over_time = |figures: KeyFigures<'_>| SubjectOverview {
         subject: figures.subject.subject.clone(),
         decision: figures.subject.decision,
         range: figures.range(),
@@ -156,8 +165,17 @@ fn requirement(asked: &RequirementFinding, audience: Audience, times: &Times) ->
         unseen: figures.unseen(),
         reasons: wording::subject::reasons(figures.subject, &scale, Reader::new(audience, times)),
     };
+    let subject = |figures: KeyFigures<'_>| {
+        let overview = over_time(figures);
+        if !is_by_point {
+            return overview;
+        }
+        let out_of_range = points::failing(finding, asked, &overview.subject);
+        SubjectOverview { mean: None, kinetic_temperature: None, out_of_range, unseen: None, ..overview }
+    };
     let id = if asked.id == asked.quantity { String::new() } else { format!(" ({})", asked.id) };
-    let method = key_figures::period(asked, times).into_iter().chain([answer::rule_in_words(asked)]);
+    let period = if is_by_point { None } else { key_figures::period(asked, times) };
+    let method = period.into_iter().chain([answer::rule_in_words(asked)]);
     RequirementOverview {
         title: format!("{} {}{id}", capitalized(&asked.quantity), answer::limits(asked)),
         method: method.chain(key_figures::about_means(asked, times)).map(|line| sentence(&line)).collect(),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::{counted, counted_as};
 use inquisitor_findings::reading::Observed;
-use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::plan::{Action, Plan};
 
 use super::plugins::parameters_in_words;
 use super::runs::{Extremes, runs};
@@ -66,11 +66,21 @@ pub(super) fn lost(finding: &Finding) -> Vec<(String, String)> {
         .collect()
 }
 
-pub(super) fn uncounted(plan: &Plan, observed: &[Observed]) -> Vec<(String, String)> {
+/// Lists the instruments of which no reading counts, except those that a procedure only sets.
+pub(super) fn uncounted(plan: &Plan, observed: &[Observed], steps: &[StepOutcome]) -> Vec<(String, String)> {
     let heard: BTreeSet<&str> = runs(observed).map(|run| run.of[0]).collect();
     plan.instruments
         .keys()
-        .filter(|id| !heard.contains(id.as_str()))
+        .filter(|id| !heard.contains(id.as_str()) && !is_only_set(plan, steps, id))
         .map(|id| (id.clone(), "no reading went into the answer".to_owned()))
         .collect()
+}
+
+/// Returns whether a procedure sets an instrument, such as a supply, and has no reading of it to leave out.
+fn is_only_set(plan: &Plan, steps: &[StepOutcome], id: &str) -> bool {
+    let own = || plan.steps.iter().filter(|step| step.action.instrument() == Some(id));
+    let is_set = own().any(|step| step.is_cleanup || plan.sets_device(step));
+    let is_measuring = own().any(|step| matches!(step.action, Action::Observe { counts: true, .. }));
+    let has_read = steps.iter().any(|step| step.instrument.as_deref() == Some(id) && step.readings > 0);
+    is_set && !is_measuring && !has_read
 }

@@ -36,7 +36,7 @@ pub fn changes(
             left_out::unread(steps),
             left_out::excluded(finding),
             left_out::lost(finding),
-            left_out::uncounted(plan, observed),
+            left_out::uncounted(plan, observed, steps),
             unjudged::readings(plan, &edits.stints, finding, numbers, times),
         ]
         .concat(),

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::ops::RangeInclusive;
 
-use inquisitor_findings::finding::{Decision, Estimate, Finding, RequirementFinding};
+use inquisitor_findings::finding::{Decision, Estimate, Finding, PairedBy, RequirementFinding};
 use inquisitor_findings::numbers::{Number, Numbers};
 use inquisitor_findings::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -119,9 +119,12 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         }
     }
 
-    /// Returns whether the readings have times. If not, they are plotted by their index.
+    /// Returns whether the readings have times. If not, they are plotted by their index. The samples of a
+    /// waveform have times, although a requirement judges them one by one.
     pub(super) fn has_times(&self) -> bool {
-        !self.is_numbered && self.requirements.iter().all(|asked| has_times(asked))
+        let is_timed =
+            |asked: &&RequirementFinding| has_times(asked) || asked.paired_by == Some(PairedBy::Call);
+        !self.is_numbered && self.requirements.iter().all(is_timed)
     }
 
     /// Switches to plotting by index if all readings of each instrument have the same time. Such readings

@@ -23,6 +23,7 @@ pub(super) enum Key {
     None,
     Line(Pen),
     Dot(Ink, f64),
+    Ring(Ink, f64),
     Area(Ink, f64),
     Hatch,
 }
@@ -149,6 +150,7 @@ fn symbol(drawing: &mut Drawing, key: Key, (x, y): Point) {
         Key::None => {}
         Key::Line(pen) => drawing.line((x - 7.0, y), (x + 7.0, y), pen),
         Key::Dot(ink, diameter) => drawing.dots([(x, y)], diameter, ink),
+        Key::Ring(ink, diameter) => drawing.rings(&[(x, y)], diameter, ink),
         Key::Area(ink, opacity) => drawing.area(top_left, bottom_right, ink, opacity),
         Key::Hatch => drawing.hatch(top_left, bottom_right),
     }

@@ -20,6 +20,7 @@ const GUARD_SHADE: f64 = 0.13;
 /// excursion.
 const PAUSE_HEIGHT: f64 = 6.0;
 const PAUSE_SHADE: f64 = 0.8;
+pub(super) const LIMIT_PEN: Pen = Pen::new(Ink::Bad, 1.1).dashed(6.0, 4.0);
 
 /// A requirement, with the conversion of its values to the chart's unit.
 pub(super) struct Limits<'a> {
@@ -34,7 +35,7 @@ pub(super) struct Limits<'a> {
 pub(super) struct Level {
     pub(super) value: f64,
     pub(super) label: String,
-    pen: Pen,
+    pub(super) pen: Pen,
 }
 
 impl<'a> Limits<'a> {
@@ -61,10 +62,10 @@ impl<'a> Limits<'a> {
             label: format!("{word} {}", self.scale.limit(value)),
             pen,
         };
-        let limit = Pen::new(Ink::Bad, 1.1).dashed(6.0, 4.0);
         let bound = Pen::new(Ink::Open, 1.1).dashed(1.0, 3.5);
-        let mut levels: Vec<Level> = self.asked.max.map(|max| level("max", max, limit)).into_iter().collect();
-        levels.extend(self.asked.min.map(|min| level("min", min, limit)));
+        let mut levels: Vec<Level> =
+            self.asked.max.map(|max| level("max", max, LIMIT_PEN)).into_iter().collect();
+        levels.extend(self.asked.min.map(|min| level("min", min, LIMIT_PEN)));
         let [least, greatest] = self.extremes().map(|extreme| extreme.map(|one| one.value));
         for allowance in &self.asked.allowances {
             let is_above = greatest.zip(allowance.above).is_some_and(|(greatest, above)| greatest > above);

@@ -4,6 +4,7 @@
 //! a `frame`. `plot` provides the same data for web pages that draw the chart themselves.
 
 mod axis;
+mod by_point;
 mod data;
 mod equivalence;
 mod frame;
@@ -13,12 +14,14 @@ mod over_time;
 mod pairs;
 mod plot;
 mod reduced;
+mod sweep_axis;
 
 use inquisitor_findings::finding::{Finding, RequirementFinding};
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{ChartKind, Visualization};
 
+pub(crate) use self::by_point::draw_points;
 use self::data::Selection;
 use self::over_time::Mark;
 pub use self::plot::{Line, Plot};
@@ -99,18 +102,26 @@ pub fn chart(
     input: &ReportInput<'_>,
     numbers: &Numbers<'_>,
 ) -> Result<Chart, ReportError> {
-    let (title, drawing) = draw(visualization, input.finding, numbers, &Times::of_report(input, None))?;
+    let (title, drawing) = draw(visualization, input, numbers, &Times::of_report(input, None))?;
     Ok(Chart { svg: drawing.svg(&title), title })
+}
+
+/// Draws the values and limits of a requirement against the variable of its sweep. Returns `None` if the
+/// requirement is not judged by point.
+pub fn point_chart(finding: &Finding, asked: &RequirementFinding) -> Option<Chart> {
+    let (title, drawing) = draw_points(finding, asked)?;
+    Some(Chart { svg: drawing.svg(&title), title })
 }
 
 /// Draws a chart that the manifest requests. Returns its title and the drawing.
 pub(crate) fn draw(
     visualization: &Visualization,
-    finding: &Finding,
+    input: &ReportInput<'_>,
     numbers: &Numbers<'_>,
     times: &Times,
 ) -> Result<(String, Drawing), ReportError> {
     let options = options(visualization).map_err(ReportError::Parameters)?;
+    let finding = input.finding;
     let instruments = options.instruments.as_deref();
     let select = |quantity: Option<&str>| Selection::of_quantity(quantity, instruments, finding, numbers);
     let selection = select(options.quantity.as_deref());
@@ -119,7 +130,12 @@ pub(crate) fn draw(
     let drawing = match (visualization.kind, &options.axes) {
         (ChartKind::TimeSeries, _) => over_time::draw(&title, &y_name, &selection, Mark::Lines, times),
         (ChartKind::ScatterPlot, None) => over_time::draw(&title, &y_name, &selection, Mark::Dots, times),
-        (ChartKind::ScatterPlot, Some((x, y))) => pairs::draw(&title, &select(Some(x)), &select(Some(y))),
+        (ChartKind::ScatterPlot, Some((x, y))) => {
+            match inquisitor_findings::pairs(input.plan, numbers.observed(), x, y) {
+                Some(paired) => pairs::draw_paired(&title, (x, y), &paired, instruments, finding),
+                None => pairs::draw_by_time(&title, &select(Some(x)), &select(Some(y))),
+            }
+        }
         (ChartKind::Histogram, _) => histogram::draw(&title, &selection, options.bins),
         (ChartKind::Equivalence, _) => equivalence::draw(&title, &selection, instruments),
     };
@@ -137,6 +153,19 @@ pub(crate) fn draw_requirement(
 ) -> (String, Drawing) {
     let mut selection = Selection::of_requirement(asked, finding, numbers);
     selection.shows_outside = shows_outside;
+    let title = capitalized(&frame::with_unit(&selection.quantity, &selection.unit));
+    let drawing = over_time::draw(&title, "", &selection, Mark::Lines, times);
+    (title, drawing)
+}
+
+/// Draws all readings of a quantity over time. Returns the title and the drawing.
+pub(crate) fn draw_quantity(
+    quantity: &str,
+    finding: &Finding,
+    numbers: &Numbers<'_>,
+    times: &Times,
+) -> (String, Drawing) {
+    let selection = Selection::of_quantity(Some(quantity), None, finding, numbers).numbered_if_simultaneous();
     let title = capitalized(&frame::with_unit(&selection.quantity, &selection.unit));
     let drawing = over_time::draw(&title, "", &selection, Mark::Lines, times);
     (title, drawing)

@@ -13,6 +13,7 @@ use super::frame::{Frame, Key, LABEL, nothing};
 use super::limits::{Limits, draw_levels};
 use super::reduced::{Reading, Reduced};
 use crate::drawing::{Drawing, Ink, Pen, Point};
+use crate::key_figures;
 use crate::times::Times;
 
 /// The diameters of the dots for a usable reading (`DOT`) and for an excluded reading (`EXCLUDED_DOT`).
@@ -48,8 +49,10 @@ pub(super) fn draw(
     let Some(recorded) = all().map(|one| one.time).min().zip(all().map(|one| one.time).max()) else {
         return nothing(title, &format!("there are no readings of {} to draw", selection.quantity));
     };
-    let periods = limits.iter().filter(|_| has_times);
-    let (first, last) = periods.fold(recorded, |ends, one| with_period(ends, one.asked, selection));
+    // A requirement on a waveform has no period, and its extremes have no times.
+    let timed: Vec<&Limits<'_>> =
+        limits.iter().filter(|one| has_times && key_figures::has_times(one.asked)).collect();
+    let (first, last) = timed.iter().fold(recorded, |ends, one| with_period(ends, one.asked, selection));
     // Limit how far the chart extends around the period, so that the period keeps at least a third of the
     // width.
     let reach = first.abs_diff(last);
@@ -109,9 +112,9 @@ pub(super) fn draw(
     draw_levels(&mut frame, levels);
     if has_times {
         if !selection.shows_outside {
-            draw_period(&mut frame, &x, &limits);
+            draw_period(&mut frame, &x, &timed);
         }
-        limits.iter().take(1).for_each(|one| one.draw_extremes(&mut frame, &x));
+        timed.iter().take(1).for_each(|one| one.draw_extremes(&mut frame, &x));
         frame.x_axis(&x.ticks(times), &times.name());
     } else {
         frame.x_axis(
@@ -139,7 +142,7 @@ fn with_period(
 }
 
 /// Fades the time that no requirement covers.
-fn draw_period(frame: &mut Frame, x: &TimeAxis, limits: &[Limits<'_>]) {
+fn draw_period(frame: &mut Frame, x: &TimeAxis, limits: &[&Limits<'_>]) {
     let periods = limits.iter().map(|one| (one.asked.from, one.asked.until));
     let Some((from, until)) = periods.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))) else { return };
     for (left, right) in [(x.first, from), (until, x.last)].into_iter().filter(|(left, right)| left < right) {

@@ -1,52 +1,94 @@
-//! Draws a scatter plot of one quantity against another. Each point pairs two readings that the same
-//! instrument took at the same time.
+//! Draws a scatter plot of one quantity against another. `findings` pairs the readings of points, steps and
+//! rows. Two time series are paired here, where one instrument read both at the same time.
 
 use std::collections::{BTreeSet, HashMap};
 
+use inquisitor_findings::finding::Finding;
+use inquisitor_findings::format::counted;
 use inquisitor_findings::numbers::Number;
+use inquisitor_findings::{PairedSeries, Pairs};
 use inquisitor_values::Timestamp;
 
 use super::axis::{Axis, padded, range};
 use super::data::Selection;
 use super::frame::{Frame, Key, nothing, with_unit};
-use crate::drawing::{Drawing, Point};
+use crate::drawing::{Drawing, Ink};
 
 /// Diameter of a dot.
 const DOT: f64 = 4.5;
 
-pub(super) fn draw(title: &str, of_x: &Selection<'_, '_>, of_y: &Selection<'_, '_>) -> Drawing {
+/// Draws readings that `findings` has paired. `instruments` selects among the instruments. A series that
+/// belongs to no single instrument is always drawn.
+pub(super) fn draw_paired(
+    title: &str,
+    (x_name, y_name): (&str, &str),
+    pairs: &Pairs,
+    instruments: Option<&[String]>,
+    finding: &Finding,
+) -> Drawing {
+    let is_wanted = |series: &&PairedSeries| {
+        let is_instrument = finding.instruments.iter().any(|one| one.instrument == series.name);
+        !is_instrument || instruments.is_none_or(|wanted| wanted.contains(&series.name))
+    };
+    let series: Vec<&PairedSeries> = pairs.series.iter().filter(is_wanted).collect();
+    let ink = |position: usize| if position < Ink::SERIES { Ink::Series(position) } else { Ink::Quiet };
+    let clouds: Vec<(Ink, &[(f64, f64)])> =
+        series.iter().enumerate().map(|(position, one)| (ink(position), one.values.as_slice())).collect();
+    let labels = (with_unit(x_name, &pairs.x_unit), with_unit(y_name, &pairs.y_unit));
+    let Some(mut frame) = scatter(title, &labels, &clouds) else {
+        return nothing(title, &format!("no reading of {y_name} can be paired with one of {x_name}"));
+    };
+    for (position, one) in series.iter().enumerate().take(Ink::SERIES) {
+        frame.explain(Key::Dot(ink(position), 6.0), one.name.as_str());
+    }
+    if series.len() > Ink::SERIES {
+        frame.explain(Key::Dot(Ink::Quiet, 6.0), counted(series.len() - Ink::SERIES, "other instrument"));
+    }
+    frame.finish()
+}
+
+/// Draws the readings that one instrument took of both quantities at the same time.
+pub(super) fn draw_by_time(title: &str, of_x: &Selection<'_, '_>, of_y: &Selection<'_, '_>) -> Drawing {
     let is_usable = |one: &Number<'_>| !one.is_excluded && one.value.is_finite();
     let xs: HashMap<(&str, Timestamp), f64> =
         of_x.readings().filter(is_usable).map(|one| ((one.instrument, one.time), one.value)).collect();
-    let pairs = || {
-        of_y.readings()
-            .filter(is_usable)
-            .filter_map(|y| Some((y.instrument, *xs.get(&(y.instrument, y.time))?, y.value)))
-    };
-    let Some((x_range, y_range)) = range(pairs().map(|pair| pair.1)).zip(range(pairs().map(|pair| pair.2)))
-    else {
-        return nothing(
-            title,
-            &format!("no instrument read {} and {} at the same moment", of_x.quantity, of_y.quantity),
-        );
-    };
-    let mut frame = Frame::new(title, &with_unit(&of_y.quantity, &of_y.unit), padded(y_range), 0.0);
-    let (low, high) = padded(x_range);
-    let x = Axis::new(low, high, frame.left, frame.right);
-    // Skip a dot that another dot of the same instrument would cover.
-    let (mut cells, mut dots) = (BTreeSet::new(), HashMap::<&str, Vec<Point>>::new());
-    for (instrument, x_value, y_value) in pairs() {
-        let at = (x.at(x_value), frame.y.at(y_value));
-        if cells.insert((instrument, [at.0, at.1].map(|at| (2.0 * at / DOT) as i64))) {
-            dots.entry(instrument).or_default().push(at);
+    let mut pairs: HashMap<&str, Vec<(f64, f64)>> = HashMap::new();
+    for y in of_y.readings().filter(is_usable) {
+        if let Some(x) = xs.get(&(y.instrument, y.time)) {
+            pairs.entry(y.instrument).or_default().push((*x, y.value));
         }
     }
     let mut records = of_y.records();
-    records.series.retain(|series| dots.contains_key(series.name));
-    for series in records.series.iter().rev() {
-        frame.drawing.dots(dots.remove(series.name).unwrap_or_default(), DOT, series.ink);
-    }
-    frame.x_axis(&x.numbers(), &with_unit(&of_x.quantity, &of_x.unit));
+    records.series.retain(|series| pairs.contains_key(series.name));
+    let clouds: Vec<(Ink, &[(f64, f64)])> =
+        records.series.iter().map(|series| (series.ink, pairs[series.name].as_slice())).collect();
+    let labels = (with_unit(&of_x.quantity, &of_x.unit), with_unit(&of_y.quantity, &of_y.unit));
+    let Some(mut frame) = scatter(title, &labels, &clouds) else {
+        let why = format!("no instrument read {} and {} at the same moment", of_x.quantity, of_y.quantity);
+        return nothing(title, &why);
+    };
     frame.explain_records(&records, &of_y.unit, |ink| Key::Dot(ink, 6.0));
     frame.finish()
+}
+
+/// Draws the axes and the dots, with the first cloud on top. Returns `None` if there is no pair.
+fn scatter(
+    title: &str,
+    (x_label, y_label): &(String, String),
+    clouds: &[(Ink, &[(f64, f64)])],
+) -> Option<Frame> {
+    let all = || clouds.iter().flat_map(|(_, pairs)| *pairs);
+    let (low, high) = padded(range(all().map(|pair| pair.0))?);
+    let mut frame = Frame::new(title, y_label, padded(range(all().map(|pair| pair.1))?), 0.0);
+    let x = Axis::new(low, high, frame.left, frame.right);
+    let y = frame.y;
+    for (ink, pairs) in clouds.iter().rev() {
+        // Skip a dot that another dot of the same cloud would cover.
+        let mut cells = BTreeSet::new();
+        let dots = pairs.iter().map(|pair| (x.at(pair.0), y.at(pair.1)));
+        let visible = dots.filter(|at| cells.insert([at.0, at.1].map(|at| (2.0 * at / DOT) as i64)));
+        frame.drawing.dots(visible, DOT, *ink);
+    }
+    frame.x_axis(&x.numbers(), x_label);
+    Some(frame)
 }

@@ -10,11 +10,10 @@ use serde::Serialize;
 
 use super::data::Selection;
 use super::limits::Limits;
-use super::over_time::{self, Mark};
 use super::reduced::{Reading, Reduced};
-use super::{MAX_POINTS, frame};
+use super::{MAX_POINTS, draw_quantity};
 use crate::drawing::Ink;
-use crate::text::capitalized;
+use crate::key_figures;
 use crate::times::Times;
 
 /// The maximum number of points in all lines together. This bounds the size of the data.
@@ -109,8 +108,10 @@ impl Plot {
             points: line(selection.parts(series), x),
             excluded: line([series.excluded.kept.as_slice()].into_iter(), x),
         });
-        let timed =
-            selection.requirements.iter().filter(|asked| has_times && asked.until != Timestamp::EPOCH);
+        let timed = selection
+            .requirements
+            .iter()
+            .filter(|asked| has_times && key_figures::has_times(asked) && asked.until != Timestamp::EPOCH);
         let periods = timed.map(|asked| (milliseconds(asked.from), milliseconds(asked.until)));
         let mut plot = Self {
             unit: format::unit(&selection.unit),
@@ -133,10 +134,8 @@ impl Plot {
 
     /// Returns the plot as an SVG document, drawn the same way as in reports.
     pub fn svg(quantity: &str, finding: &Finding, numbers: &Numbers<'_>, times: &Times) -> String {
-        let selection =
-            Selection::of_quantity(Some(quantity), None, finding, numbers).numbered_if_simultaneous();
-        let title = capitalized(&frame::with_unit(&selection.quantity, &selection.unit));
-        over_time::draw(&title, "", &selection, Mark::Lines, times).svg(&title)
+        let (title, drawing) = draw_quantity(quantity, finding, numbers, times);
+        drawing.svg(&title)
     }
 
     fn add(&mut self, limits: &Limits<'_>, selection: &Selection<'_, '_>) {

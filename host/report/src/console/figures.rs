@@ -4,6 +4,7 @@ use inquisitor_findings::finding::{Categorical, Contribution, DerivedFinding, Es
 use inquisitor_findings::format;
 
 use super::page::{BOLD, DIM, DOUBTFUL, INDENT, MAX_LINES, PLAIN, Page, Piece, name, plain};
+use crate::points::other_derived;
 use crate::text::{self, printable};
 use crate::times::Times;
 use crate::wording::{Reader, difference_unit, fields};
@@ -76,7 +77,7 @@ fn remarks(estimate: &Estimate, times: &Times, reader: Reader<'_>) -> String {
 }
 
 pub(super) fn derived(page: &mut Page, finding: &Finding, reader: Reader<'_>) {
-    if finding.derived.is_empty() {
+    if other_derived(finding).next().is_none() {
         return;
     }
     page.section("Derived", "value ± expanded uncertainty (95 %)");
@@ -96,7 +97,7 @@ pub(super) fn derived(page: &mut Page, finding: &Finding, reader: Reader<'_>) {
             }
         }
     };
-    page.columns(&finding.derived.iter().map(row).collect::<Vec<_>>(), "quantity", "quantities");
+    page.columns(&other_derived(finding).map(row).collect::<Vec<_>>(), "quantity", "quantities");
 }
 
 pub(super) fn tests(page: &mut Page, finding: &Finding) {

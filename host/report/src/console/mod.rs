@@ -5,10 +5,11 @@ mod advice;
 mod belief;
 mod figures;
 mod page;
+mod points;
 mod requirements;
 mod troubles;
 
-use inquisitor_findings::finding::Verdict;
+use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::format::counted_as;
 use unicode_width::UnicodeWidthStr;
 
@@ -17,7 +18,7 @@ use crate::files::{self, Account};
 use crate::text::printable;
 use crate::times::Times;
 use crate::wording::{self, Reader};
-use crate::{Audience, Summary, verdict};
+use crate::{Audience, Summary, failed_cleanups, verdict};
 
 /// The minimum width in columns. Nothing can be aligned in less.
 const MIN_WIDTH: usize = 40;
@@ -43,7 +44,11 @@ fn write(input: &Summary<'_>, audience: Audience, mut page: Page, times: &Times)
     let finding = input.finding;
     let accounts = files::accounts(input.steps, times);
     let reader = Reader::new(audience, times);
+    for warning in failed_cleanups(input.steps) {
+        page.line(0, INDENT, &[(BAD.bold(), warning)]);
+    }
     head(&mut page, input, reader);
+    inputs(&mut page, finding);
     advice::all(&mut page, finding, reader);
     // For a user of `check`, show first how the files were interpreted, because that user has not seen it
     // yet.
@@ -51,6 +56,7 @@ fn write(input: &Summary<'_>, audience: Audience, mut page: Page, times: &Times)
         files_read(&mut page, &accounts, audience);
     }
     requirements::all(&mut page, finding, audience, times);
+    points::all(&mut page, finding);
     belief::belief(&mut page, input, times);
     figures::estimates(&mut page, finding, times, reader);
     figures::derived(&mut page, finding, reader);
@@ -111,6 +117,20 @@ fn head(page: &mut Page, input: &Summary<'_>, reader: Reader<'_>) {
             page.line(INDENT, INDENT, &[(DIM, format!("and {} more", sentences.len() - most))]);
         }
     }
+}
+
+fn inputs(page: &mut Page, finding: &Finding) {
+    if finding.inputs.is_empty() {
+        return;
+    }
+    let inputs: Vec<String> =
+        finding.inputs.iter().map(|one| format!("{} = {}", one.name, one.text())).collect();
+    page.text.push('\n');
+    page.line(
+        0,
+        INDENT,
+        &[(BOLD, "Inputs".to_owned()), plain(format!("  {}", printable(&inputs.join(", "))))],
+    );
 }
 
 fn foot(page: &mut Page, input: &Summary<'_>) {

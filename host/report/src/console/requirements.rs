@@ -1,11 +1,12 @@
 //! The figures of each requirement.
 
-use inquisitor_findings::finding::{Decision, Finding, RequirementFinding};
+use inquisitor_findings::finding::{Decision, Finding, RequirementFinding, SubjectFinding};
 use inquisitor_findings::format;
 
 use super::page::{BAD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, Page, Piece, name, plain};
 use crate::Audience;
 use crate::key_figures::{self, KeyFigures};
+use crate::points;
 use crate::text::printable;
 use crate::times::Times;
 use crate::verdict::worst_first;
@@ -16,28 +17,34 @@ const MAX_REASONS: usize = 5;
 
 pub(super) fn all(page: &mut Page, finding: &Finding, audience: Audience, times: &Times) {
     for asked in worst_first(finding).into_iter().take(MAX_LINES) {
-        one(page, asked, audience, times);
+        one(page, finding, asked, audience, times);
     }
     page.rest(finding.requirements.len(), "requirement", "requirements");
 }
 
-fn one(page: &mut Page, asked: &RequirementFinding, audience: Audience, times: &Times) {
+fn one(page: &mut Page, finding: &Finding, asked: &RequirementFinding, audience: Audience, times: &Times) {
     let id = if asked.id == asked.quantity { String::new() } else { format!("{}: ", name(&asked.id)) };
     page.section(
         "Requirement",
         &printable(&format!("{id}{} {}", name(&asked.quantity), answer::limits(asked))),
     );
-    if let Some(period) = key_figures::period(asked, times) {
+    let is_by_point = points::is_judged_by_point(finding, asked);
+    if !is_by_point && let Some(period) = key_figures::period(asked, times) {
         let zone = if times.is_as_written() { ", times as written" } else { "" };
         page.line(INDENT, 2 * INDENT, &[(DIM, format!("{period}{zone}"))]);
     }
     let scale = Scale::of(asked);
     let figures = KeyFigures::of(asked, &scale);
-    page.columns(
-        &figures.iter().map(|one| row(one, &scale)).collect::<Vec<_>>(),
-        "instrument",
-        "instruments",
-    );
+    let mut rows = Vec::new();
+    for one in &figures {
+        let cells = if is_by_point {
+            vec![one.range(), Some(points::tally(finding, asked, &one.subject.subject))]
+        } else {
+            over_time(one, &scale)
+        };
+        rows.push(row(one.subject, cells));
+    }
+    page.columns(&rows, "instrument", "instruments");
 
     let reader = Reader::new(audience, times);
     let headline = answer::short(asked, reader);
@@ -63,28 +70,29 @@ fn one(page: &mut Page, asked: &RequirementFinding, audience: Audience, times: &
 }
 
 /// Returns the row that shows the decision and the key figures for one instrument.
-fn row(figures: &KeyFigures<'_>, scale: &Scale) -> Vec<Piece> {
-    let subject = figures.subject;
+fn row(subject: &SubjectFinding, cells: Vec<Option<String>>) -> Vec<Piece> {
     let (style, mark) = match subject.decision {
         Decision::Conforms => (GOOD, "✓"),
         Decision::Undecided => (DOUBTFUL, "?"),
         Decision::DoesNotConform => (BAD, "✗"),
     };
+    let mut row = vec![(style, format!("{mark} {}", subject.decision.name())), plain(name(&subject.subject))];
+    row.extend(cells.into_iter().flatten().map(|cell| plain(printable(&cell))));
+    row
+}
+
+/// Returns the key figures of a subject that is judged over time.
+fn over_time(figures: &KeyFigures<'_>, scale: &Scale) -> Vec<Option<String>> {
     let labelled =
         |label: &str, number: String| format!("{label} {}", format::with_unit(&number, scale.unit()));
     let troubles = [
         figures.out_of_range().map(|amount| format!("{amount} out of range")),
         figures.unseen().map(|time| format!("{time} not seen")),
     ];
-    let cells = [
+    vec![
         figures.range(),
         figures.mean().map(|mean| labelled("mean", mean)),
         figures.kinetic_temperature().map(|kinetic| labelled("MKT", kinetic)),
         troubles.into_iter().flatten().reduce(|a, b| format!("{a}, {b}")),
-    ];
-    let cells = cells.into_iter().flatten().map(|cell| plain(printable(&cell)));
-    [(style, format!("{mark} {}", subject.decision.name())), plain(name(&subject.subject))]
-        .into_iter()
-        .chain(cells)
-        .collect()
+    ]
 }

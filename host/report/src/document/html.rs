@@ -27,14 +27,19 @@ impl Document {
         page.push_str("<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n");
         let title = escape_html(&self.title);
         writeln!(page, "<title>{title}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>")?;
+        let (warnings, body) = self.warnings_and_body();
+        warnings.iter().try_for_each(|block| write(block, page))?;
         writeln!(page, "<header><p>{}</p><h1>{title}</h1></header>", self.kind)?;
-        self.blocks.iter().try_for_each(|block| write(block, page))?;
+        body.iter().try_for_each(|block| write(block, page))?;
         writeln!(page, "<footer>{}</footer>\n</body>\n</html>", escape_html(&self.reference))
     }
 }
 
 fn write(block: &Block, page: &mut String) -> fmt::Result {
     match block {
+        Block::Warning(text) => {
+            writeln!(page, "<p class=\"answer bad\" role=\"alert\"><b>{}</b></p>", escape_html(text))
+        }
         Block::Heading(level, heading) => writeln!(page, "<h{level}>{}</h{level}>", inline(heading)),
         Block::Paragraph(paragraph) => writeln!(page, "<p>{}</p>", inline(paragraph)),
         Block::Note(note) => writeln!(page, "<p class=\"note\">{}</p>", inline(note)),

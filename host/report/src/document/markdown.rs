@@ -8,9 +8,16 @@ use crate::wording;
 
 impl Document {
     pub(crate) fn markdown(&self) -> String {
-        let mut text = format!("# {}\n", escape(&self.title));
+        let (warnings, body) = self.warnings_and_body();
+        let mut text = String::new();
+        for warning in warnings {
+            // Writing to a string cannot fail.
+            let _ = write(warning, &mut text);
+            text.push('\n');
+        }
+        text.push_str(&format!("# {}\n", escape(&self.title)));
         let is_drawn_only = |block: &&Block| matches!(block, Block::Chart { file: None, .. });
-        for block in self.blocks.iter().filter(|block| !is_drawn_only(block)) {
+        for block in body.iter().filter(|block| !is_drawn_only(block)) {
             text.push('\n');
             // Writing to a string cannot fail.
             let _ = write(block, &mut text);
@@ -21,6 +28,7 @@ impl Document {
 
 fn write(block: &Block, text: &mut String) -> fmt::Result {
     match block {
+        Block::Warning(warning) => writeln!(text, "**{}**", escape(warning)),
         Block::Heading(level, heading) => {
             writeln!(text, "{} {}", "#".repeat(usize::from(*level)), escape(heading))
         }

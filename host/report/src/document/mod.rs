@@ -26,9 +26,19 @@ pub(crate) struct Document {
     pub(crate) blocks: Vec<Block>,
 }
 
+impl Document {
+    /// Splits the blocks into the leading warnings, which stand above the title, and the rest.
+    fn warnings_and_body(&self) -> (&[Block], &[Block]) {
+        let warnings = self.blocks.iter().take_while(|block| matches!(block, Block::Warning(_)));
+        self.blocks.split_at(warnings.count())
+    }
+}
+
 /// A piece of a report. Every text is plain, so anything that looks like markup is shown literally.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Block {
+    /// A warning that nobody may miss. At the start of a document, it stands above the title.
+    Warning(String),
     /// A heading of level 2 or 3.
     Heading(u8, String),
     Paragraph(String),

@@ -181,6 +181,11 @@ impl Drawing {
         self.lines(points.into_iter().map(|point| vec![point]).collect(), Pen::new(ink, diameter));
     }
 
+    pub(crate) fn rings(&mut self, points: &[Point], diameter: f64, ink: Ink) {
+        self.dots(points.iter().copied(), diameter, ink);
+        self.dots(points.iter().copied(), diameter - 3.5, Ink::Paper);
+    }
+
     pub(crate) fn areas(&mut self, polygons: Vec<Vec<Point>>, ink: Ink, opacity: f64) {
         if !polygons.is_empty() {
             self.shapes.push(Shape::Areas(polygons, ink, opacity));

@@ -7,7 +7,7 @@ use super::Report;
 use crate::document::Block;
 use crate::wording::figures::EQUIVALENCE;
 use crate::wording::{difference_unit, fields};
-use crate::{ReportError, chart, text};
+use crate::{ReportError, chart, points, text};
 
 /// Returns the estimates, except those that combine instruments at different locations. A mean over different
 /// locations is meaningless.
@@ -91,7 +91,7 @@ impl Report<'_, '_> {
             ("Value ± expanded uncertainty (95 %)", false),
             ("95 % of the Monte Carlo trials", false),
         ];
-        self.section("Derived quantities", &header, finding.derived.iter().map(row).collect());
+        self.section("Derived quantities", &header, points::other_derived(finding).map(row).collect());
     }
 
     /// Adds a table with each instrument's contribution to an estimate and its difference from that estimate.
@@ -230,7 +230,7 @@ impl Report<'_, '_> {
             self.heading("Charts");
         }
         for (visualization, file) in visualizations.iter().zip(chart::chart_file_names(visualizations)) {
-            let (title, drawing) = chart::draw(visualization, self.finding, self.numbers, self.times)?;
+            let (title, drawing) = chart::draw(visualization, self.input, self.numbers, self.times)?;
             self.blocks.push(Block::Chart { title, file: Some(file), drawing });
         }
         Ok(())

@@ -4,10 +4,10 @@
 use inquisitor_findings::finding::Verdict;
 use inquisitor_findings::format::{self, counted_as};
 
-use super::Report;
+use super::{Report, fact};
 use crate::changes::changes;
 use crate::document::{Block, Cell};
-use crate::{text, verdict, wording};
+use crate::{points, text, verdict, wording};
 
 /// The maximum number of short verdicts, results or other sentences at the top of a report. The remaining
 /// ones appear in later sections.
@@ -17,6 +17,10 @@ impl Report<'_, '_> {
     pub(super) fn head(&mut self) {
         let finding = self.finding;
         let reader = self.reader();
+        if !finding.inputs.is_empty() {
+            let inputs = finding.inputs.iter().map(|input| fact(&input.name, input.text()));
+            self.blocks.push(Block::Facts(inputs.collect()));
+        }
         let headlines = verdict::headlines(finding, reader);
         let more = headlines.len().saturating_sub(MAX_ANSWERS);
         let headline = |(decision, text): (_, String)| Cell { text, tone: Some(decision) };
@@ -61,7 +65,7 @@ impl Report<'_, '_> {
 
     /// Returns a sentence for each measured value, starting with the derived quantities.
     fn results(&self) -> impl Iterator<Item = String> {
-        let derived = self.finding.derived.iter().filter_map(|one| {
+        let derived = points::other_derived(self.finding).filter_map(|one| {
             let result = one.result.as_ref()?;
             Some((
                 &one.quantity,

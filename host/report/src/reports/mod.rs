@@ -8,6 +8,7 @@ mod excluded;
 mod figures;
 mod head;
 mod instruments;
+mod points;
 mod requirement;
 mod stretches;
 mod subject;
@@ -21,7 +22,7 @@ use crate::document::{Block, Cell, Document, Table};
 use crate::parameters::ArtifactOptions;
 use crate::times::Times;
 use crate::wording::Reader;
-use crate::{ReportError, ReportInput, console};
+use crate::{ReportError, ReportInput, console, failed_cleanups};
 
 /// The width in columns of the summary when it is part of a report.
 const CONSOLE_WIDTH: usize = 100;
@@ -53,12 +54,14 @@ impl<'a, 'n> Report<'a, 'n> {
     }
 
     pub(crate) fn write(mut self, kind: ArtifactKind, title: &str) -> Result<Document, ReportError> {
+        self.blocks.extend(failed_cleanups(self.input.steps).into_iter().map(Block::Warning));
         let kind = match kind {
             ArtifactKind::ExecutiveSummary => {
                 self.executive_summary();
                 "Executive summary"
             }
-            ArtifactKind::DetailedReport => {
+            // `render` hands a certificate to its own module, so none arrives here.
+            ArtifactKind::DetailedReport | ArtifactKind::CalibrationCertificate => {
                 self.detailed_report()?;
                 "Detailed report"
             }
@@ -86,6 +89,7 @@ impl<'a, 'n> Report<'a, 'n> {
         self.head();
         self.subject();
         self.requirements(false);
+        self.points();
         self.belief();
         self.estimates();
         self.derived();
@@ -101,6 +105,7 @@ impl<'a, 'n> Report<'a, 'n> {
         self.head();
         self.subject();
         self.requirements(false);
+        self.points();
         self.belief();
         self.estimates();
         self.derived();
@@ -130,6 +135,7 @@ impl<'a, 'n> Report<'a, 'n> {
         self.head();
         self.subject();
         self.requirements(true);
+        self.points();
         self.belief();
         self.estimates();
         self.derived();

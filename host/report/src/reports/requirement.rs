@@ -1,15 +1,16 @@
 //! The report's sections on a requirement: its limits, its chart, its key figures and its decision rule.
 
-use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding};
+use inquisitor_findings::finding::{Decision, Extreme, PairedBy, RequirementFinding};
 use inquisitor_findings::format;
 use inquisitor_values::TimeSpan;
 
 use super::{Report, fact};
-use crate::chart;
 use crate::document::{Block, Cell, Figure};
 use crate::key_figures::{self, KeyFigures, has_times};
+use crate::points::is_judged_by_point;
 use crate::verdict::worst_first;
 use crate::wording::{Scale, answer, rule};
+use crate::{chart, text};
 
 /// The maximum number of requirements that get a chart. Those with the worst answers come first.
 const MAX_CHARTS: usize = 10;
@@ -17,24 +18,56 @@ const MAX_CHARTS: usize = 10;
 impl Report<'_, '_> {
     pub(super) fn requirements(&mut self, with_charts: bool) {
         let finding = self.finding;
+        let mut waveforms = Vec::new();
         for (position, asked) in worst_first(finding).into_iter().enumerate() {
             if finding.requirements.len() > 1 {
                 self.heading(&format!("Requirement {}: {}", asked.id, asked.decision.name()));
             }
             self.terms(asked);
+            if is_judged_by_point(finding, asked) {
+                if position < MAX_CHARTS {
+                    self.point_chart(asked);
+                }
+                continue;
+            }
             if with_charts && position < MAX_CHARTS {
-                // Draw the readings from before and after the requirement's period only if the inquiry is not
-                // continuous. In a continuous inquiry, those readings belong to other reports.
-                let is_finished = !self.input.plan.is_continuous();
-                let (title, drawing) =
-                    chart::draw_requirement(asked, finding, self.numbers, self.times, is_finished);
-                let file = chart::file_of(&asked.quantity, &self.input.plan.analysis.visualizations, finding);
-                self.blocks.push(Block::Chart { title, file, drawing });
+                self.requirement_chart(asked, &mut waveforms);
             }
             let scale = Scale::of(asked);
             match KeyFigures::of(asked, &scale).as_slice() {
                 [only] => self.figures_of_one(asked, &scale, only),
                 several => self.figures_of_several(asked, &scale, several),
+            }
+        }
+    }
+
+    /// Adds the chart of a requirement. `waveforms` lists the waveforms that earlier requirements have drawn.
+    fn requirement_chart(&mut self, asked: &RequirementFinding, waveforms: &mut Vec<String>) {
+        let finding = self.finding;
+        let visualizations = &self.input.plan.analysis.visualizations;
+        let file_of = |quantity: &str| chart::file_of(quantity, visualizations, finding);
+        match (asked.paired_by, &asked.expression) {
+            // A figure of a waveform, such as its rise time, is one number. The waveform says more.
+            (Some(PairedBy::Call), Some(_)) => {
+                for record in &asked.records {
+                    let quantity = &record.quantity;
+                    if !waveforms.contains(quantity) && !text::is_required(finding, quantity) {
+                        waveforms.push(quantity.clone());
+                        let (title, drawing) =
+                            chart::draw_quantity(quantity, finding, self.numbers, self.times);
+                        self.blocks.push(Block::Chart { title, file: file_of(quantity), drawing });
+                    }
+                }
+            }
+            // The finding keeps no curve of a formula whose inputs pair by step or by row.
+            (Some(_), Some(_)) => {}
+            _ => {
+                // Draw the readings from before and after the requirement's period only if the inquiry is not
+                // continuous. In a continuous inquiry, those readings belong to other reports.
+                let is_finished = !self.input.plan.is_continuous();
+                let (title, drawing) =
+                    chart::draw_requirement(asked, finding, self.numbers, self.times, is_finished);
+                self.blocks.push(Block::Chart { title, file: file_of(&asked.quantity), drawing });
             }
         }
     }
@@ -54,12 +87,14 @@ impl Report<'_, '_> {
         };
         let required = format!("{}{formula} {}{place}{allowances}", asked.quantity, answer::limits(asked));
         let mut facts = vec![fact("Required", required)];
-        facts.extend(key_figures::period(asked, self.times).map(|period| {
+        if is_judged_by_point(self.finding, asked) {
+            facts.extend(self.point_facts(asked));
+        } else if let Some(period) = key_figures::period(asked, self.times) {
             let zone = if self.times.is_as_written() { ", times as written" } else { "" };
             let length = Some(asked.from.abs_diff(asked.until)).filter(|length| *length > TimeSpan::ZERO);
             let length = length.map(|length| format!(" ({})", format::elapsed(length))).unwrap_or_default();
-            fact("Period", format!("{period}{length}{zone}"))
-        }));
+            facts.push(fact("Period", format!("{period}{length}{zone}")));
+        }
         facts.push(fact("Rule", answer::rule_in_words(asked)));
         self.blocks.push(Block::Facts(facts));
     }
@@ -124,7 +159,11 @@ impl Report<'_, '_> {
             });
         }
         let is_one_record = asked.combination.is_none() && asked.expression.is_none();
-        let name = if is_one_record { "Readings judged" } else { "Moments judged" };
+        let name = match (is_one_record, asked.paired_by) {
+            (true, _) => "Readings judged",
+            (false, Some(_)) => "Values judged",
+            (false, None) => "Moments judged",
+        };
         figures.extend(subject.readings.map(|readings| figure(name, readings.to_string(), String::new())));
         figures.push(match uncertainty(scale, one) {
             Some(expanded) => figure("Uncertainty", expanded, "95 %, at the extremes".to_owned()),

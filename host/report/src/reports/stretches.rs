@@ -8,6 +8,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use super::Report;
 use crate::document::Block;
 use crate::key_figures::has_times;
+use crate::points::is_judged_by_point;
 use crate::verdict::worst_first;
 use crate::wording::Scale;
 use crate::{text, wording};
@@ -32,6 +33,9 @@ impl Report<'_, '_> {
         for asked in worst_first(self.finding) {
             let scale = Scale::of(asked);
             self.reasons(asked, &scale);
+            if is_judged_by_point(self.finding, asked) {
+                continue;
+            }
             self.excursions(asked, &scale);
             self.allowances(asked, &scale);
             self.gaps(asked);

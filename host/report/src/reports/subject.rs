@@ -35,7 +35,11 @@ impl Report<'_, '_> {
             facts.extend(known.map(|((name, _), text)| fact(name, text)));
         }
         self.blocks.extend((!facts.is_empty()).then_some(Block::Facts(facts)));
-        self.table(&HEADER, rows);
+        let mut header = HEADER;
+        if plan.is_procedure() {
+            header[0].0 = "Instrument";
+        }
+        self.table(&header, rows);
     }
 
     /// Returns the logger details from each file that the instrument `id` read.

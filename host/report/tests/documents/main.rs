@@ -14,6 +14,8 @@ mod common;
 mod console;
 mod pages;
 mod pdf;
+mod points;
 mod readers;
 mod reports;
+mod results;
 mod stored;

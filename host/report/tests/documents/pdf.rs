@@ -49,7 +49,7 @@ fn string(written: &str) -> Vec<u8> {
 }
 
 /// Extracts the text lines of each page as a PDF viewer would, through the fonts' Unicode maps.
-fn pages(case: &Case) -> Vec<Vec<String>> {
+pub(crate) fn pages(case: &Case) -> Vec<Vec<String>> {
     let streams = streams(case);
     let code = |written: &[u8]| u16::from_be_bytes([written[0], written[1]]);
     let map = |stream: &String| -> BTreeMap<u16, u16> {

@@ -35,11 +35,15 @@ fn paragraph(style: Style, text: &str) -> Vec<Drawing> {
 
 pub(super) fn title(document: &Document) -> Strips {
     let column = Column::new(0.0, WIDTH).with(BODY.with_ink(Ink::Muted), document.kind);
-    strips(0.0, set(&[column.with(Style::new(18.0, Ink::Text).bold(), &document.title)], 0.0, |_| {}))
+    strips(12.0, set(&[column.with(Style::new(18.0, Ink::Text).bold(), &document.title)], 0.0, |_| {}))
 }
 
 pub(super) fn of(block: &Block) -> Strips {
     match block {
+        Block::Warning(text) => {
+            let column = Column::new(15.0, WIDTH - 27.0).with(Style::new(11.0, Ink::Bad).bold(), text);
+            highlighted(column, Ink::Bad)
+        }
         Block::Heading(2, text) => strips(13.0, paragraph(Style::new(12.0, Ink::Text).bold(), text)),
         Block::Heading(_, text) => strips(11.0, paragraph(BODY.bold(), text)),
         Block::Paragraph(text) => strips(6.0, paragraph(BODY, text)),
@@ -52,11 +56,7 @@ pub(super) fn of(block: &Block) -> Strips {
                 column = column.with(Style::new(11.0, self::ink(one.tone, Ink::Text)).bold(), &one.text);
             }
             let column = sentences.iter().fold(column, |column, sentence| column.with(BODY, sentence));
-            let background = |part: &mut Drawing| {
-                part.area((0.0, 0.0), (WIDTH, part.height), ink, 0.08);
-                part.area((0.0, 0.0), (3.5, part.height), ink, 1.0);
-            };
-            strips(8.0, set(&[column], 9.0, background))
+            highlighted(column, ink)
         }
         Block::Advice(lines) => pairs(lines, BODY.bold()),
         Block::Facts(facts) => pairs(facts, BODY.with_ink(Ink::Muted)),
@@ -76,6 +76,15 @@ pub(super) fn of(block: &Block) -> Strips {
         }
         Block::Signatures(roles) => strips(4.0, [signatures(roles)]),
     }
+}
+
+/// Lays out a column in a tinted box with a bar on its left.
+fn highlighted(column: Column, ink: Ink) -> Strips {
+    let background = |part: &mut Drawing| {
+        part.area((0.0, 0.0), (WIDTH, part.height), ink, 0.08);
+        part.area((0.0, 0.0), (3.5, part.height), ink, 1.0);
+    };
+    strips(8.0, set(&[column], 9.0, background))
 }
 
 fn ink(tone: Option<Decision>, otherwise: Ink) -> Ink {

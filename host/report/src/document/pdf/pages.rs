@@ -29,12 +29,16 @@ impl<'a> Pages<'a> {
     pub(super) fn of(document: &'a Document) -> Self {
         let mut pages = Self { pages: Vec::new(), bookmarks: Vec::new(), top: TOP };
         pages.begin_page();
+        let (warnings, body) = document.warnings_and_body();
+        for warning in warnings {
+            pages.add(&blocks::of(warning), None);
+        }
         pages.add(&blocks::title(document), None);
         // A heading stays on the same page as the block after it, and signatures stay with the block before
         // them.
         let together =
             |a: &Block, b: &Block| matches!(a, Block::Heading(..)) || matches!(b, Block::Signatures(_));
-        for group in document.blocks.chunk_by(together) {
+        for group in body.chunk_by(together) {
             let all: Vec<Strips> = group.iter().map(blocks::of).collect();
             let before_last = all.iter().rev().skip(1).map(|one| one.margin + height(&one.strips));
             let last = all.last().map_or(0.0, |last| {

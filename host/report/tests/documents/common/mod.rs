@@ -1,6 +1,8 @@
 //! The inquiries that the tests of this crate render. Their findings are computed by the real engine.
 #![allow(dead_code, clippy::unwrap_used, clippy::cast_precision_loss)]
 
+pub(crate) mod bench;
+
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use std::sync::atomic::AtomicBool;
@@ -235,6 +237,7 @@ fn shipment_plan() -> Plan {
         unit: Some("Cel".into()),
         min: Some(2.0),
         max: Some(8.0),
+        within: None,
         max_mkt: None,
         of: Some(Subject::EachInstrument),
         instruments: Vec::new(),
@@ -252,6 +255,8 @@ fn shipment_plan() -> Plan {
         planned.quantities = vec!["temperature".into()];
         planned.calibrations = vec![Calibration {
             quantity: Some("temperature".into()),
+            file: None,
+            origin: None,
             offset: None,
             unit: Some("Cel".into()),
             certificate: Some(format!("K-2025-{}", 118 + position)),
