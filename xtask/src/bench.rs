@@ -46,7 +46,7 @@ enum Part {
     Files,
     /// The weight and the time of each page, a chart of a million readings, and the cost of 200 open pages.
     Pages,
-    /// What recording adds to an observation over the network, and verifying the cold-chain example beside running it.
+    /// What recording adds to an observation over the network, and running and verifying the cold-chain example and a waveform.
     Proof,
     /// Three hosts beside three members of etcd: durable writes, linearizable reads, the leader's death. Needs `etcd`.
     Etcd,

@@ -14,19 +14,24 @@ fn finding(example: &str) -> Value {
 }
 
 fn finding_of(example: &str, manifest: &str, code: i32) -> Value {
-    verified_finding(inquisitor(), &repository().join("examples").join(example).join(manifest), code)
+    verified_finding(inquisitor(), &repository().join("examples").join(example).join(manifest), &[], code)
 }
 
 /// The finding of an example that has a script to simulate its devices.
-fn finding_beside(example: &str, simulator: &str) -> Value {
+fn finding_beside(example: &str, simulator: &str, options: &[&str]) -> Value {
     let folder = repository().join("examples").join(example);
-    verified_finding(inquisitor_beside(&folder.join(simulator)), &folder.join("inquiry.yaml"), 0)
+    verified_finding(inquisitor_beside(&folder.join(simulator)), &folder.join("inquiry.yaml"), options, 0)
 }
 
 /// Runs a manifest, and verifies its bundle after the simulated devices are gone.
-fn verified_finding(mut command: Command, manifest: &Path, code: i32) -> Value {
+fn verified_finding(mut command: Command, manifest: &Path, options: &[&str], code: i32) -> Value {
     let bundle = tempfile::NamedTempFile::new().unwrap();
-    command.arg("run").arg(manifest).args(["--output", "json", "--quiet", "--bundle"]).arg(bundle.path());
+    command
+        .arg("run")
+        .arg(manifest)
+        .args(options)
+        .args(["--output", "json", "--quiet", "--bundle"])
+        .arg(bundle.path());
     let ended: Ended = command.output().unwrap().into();
     assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
     assert_agrees(bundle.path());
@@ -89,12 +94,26 @@ fn the_density_from_a_calibrated_balance() {
 
 #[test]
 fn one_of_three_meters_on_a_supply_lies() {
-    assert_holds(&finding_beside("bench-supply", "meters.py"), &expected("bench-supply"), "finding");
+    assert_holds(&finding_beside("bench-supply", "meters.py", &[]), &expected("bench-supply"), "finding");
+}
+
+#[test]
+fn a_supply_follows_its_setpoint() {
+    let finding = finding_beside("supply-sweep", "bench.py", &["--set", "serial=SN13"]);
+    assert_holds(&finding, &expected("supply-sweep"), "finding");
+}
+
+#[test]
+fn a_thermometer_gets_its_certificate() {
+    let folder = tempfile::tempdir().unwrap();
+    let options = ["--set", "serial=SN13", "--artifact-dir", folder.path().to_str().unwrap()];
+    let finding = finding_beside("thermometer-bath", "bath.py", &options);
+    assert_holds(&finding, &expected("thermometer-bath"), "finding");
 }
 
 #[test]
 fn a_tank_by_three_protocols() {
-    assert_holds(&finding_beside("tank", "tank.py"), &expected("tank"), "finding");
+    assert_holds(&finding_beside("tank", "tank.py", &[]), &expected("tank"), "finding");
 }
 
 #[test]

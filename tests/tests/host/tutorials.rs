@@ -32,6 +32,16 @@ fn check_logger_files() {
 }
 
 #[test]
+fn test_a_unit_on_a_bench() {
+    let mut page = Walkthrough::start("tutorials/test-bench.md", &[]);
+    page.follow_until("python3 bench.py");
+    // The test of the example uses the simulator's fixed ports at the same time.
+    page.run(&format!("sed -i 's/15030/{}/g; s/15031/{}/g' bench.py inquiry.yaml", free_port(), free_port()));
+    page.finish();
+    page.run("grep -q 4.8 points.csv && grep -q '<failure' result.xml");
+}
+
+#[test]
 fn watch_a_device() {
     if !has("curl") {
         return;

@@ -65,6 +65,18 @@ const EXAMPLES: &[Example] = &[
         ["meters.py"]
     ),
     example!(
+        "supply-sweep",
+        "A test that sweeps a supply, and leaves it switched off",
+        "python3 bench.py inquisitor run inquiry.yaml --set serial=SN13",
+        ["bench.py"]
+    ),
+    example!(
+        "thermometer-bath",
+        "A calibration in a bath, with its certificate",
+        "python3 bath.py inquisitor run inquiry.yaml --set serial=SN13 --artifact-dir out",
+        ["bath.py"]
+    ),
+    example!(
         "tank",
         "One water level over Modbus, MQTT and HTTP",
         "python3 tank.py inquisitor run inquiry.yaml",
