@@ -120,6 +120,9 @@ async fn nothing_of_another_tenant_is_there() {
                         Method::POST if path.ends_with("/pauses") => {
                             request.json(&json!({"reason": "Cleaning", "until": "2100-01-01T00:00:00Z"}))
                         }
+                        Method::POST if path.ends_with("/answers") => {
+                            request.json(&json!({"step": "connect", "done": true}))
+                        }
                         _ => request,
                     };
                     TestResponse::of(request).await

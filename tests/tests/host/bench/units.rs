@@ -149,6 +149,17 @@ fn yield_and_cpk_count_each_unit_once() {
     insta::assert_snapshot!(station.host.run(["inquiry", "units", "supply"]).stdout);
     assert_eq!(station.host.run(["inquiry", "units", "supply", "--csv"]).stdout.lines().count(), 5);
     assert!(station.page("/procedures/supply/units").contains("66.6 %"));
+
+    station.ask("POST", "/v1/tenants", r#"{"name": "other"}"#);
+    let stranger =
+        station.ask("POST", "/v1/keys", r#"{"name": "Eve", "role": "admin", "tenant": "other"}"#).json();
+    for tenant in ["other", "default"] {
+        let mut client = station.host.client();
+        client.env("INQUISITOR_KEY", stranger["secret"].as_str().unwrap());
+        let refused =
+            Ended::from(client.args(["inquiry", "units", "supply", "--tenant", tenant]).output().unwrap());
+        assert!(refused.code == 1 && refused.stdout.is_empty(), "{refused:?}");
+    }
 }
 
 #[test]
