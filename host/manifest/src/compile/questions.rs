@@ -137,7 +137,7 @@ impl<'a> Compiler<'a> {
         let members = measuring.iter().map(|(id, _)| self.members_of(id).len()).sum();
         self.times_at_points(at, path, &Vec::from_iter(measuring.iter().map(|(id, _)| *id)));
         // An instrument that is only set, such as a supply, gives no readings that could be judged.
-        measuring.retain(|(id, _)| !asked.instruments.is_empty() || self.is_measuring(id));
+        measuring.retain(|(id, _)| !asked.instruments.is_empty() || !self.is_only_set(id));
         if asked.of.is_none() && measuring.len() > 1 {
             let message = format!(
                 "{} instruments may measure {}, and the requirement does not say of whom it must hold",

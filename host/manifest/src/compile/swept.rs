@@ -13,10 +13,12 @@ impl<'a> Compiler<'a> {
         self.manifest.protocol.phases.iter().flat_map(|phase| &phase.for_each)
     }
 
-    /// Returns whether the readings of an instrument count in some phase.
-    pub(super) fn is_measuring(&self, id: &str) -> bool {
+    /// Returns whether steps name an instrument, but its readings count in none of them.
+    pub(super) fn is_only_set(&self, id: &str) -> bool {
         let phases = &self.manifest.protocol.phases;
-        phases.iter().any(|phase| phase.steps.is_none() || measurements(phase, id).next().is_some())
+        let mut steps = phases.iter().flat_map(|phase| phase.steps.iter().flatten());
+        steps.any(|step| step.instrument.as_deref() == Some(id))
+            && phases.iter().all(|phase| phase.steps.is_some() && measurements(phase, id).next().is_none())
     }
 
     /// Refuses a variable with the name of a measured quantity, because a requirement could mean either.
@@ -32,7 +34,7 @@ impl<'a> Compiler<'a> {
                         || steps.any(|step| names_quantity(&step.parameters, name))
                 };
                 let measuring = manifest.instruments.iter().zip(plugins);
-                let found = measuring.filter(|(one, _)| self.is_measuring(&one.id)).find(reads_it);
+                let found = measuring.filter(|(one, _)| !self.is_only_set(&one.id)).find(reads_it);
                 let Some((instrument, _)) = found else { continue };
                 let message = format!(
                     "{} is both a variable and a quantity that {} measures",
