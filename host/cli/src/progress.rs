@@ -119,7 +119,9 @@ fn of_engine(event: Event) -> Option<Progress> {
         Event::Ended { .. } => Progress::Ended,
         // `run` reports these itself, because they must show even with `--quiet`.
         Event::Asked { .. } | Event::CleanupFailed { .. } | Event::WaitingForDevice { .. } => return None,
-        Event::StepWaiting { .. } | Event::Called { .. } | Event::Updated { .. } | Event::StateChanged(_) => return None,
+        Event::StepWaiting { .. } | Event::Called { .. } | Event::Updated { .. } | Event::StateChanged(_) => {
+            return None;
+        }
     })
 }
 

@@ -12,13 +12,13 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Capabilities;
 use inquisitor_values::{Failure, InquiryId};
 use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, timeout_at};
-use inquisitor_manifest::plan::Plan;
 
 /// The longest time that a call waits for a device, regardless of the manifest's attempt timeout.
 const LONGEST_WAIT: Duration = Duration::from_secs(1800);
@@ -103,7 +103,8 @@ impl Devices {
 
     /// Returns a device that both sets contain, and that at least one of them marks as exclusive.
     pub fn conflict_with(&self, others: &Self) -> Option<&Device> {
-        let conflicts = |(device, mine): &(&Device, bool)| others.0.get(device).is_some_and(|theirs| *mine || *theirs);
+        let conflicts =
+            |(device, mine): &(&Device, bool)| others.0.get(device).is_some_and(|theirs| *mine || *theirs);
         self.iter().find(conflicts).map(|(device, _)| device)
     }
 

@@ -117,7 +117,7 @@ mod tests {
         fn a_value_that_is_sent_is_one_word(text in "[0-9e.a;:\"' ,/${}\r\n\u{2028}-]{0,5}") {
             for kind in [InputKind::String, InputKind::Number, InputKind::Integer, InputKind::Boolean] {
                 if let Ok(value) = input(kind, None).value("x", &text, true) {
-                    prop_assert!(Regex::new("^[0-9ae.-]+$").unwrap().is_match(&value.text()), "{text:?}");
+                    prop_assert!(value.text().chars().all(|letter| "0123456789ae.-".contains(letter)), "{text:?}");
                 }
             }
         }

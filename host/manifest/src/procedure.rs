@@ -54,8 +54,17 @@ impl Plan {
     pub fn needs_format_10(&self) -> bool {
         self.declares_procedure()
             || self.steps.iter().any(|step| step.wait.is_some() || step.stable.is_some())
+            || self.derived.iter().any(crate::spec::Derived::needs_format_10)
             || self.execution.resume.is_some()
             || self.execution.hold_devices.is_some()
+            || self.uses_certificates()
+    }
+}
+
+impl PlannedStep {
+    /// Returns whether the step runs at the end of an inquiry, as part of its analysis, reports or cleanup.
+    pub fn is_final(&self) -> bool {
+        self.is_cleanup || matches!(self.action, Action::Analyze | Action::Report | Action::Close)
     }
 }
 

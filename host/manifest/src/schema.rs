@@ -193,7 +193,7 @@ fn text(rule: TextRule) -> Value {
         | TextRule::Device
         | TextRule::Authority => {}
         TextRule::Scalar => {
-            schema = json!({ "anyOf": [schema, { "type": "number" }, { "type": "boolean" }] })
+            schema = json!({ "anyOf": [schema, { "type": "number" }, { "type": "boolean" }] });
         }
         TextRule::CharacterFormat => schema = json!({ "anyOf": [schema, { "type": "number" }] }),
     }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use inquisitor_conductor::{SummaryStage, Unsettled};
+use inquisitor_engine::outcomes;
 use inquisitor_journal::lineage::{LineageChange, Notice};
 use inquisitor_journal::saved::{Saved, VerdictNotice};
 use inquisitor_journal::{
@@ -12,10 +13,9 @@ use inquisitor_journal::{
 };
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
+use inquisitor_report::failed_cleanups;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use serde_json::json;
-use inquisitor_engine::outcomes;
-use inquisitor_report::failed_cleanups;
 
 use crate::batch::{Batch, Content, discard_verdict};
 use crate::due::Situation;
@@ -80,7 +80,9 @@ impl Outbox {
                 continue;
             };
             let (verdict, at) = match (interim, stage) {
-                (Some((verdict, at)), _) | (None, SummaryStage::Concluded { verdict, at }) => (Some(verdict), at),
+                (Some((verdict, at)), _) | (None, SummaryStage::Concluded { verdict, at }) => {
+                    (Some(verdict), at)
+                }
                 (None, SummaryStage::Aborted { at, .. }) => (None, at),
                 (None, SummaryStage::Running) => continue,
             };
@@ -94,7 +96,9 @@ impl Outbox {
             }
             // A failed cleanup is announced whatever the verdict is, and also without a verdict.
             let is_wanted = |verdicts: &[String]| {
-                !cleanup_failed.is_empty() || verdict.is_some_and(|verdict| verdicts.is_empty() || verdicts.contains(&verdict.to_string()))
+                !cleanup_failed.is_empty()
+                    || verdict
+                        .is_some_and(|verdict| verdicts.is_empty() || verdicts.contains(&verdict.to_string()))
             };
             if Timestamp::now().since(at) < TimeSpan::DAY
                 && let Some(inquiry) = inquiry

@@ -58,8 +58,8 @@ mod version;
 mod wasi;
 mod world_v1;
 
-pub use call::CANCEL_GRACE;
 pub use budget::open_files;
+pub use call::CANCEL_GRACE;
 pub use check::{CheckReport, Finding, Severity};
 pub use child::{compile_child_if_requested, compile_child_main};
 pub use config::{CompileLimits, CompilerCommand, RuntimeConfig};

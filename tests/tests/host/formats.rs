@@ -209,3 +209,13 @@ fn a_directory_of_format_9_opens_whole_and_keeps_its_format() {
 fn a_backup_of_format_9_is_restored_whole_and_keeps_its_format() {
     assert_whole(restore(9), 9);
 }
+
+#[test]
+fn a_directory_of_format_10_opens_whole_and_keeps_its_format() {
+    assert_whole(unpack(10), 10);
+}
+
+#[test]
+fn a_backup_of_format_10_is_restored_whole_and_keeps_its_format() {
+    assert_whole(restore(10), 10);
+}

@@ -28,16 +28,14 @@ use client::{InquiryArgs, KeyArgs, PolicyCommand, RaftArgs, Submit, TenantArgs};
 use context::ContextCommand;
 use example::Example;
 pub(crate) use inputs::Inputs;
-pub(crate) use results::ResultFiles;
 use ledger::Ledger;
 use monitoring::{AlarmCommand, PauseCommand, PeriodCommand, ReceiverArgs, Report};
 use plugin::Plugin;
 use plugin_sources::PluginSources;
 use proof::{Export, Verify};
 use remote::Remote;
+pub(crate) use results::ResultFiles;
 use serve::Serve;
-
-
 
 /// Ask instruments that you don't trust; get an answer that anyone can check.
 #[derive(Debug, Parser)]

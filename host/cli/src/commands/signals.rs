@@ -15,7 +15,11 @@ impl Signals {
     /// # Errors
     /// Fails if the operating system cannot install a handler.
     pub(crate) fn new() -> std::io::Result<Self> {
-        Ok(Self { interrupt: signal(SignalKind::interrupt())?, terminate: signal(SignalKind::terminate())?, hangup: None })
+        Ok(Self {
+            interrupt: signal(SignalKind::interrupt())?,
+            terminate: signal(SignalKind::terminate())?,
+            hangup: None,
+        })
     }
 
     /// Like [`Self::new`], but also handles SIGHUP, which a closed terminal sends. A process that ignores SIGHUP,

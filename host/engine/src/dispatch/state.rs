@@ -69,9 +69,14 @@ pub(super) struct Activity {
 
 impl Observer for Activity {
     fn event(&self, inquiry: &InquiryId, event: Event) {
+        if let Event::CleanupFailed { step, instrument, failure } = &event {
+            tracing::error!(step, instrument, failure, "a cleanup failed, so a device may still be on");
+        }
         match event {
             Event::StepLog { .. } | Event::StepProgress { .. } => {}
-            Event::WaitingForDevice { .. } | Event::StepWaiting { .. } | Event::Asked { .. } => *self.last.lock() = None,
+            Event::WaitingForDevice { .. } | Event::StepWaiting { .. } | Event::Asked { .. } => {
+                *self.last.lock() = None
+            }
             _ => *self.last.lock() = Some(Instant::now()),
         }
         self.observer.event(inquiry, event);

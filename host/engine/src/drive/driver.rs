@@ -128,7 +128,10 @@ impl Driver {
         let mut _hold = None;
         if holds_devices {
             let waiting = |holder: &Holder| {
-                observer.event(&id, Event::WaitingForDevice { device: holder.device.clone(), holder: holder.inquiry.clone() });
+                observer.event(
+                    &id,
+                    Event::WaitingForDevice { device: holder.device.clone(), holder: holder.inquiry.clone() },
+                );
             };
             // An inquiry that ends while it waits must not clean up, because the devices belong to another one.
             tokio::select! {
@@ -179,7 +182,8 @@ impl Driver {
         if let Some(interim) = inquiry.interim.as_ref().filter(|_| continuous) {
             notices.queue(Some((interim.finding.verdict, interim.at))).await?;
         }
-        let (outcome, has_failed_cleanup) = self.run_and_clean_up(&mut run, &mut progress, &notices, drive.is_abandoned).boxed().await?;
+        let (outcome, has_failed_cleanup) =
+            self.run_and_clean_up(&mut run, &mut progress, &notices, drive.is_abandoned).boxed().await?;
         if continuous {
             signals = signals.while_ending();
         }
@@ -202,7 +206,13 @@ impl Driver {
 
     /// Aborts the inquiry if it ends early, announces its end, and returns it. `delivered` is the result of
     /// concluding it.
-    async fn end(&self, id: &InquiryId, observer: &dyn Observer, early: Option<EarlyEnd>, delivered: Result<(), EngineError>) -> Result<Inquiry, EngineError> {
+    async fn end(
+        &self,
+        id: &InquiryId,
+        observer: &dyn Observer,
+        early: Option<EarlyEnd>,
+        delivered: Result<(), EngineError>,
+    ) -> Result<Inquiry, EngineError> {
         let delivered = match early {
             Some(EarlyEnd::HandedBack) => return load(self.journal(), id).await,
             Some(EarlyEnd::Aborted(reason)) => self.abort(id, reason).await,
@@ -224,7 +234,13 @@ impl Driver {
 
     /// Runs the steps, and then the cleanup, unless the inquiry is only handed back. Returns how the inquiry ends
     /// early, if it does, and whether a cleanup step has failed.
-    async fn run_and_clean_up(&self, run: &mut Run<'_>, progress: &mut Progress, notices: &Notices<'_>, is_abandoned: bool) -> Result<(Option<EarlyEnd>, bool), EngineError> {
+    async fn run_and_clean_up(
+        &self,
+        run: &mut Run<'_>,
+        progress: &mut Progress,
+        notices: &Notices<'_>,
+        is_abandoned: bool,
+    ) -> Result<(Option<EarlyEnd>, bool), EngineError> {
         let inquiry = run.inquiry;
         let resumes = inquiry.plan.resumes() && !is_abandoned;
         if !resumes {
@@ -297,7 +313,9 @@ impl Driver {
     async fn abort(&self, id: &InquiryId, reason: Abort) -> Result<(), EngineError> {
         let reason = match reason {
             // Earlier formats lack this reason, and a restart alone must not rule out a rollback.
-            Abort::Interrupted if self.journal().format() < DataFormat::V10 => Abort::NoFinding { message: INTERRUPTED.to_owned() },
+            Abort::Interrupted if self.journal().format() < DataFormat::V10 => {
+                Abort::NoFinding { message: INTERRUPTED.to_owned() }
+            }
             reason => reason,
         };
         let command = Command::Abort { inquiry: id.to_owned(), reason, at: Timestamp::now() };

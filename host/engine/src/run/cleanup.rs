@@ -57,7 +57,9 @@ impl Run<'_> {
             if has_successor {
                 let reason = SkipReason::Other("the watch was edited, and goes on".to_owned());
                 self.skip(position, 0, so_far, reason).await?;
-            } else if let Some(mut recorded) = self.step(position, 0, so_far, progress.state(step), None).await? {
+            } else if let Some(mut recorded) =
+                self.step(position, 0, so_far, progress.state(step), None).await?
+            {
                 progress.note(step, &mut recorded);
             }
         }
@@ -106,7 +108,12 @@ impl Run<'_> {
         let mut has_failed = false;
         for (position, step) in cleanup_steps(&stored.plan) {
             let name = name_of_cleanup(&stored.plan, step);
-            match stored.steps.get(&position).and_then(|state| state.record.as_ref()).map(|record| &record.result) {
+            match stored
+                .steps
+                .get(&position)
+                .and_then(|state| state.record.as_ref())
+                .map(|record| &record.result)
+            {
                 Some(StepResult::Failed(failure)) => {
                     let failed = FailedCleanup {
                         inquiry: stored.id.clone(),
@@ -135,7 +142,6 @@ impl Run<'_> {
 
     fn report_failed_cleanup(&self, step: &PlannedStep, failure: &str) {
         let instrument = step.action.instrument().unwrap_or_default();
-        tracing::warn!(step = step.name, instrument, failure, "a cleanup failed, so a device may still be on");
         self.emit(Event::CleanupFailed {
             step: step.name.clone(),
             instrument: instrument.to_owned(),
@@ -152,6 +158,10 @@ fn cleanup_steps(plan: &Plan) -> impl Iterator<Item = (usize, &PlannedStep)> {
 /// cleanup of that device proves nothing about a failed one, because it may switch off another channel.
 fn name_of_cleanup(plan: &Plan, step: &PlannedStep) -> String {
     let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
-    let identity = serde_json::json!([step.action, instrument.map(|one| &one.parameters), plan.capabilities_of_step(step)]);
+    let identity = serde_json::json!([
+        step.action,
+        instrument.map(|one| &one.parameters),
+        plan.capabilities_of_step(step)
+    ]);
     Digest::of(identity.to_string()).to_string()
 }

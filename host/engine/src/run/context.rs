@@ -11,12 +11,12 @@ use inquisitor_values::InquiryId;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
+use super::holds::Holds;
 use super::leases::Leases;
 use super::log_lines::LogLines;
 use crate::clock::Clock;
 use crate::placement::{Home, Pool, Suspects};
 use crate::signals::Signals;
-use super::holds::Holds;
 
 pub(crate) struct Run<'a> {
     pub(crate) journal: &'a dyn Journal,

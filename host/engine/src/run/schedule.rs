@@ -7,7 +7,7 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::{StepRecord, StepResult};
-use inquisitor_manifest::plan::PlannedStep;
+use inquisitor_manifest::plan::{Action, PlannedStep};
 
 use super::context::Run;
 use super::progress::{Progress, Recorded};
@@ -108,6 +108,8 @@ impl Run<'_> {
 /// Returns the reason to stop the inquiry because of this record, or `None` if the inquiry continues.
 pub(crate) fn broken(step: &PlannedStep, record: &StepRecord) -> Option<Stop> {
     match &record.result {
+        // An operator who does not confirm wants the procedure to stop.
+        StepResult::Failed(_) if matches!(step.action, Action::Ask { .. }) => Some(Stop::Asked),
         StepResult::Failed(failure) if step.break_on_failure => {
             Some(Stop::Broken { step: step.name.clone(), message: failure.to_string() })
         }
@@ -177,8 +179,6 @@ impl ReadySteps {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_manifest::plan::Action;
-
     use super::*;
 
     fn step(name: &str, after: &[usize], needs: &[usize]) -> PlannedStep {

@@ -50,7 +50,8 @@ impl<'a> Settling<'a> {
         let mut values: Vec<f64> = single.filter_map(|reading| reading.value.as_f64()).collect();
         values.extend(series.flat_map(|series| &series.values));
         let Some(&last) = values.last() else {
-            let message = format!("`stable` waits for `{quantity}`, but the step returned no number for that quantity");
+            let message =
+                format!("`stable` waits for `{quantity}`, but the step returned no number for that quantity");
             return Settled::Never(Failure::Failed { message });
         };
         self.calm.extend(values.into_iter().map(|value| (now, value)));

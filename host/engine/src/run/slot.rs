@@ -1,14 +1,14 @@
 //! Finds the slot in which the next attempt at a step runs.
 
+use inquisitor_executor::Devices;
 use inquisitor_journal::execution::is_worker;
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_sources::keeps_listening;
 use inquisitor_values::Failure;
-use inquisitor_executor::Devices;
 
 use super::context::Run;
-use crate::placement::{Affinity, OwnSlots, Slot};
 use super::holds::Holder;
+use crate::placement::{Affinity, OwnSlots, Slot};
 
 /// After this many consecutive attempts were lost with their executors, the next attempt runs on this host.
 const MAX_LOST: u32 = 3;
@@ -29,14 +29,18 @@ impl Run<'_> {
         // A cleanup does not wait for room on the disk. Nor do the steps before it, because a device may be on.
         if !step.is_cleanup && self.executor.disk().is_full() {
             if !self.continuous && self.inquiry.plan.has_cleanup() {
-                return self.pool.refuse(Failure::Host { message: "the disk of the host is full".to_owned() });
+                return self
+                    .pool
+                    .refuse(Failure::Host { message: "the disk of the host is full".to_owned() });
             }
             self.executor.disk().wait_for_room().await;
         }
         let granted = self.inquiry.plan.capabilities_of_step(step);
         if !self.holds.is_empty() && !self.holds_devices && !step.is_cleanup {
             let patience = self.executor.attempt_timeout(self.inquiry);
-            if let Err(holder) = self.holds.wait_for_step(self.inquiry, &Devices::of(&granted), patience).await {
+            if let Err(holder) =
+                self.holds.wait_for_step(self.inquiry, &Devices::of(&granted), patience).await
+            {
                 return self.pool.refuse(held_by(holder));
             }
         }

@@ -73,12 +73,24 @@ impl Run<'_> {
     }
 
     /// Runs attempts at a round until one is final. The arguments and the result are those of [`Self::step`].
-    async fn attempts(&self, position: usize, round: u32, so_far: StepProgress, state: Option<KeptState>, until: Option<Timestamp>) -> Result<Option<Recorded>, EngineError> {
+    async fn attempts(
+        &self,
+        position: usize,
+        round: u32,
+        so_far: StepProgress,
+        state: Option<KeptState>,
+        until: Option<Timestamp>,
+    ) -> Result<Option<Recorded>, EngineError> {
         let execution = &self.inquiry.plan.execution;
         let step = &self.inquiry.plan.steps[position];
         let mut number = so_far.attempts;
-        let max_attempts = if step.is_cleanup { execution.max_attempts.max(CLEANUP_ATTEMPTS) } else { execution.max_attempts };
-        let mut settling = step.stable.as_ref().map(|stable| Settling::new(stable, tokio::time::Instant::now()));
+        let max_attempts = if step.is_cleanup {
+            execution.max_attempts.max(CLEANUP_ATTEMPTS)
+        } else {
+            execution.max_attempts
+        };
+        let mut settling =
+            step.stable.as_ref().map(|stable| Settling::new(stable, tokio::time::Instant::now()));
         let (leased, failed_before) = so_far.leased;
         let mut failed = if leased == round { failed_before } else { 0 };
         let mut lost = 0;

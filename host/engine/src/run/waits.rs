@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
+use inquisitor_journal::events::Event;
 use inquisitor_journal::{StepRecord, StepResult};
 use inquisitor_manifest::plan::PlannedStep;
-use inquisitor_journal::events::Event;
 
 use super::context::Run;
 use super::settling::{Settled, Settling};
-use crate::history::load::outcome;
 use crate::commit::load;
 use crate::error::EngineError;
+use crate::history::load::outcome;
 
 /// How often the driver looks for the answer. Any member may commit it.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -26,7 +26,12 @@ impl Run<'_> {
 
     /// Returns whether a step with `stable` ends with this attempt. If the quantity will never be stable, `record`
     /// is replaced by that failure.
-    pub(super) async fn is_last_reading(&self, step: &PlannedStep, settling: &mut Settling<'_>, record: &mut StepRecord) -> Result<bool, EngineError> {
+    pub(super) async fn is_last_reading(
+        &self,
+        step: &PlannedStep,
+        settling: &mut Settling<'_>,
+        record: &mut StepRecord,
+    ) -> Result<bool, EngineError> {
         let Ok(observed) = outcome(self.journal, step, record).await? else { return Ok(true) };
         match settling.add(&observed.observation, tokio::time::Instant::now()) {
             Settled::Yes => Ok(true),
@@ -43,7 +48,11 @@ impl Run<'_> {
 
     /// Waits until somebody has answered the question of a leased step, and returns the answer's record. Returns
     /// `None` if the inquiry was handed back first.
-    pub(super) async fn ask(&self, position: usize, question: &str) -> Result<Option<StepRecord>, EngineError> {
+    pub(super) async fn ask(
+        &self,
+        position: usize,
+        question: &str,
+    ) -> Result<Option<StepRecord>, EngineError> {
         let step = &self.inquiry.plan.steps[position];
         self.emit(Event::Asked { step: step.name.clone(), question: question.to_owned() });
         loop {

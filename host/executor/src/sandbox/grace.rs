@@ -63,7 +63,8 @@ impl<T: Send + 'static> Drop for EndsGently<'_, T> {
     fn drop(&mut self) {
         let Some(task) = self.task.take() else { return };
         self.cancel.cancel();
-        let ending = self.threads.spawn(async move { drop(tokio::time::timeout(LONGEST_ENDING, task).await) });
+        let ending =
+            self.threads.spawn(async move { drop(tokio::time::timeout(LONGEST_ENDING, task).await) });
         let mut calls = self.calls.0.lock();
         calls.retain(|(_, task)| !task.is_finished());
         calls.push((self.inquiry.clone(), ending));

@@ -190,7 +190,12 @@ impl Sandbox {
         let timeout = attempt_timeout(attempt.inquiry, &limits);
         let memory = limits.memory;
         let cancel = attempt.cancel.child_token();
-        let request = SessionRequest { tape: new_tape(&limits), limits, cancel: cancel.clone(), ..prepared.request.clone() };
+        let request = SessionRequest {
+            tape: new_tape(&limits),
+            limits,
+            cancel: cancel.clone(),
+            ..prepared.request.clone()
+        };
         let plugin = plugin.clone();
         let parameters = prepared.step_parameters.clone();
         let rounds = kept_rounds(attempt);

@@ -122,8 +122,7 @@ fn step_template(step: &Step, work: Work) -> PlannedStep {
     } = step;
     let is_cleanup = work == Work::Cleanup;
     PlannedStep {
-        // An operator who refuses a request wants the procedure to stop.
-        break_on_failure: (*break_on_failure && !is_cleanup) || work == Work::Ask,
+        break_on_failure: *break_on_failure && !is_cleanup,
         at_most_once: *at_most_once && work.calls_instruments() && !is_cleanup,
         wait: *wait,
         stable: stable.clone(),

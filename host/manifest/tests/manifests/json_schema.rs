@@ -213,6 +213,10 @@ fn every_field_of_the_schema_is_known_to_the_parser_and_the_other_way_round() {
         "s3-destination",
         "serial-port",
         "observe",
+        "input",
+        "sweep",
+        "stable",
+        "within",
     ];
     assert_eq!(definitions.len(), seen + elsewhere.len());
 }

@@ -38,7 +38,8 @@ const SWEEP: &str = r#"
 #[test]
 fn a_sweep_repeats_its_steps_and_each_reading_needs_its_own_setting() {
     let plan = plan(&with_phases(SWEEP), &[]);
-    let steps: Vec<_> = plan.steps.iter().map(|step| (step.name.as_str(), step.point, step.needs.clone())).collect();
+    let steps: Vec<_> =
+        plan.steps.iter().map(|step| (step.name.as_str(), step.point, step.needs.clone())).collect();
     let expected = [
         ("set[1]", Some(0), vec![]),
         ("read[1]", Some(0), vec![0]),
@@ -55,7 +56,9 @@ fn a_sweep_repeats_its_steps_and_each_reading_needs_its_own_setting() {
 
 #[test]
 fn a_released_manifest_keeps_its_braces_and_its_format() {
-    let text = with_phases(r#"{ name: p, steps: [{ name: s, type: measurement, parameters: { text: "{{x}}" } }] }, cleanup"#);
+    let text = with_phases(
+        r#"{ name: p, steps: [{ name: s, type: measurement, parameters: { text: "{{x}}" } }] }, cleanup"#,
+    );
     assert_eq!(messages(&text, &[]), "");
     let plan = plan(&text, &[]);
     assert_eq!(parameters(&plan, 0), json!({ "text": "{{x}}" }));
@@ -83,11 +86,16 @@ fn an_input_is_checked_against_the_plugin_once_it_has_a_value() {
 fn mistakes_are_named() {
     let step = |fields: &str| with_phases(&format!("{{ name: p, steps: [{{ name: s, {fields} }}] }}"));
     let sweep = |variable: &str| with_phases(&SWEEP.replace("{ values: [1, 2.5, 1], unit: Cel }", variable));
-    let with_serial = step("type: measurement, parameters: { commands: ['ID {{serial}}'] }") + "inputs: { serial: { type: string } }";
+    let with_serial = step("type: measurement, parameters: { commands: ['ID {{serial}}'] }")
+        + "inputs: { serial: { type: string } }";
     for (text, serial, expected) in [
         (with_serial.clone(), Some("1;OUTP ON"), "has the character `;`"),
         (with_serial.clone(), Some("1\nOUTP ON"), "has a line break"),
-        (with_serial.replace("{{serial}}", "{{seriall}}"), Some("1"), "`{{seriall}}` is neither an input nor a variable"),
+        (
+            with_serial.replace("{{serial}}", "{{seriall}}"),
+            Some("1"),
+            "`{{seriall}}` is neither an input nor a variable",
+        ),
         (step("type: measurement"), Some("1"), "the manifest has no input `serial`"),
         (sweep("{ from: 0, to: 1, step: 0.3 }"), None, "the steps end at 0.9, and never reach 1"),
         (sweep("{ from: 0, to: 1 }"), None, "either `values`, or all of"),
@@ -95,10 +103,18 @@ fn mistakes_are_named() {
         (sweep("{ values: [1], unit: volt }"), None, "`volt` is not a UCUM code"),
         (with_phases(&SWEEP.replace("OFF", "T {{t}}")), None, "has a value only in the phase `sweep`"),
         (with_phases(SWEEP).replace("sequential", "hybrid"), None, "one after another"),
-        (with_phases(&SWEEP.replace("type: diagnostic", "type: cleanup")), None, "`for_each` cannot repeat it"),
+        (
+            with_phases(&SWEEP.replace("type: diagnostic", "type: cleanup")),
+            None,
+            "`for_each` cannot repeat it",
+        ),
         (step("type: cleanup, parameters: { commands: [X] }"), None, "this cleanup step sends nothing"),
         (step("type: operator, ask: Go, instrument: a"), None, "calls no instrument"),
-        (step("type: diagnostic, stable: { quantity: t, within: 1, for: 2s, timeout: 1s }"), None, "would time out"),
+        (
+            step("type: diagnostic, stable: { quantity: t, within: 1, for: 2s, timeout: 1s }"),
+            None,
+            "would time out",
+        ),
     ] {
         let found = messages(&text, &Vec::from_iter(serial.map(|serial| ("serial", serial))));
         assert!(found.contains(expected), "{text}\n{found}");

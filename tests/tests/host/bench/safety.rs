@@ -53,8 +53,15 @@ enum Ending {
     Colleague,
 }
 
-const ENDINGS: [Ending; 7] =
-    [Ending::Cancel, Ending::Terminate, Ending::Hangup, Ending::Crash, Ending::Timeout, Ending::FailedStep, Ending::Colleague];
+const ENDINGS: [Ending; 7] = [
+    Ending::Cancel,
+    Ending::Terminate,
+    Ending::Hangup,
+    Ending::Crash,
+    Ending::Timeout,
+    Ending::FailedStep,
+    Ending::Colleague,
+];
 
 /// Returns each ending with the index of the command at which it happens: at every command without a seed, or
 /// else at one that the seed chooses.
@@ -119,8 +126,18 @@ impl Desk {
         let file = self.0.path().join(format!("{serial}.yaml"));
         std::fs::write(&file, manifest).unwrap();
         let mut command = inquisitor();
-        command.arg("run").arg(file).args(["--quiet", "--output", "json", "--set", &format!("serial={serial}")]);
-        command.env("XDG_STATE_HOME", self.0.path()).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        command.arg("run").arg(file).args([
+            "--quiet",
+            "--output",
+            "json",
+            "--set",
+            &format!("serial={serial}"),
+        ]);
+        command
+            .env("XDG_STATE_HOME", self.0.path())
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
         command
     }
 
@@ -148,7 +165,9 @@ fn finish(child: Child) -> Finished {
 }
 
 fn signal(child: &Child, name: &str) {
-    assert!(Command::new("kill").args([&format!("-{name}"), &child.id().to_string()]).status().unwrap().success());
+    assert!(
+        Command::new("kill").args([&format!("-{name}"), &child.id().to_string()]).status().unwrap().success()
+    );
 }
 
 /// Waits until a command has written its first line to standard error, and returns that line.
@@ -184,7 +203,10 @@ fn end_local_sweeps(seed: Option<u64>) {
             Ending::Timeout | Ending::FailedStep => bench.until(&story, has_cleaned_up),
             Ending::Colleague => {
                 let note = first_note(colleague.insert(desk.start(&text, "C")));
-                assert!(note.contains("waiting for the device") && note.contains("serial=A"), "{story}: {note}");
+                assert!(
+                    note.contains("waiting for the device") && note.contains("serial=A"),
+                    "{story}: {note}"
+                );
             }
         }
         release(&bench);
@@ -201,7 +223,11 @@ fn end_local_sweeps(seed: Option<u64>) {
         // The next unit comes with another manifest, and its run first switches off what the crash left on.
         connect(&bench, 0.25, None);
         let next = finish(desk.start(&format!("{text}# edited\n"), "B"));
-        assert_eq!(bench.with(|state| state.commands.clone()), [&["OUTP OFF"], &SWEEP[..]].concat(), "{story}");
+        assert_eq!(
+            bench.with(|state| state.commands.clone()),
+            [&["OUTP OFF"], &SWEEP[..]].concat(),
+            "{story}"
+        );
         assert_eq!(next.code, Some(0), "{story}: {}", next.stderr);
         assert_own_readings(&next.result["finding"], 0.25, &story);
     }
@@ -224,7 +250,8 @@ fn until_ended(cluster: &Cluster, member: usize, id: &str) -> Value {
 
 fn cluster_for(size: usize, bench: &Bench) -> Cluster {
     let cluster = Cluster::start(size);
-    let allowed = cluster.run(0, ["tenant", "set", "default", "--allow-tcp", &bench.supply, "--allow-tcp", &bench.meter]);
+    let allowed = cluster
+        .run(0, ["tenant", "set", "default", "--allow-tcp", &bench.supply, "--allow-tcp", &bench.meter]);
     assert_eq!(allowed.code, 0, "{}", allowed.stderr);
     cluster
 }
@@ -246,7 +273,9 @@ fn end_sweeps_on_hosts(size: usize, seed: Option<u64>) {
         // The next unit is already waiting when the sweep ends.
         let next = (!hangs).then(|| submit(&cluster, other, &file, "B"));
         match ending {
-            Ending::Cancel => assert_eq!(cluster.run(other, ["inquiry", "cancel", &first]).code, 0, "{story}"),
+            Ending::Cancel => {
+                assert_eq!(cluster.run(other, ["inquiry", "cancel", &first]).code, 0, "{story}")
+            }
             Ending::Terminate => cluster.signal(leader, "TERM"),
             Ending::Crash => cluster.kill(leader),
             _ => {}
@@ -269,7 +298,11 @@ fn end_sweeps_on_hosts(size: usize, seed: Option<u64>) {
             if ending != Ending::Terminate || next["status"] == "concluded" {
                 assert_eq!(next["finding"]["verdict"], "VERIFIED", "{story}: {next}");
                 let (before, last) = commands.split_at(commands.len() - SWEEP.len());
-                assert_eq!((before.last().unwrap().as_str(), last), ("OUTP OFF", &SWEEP.map(String::from)[..]), "{story}");
+                assert_eq!(
+                    (before.last().unwrap().as_str(), last),
+                    ("OUTP OFF", &SWEEP.map(String::from)[..]),
+                    "{story}"
+                );
             }
         }
         assert!(bench.with(|state| has_cleaned_up(state)), "{story}");
@@ -342,25 +375,37 @@ fn a_failed_cleanup_is_announced_first_and_blocks_the_next_run_until_it_succeeds
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let refusing = std::sync::Arc::new(std::sync::atomic::AtomicBool::new(true));
-    let relay = format!("  - {{ id: relay, type: scpi, parameters: {{ address: '{address}' }}, capabilities: {{ tcp: ['{address}'] }} }}\n");
+    let relay = format!(
+        "  - {{ id: relay, type: scpi, parameters: {{ address: '{address}' }}, capabilities: {{ tcp: ['{address}'] }} }}\n"
+    );
     let is_refusing = refusing.clone();
     let working = device(|_| None);
     std::thread::spawn(move || {
-        for client in listener.incoming().flatten().filter(|_| !is_refusing.load(std::sync::atomic::Ordering::SeqCst)) {
+        for client in
+            listener.incoming().flatten().filter(|_| !is_refusing.load(std::sync::atomic::Ordering::SeqCst))
+        {
             let server = std::net::TcpStream::connect(&working).unwrap();
-            for (mut from, mut to) in [(client.try_clone().unwrap(), server.try_clone().unwrap()), (server, client)] {
+            for (mut from, mut to) in
+                [(client.try_clone().unwrap(), server.try_clone().unwrap()), (server, client)]
+            {
                 std::thread::spawn(move || std::io::copy(&mut from, &mut to));
             }
         }
     });
-    let open = "        - { name: open, type: cleanup, instrument: relay, parameters: { commands: [OPEN] } }\n";
-    let protocol = PROTOCOL.replace("        - { name: switch-off", &format!("{open}        - {{ name: switch-off"));
+    let open =
+        "        - { name: open, type: cleanup, instrument: relay, parameters: { commands: [OPEN] } }\n";
+    let protocol =
+        PROTOCOL.replace("        - { name: switch-off", &format!("{open}        - {{ name: switch-off"));
     let text = format!("{}{relay}{protocol}{limits}\n{notify}\n", bench.instruments());
 
     let failed = finish(desk.start(&text, "A"));
     assert_eq!(failed.code, Some(1), "{}", failed.stderr);
     assert_eq!(failed.result["finding"]["verdict"], "VERIFIED");
-    assert!(failed.stdout.trim_start_matches(['{', '\n', ' ']).starts_with("\"cleanup_failed\""), "{}", failed.stdout);
+    assert!(
+        failed.stdout.trim_start_matches(['{', '\n', ' ']).starts_with("\"cleanup_failed\""),
+        "{}",
+        failed.stdout
+    );
     assert!(bench.with(|state| has_cleaned_up(state)), "the cleanup after the failed one still runs");
     assert!(hook.bodies("/end")[0]["cleanup_failed"][0].as_str().unwrap().contains("relay"));
 
@@ -381,11 +426,16 @@ fn an_operator_who_does_not_confirm_stops_the_procedure() {
     let bench = Bench::new();
     let desk = Desk::new();
     let question = "        - { name: probe, type: operator, ask: 'Probe {{serial}} at {{setpoint}} V' }\n";
-    let text = manifest(&bench, None).replace("        - { name: read", &format!("{question}        - {{ name: read"));
+    let text = manifest(&bench, None)
+        .replace("        - { name: read", &format!("{question}        - {{ name: read"));
     let mut child = desk.start(&text, "A");
     child.stdin.as_mut().unwrap().write_all(b"\nn\n").unwrap();
     let stopped = finish(child);
-    assert!(stopped.code == Some(1) && stopped.stderr.contains("did not confirm: Probe A at 2 V"), "{}", stopped.stderr);
+    assert!(
+        stopped.code == Some(1) && stopped.stderr.contains("did not confirm: Probe A at 2 V"),
+        "{}",
+        stopped.stderr
+    );
     assert_eq!(bench.with(|state| state.commands.clone()), [&SWEEP[..5], &["OUTP OFF"]].concat());
 }
 

@@ -60,7 +60,8 @@ pub(crate) struct Bench {
 impl Bench {
     pub(crate) fn new() -> Self {
         let shared = Arc::new((Mutex::default(), Condvar::new()));
-        let [supply, meter] = [shared.clone(), shared.clone()].map(|shared| device(move |command| handle(&shared, command)));
+        let [supply, meter] =
+            [shared.clone(), shared.clone()].map(|shared| device(move |command| handle(&shared, command)));
         Self { supply, meter, shared }
     }
 
@@ -74,7 +75,8 @@ impl Bench {
     /// Waits until the state meets a condition.
     pub(crate) fn until(&self, what: &str, condition: impl Fn(&State) -> bool) {
         let state = self.shared.0.lock().unwrap();
-        let (state, waited) = self.shared.1.wait_timeout_while(state, PATIENCE, |state| !condition(state)).unwrap();
+        let (state, waited) =
+            self.shared.1.wait_timeout_while(state, PATIENCE, |state| !condition(state)).unwrap();
         assert!(!waited.timed_out(), "never {what}: {state:?}");
     }
 
@@ -111,7 +113,11 @@ fn handle((state, changed): &(Mutex<State>, Condvar), command: &str) -> Option<S
         }
     }
     let state = changed.wait_while(state, |state| state.stall_at == Some(index)).unwrap();
-    let error = state.errors.iter().find(|(at, _)| at.total_cmp(&state.volts).is_eq()).map_or(0.0, |(_, error)| *error);
+    let error = state
+        .errors
+        .iter()
+        .find(|(at, _)| at.total_cmp(&state.volts).is_eq())
+        .map_or(0.0, |(_, error)| *error);
     match command {
         "VOLT?" => Some(state.volts.to_string()),
         "READ?" if state.is_on => Some((state.volts + error).to_string()),

@@ -48,6 +48,9 @@ pub(crate) async fn run(
     if !remote.is_named() {
         let local = Run {
             manifest: manifest.name.clone().into(),
+            inputs: Default::default(),
+            cleanup: false,
+            results: Default::default(),
             data_dir: args.data_dir.clone(),
             artifact_dir: None,
             bundle: args.bundle.clone(),

@@ -180,7 +180,8 @@ impl Bench {
         file.as_file().lock()?;
         file.write_all(&serde_json::to_vec(&note)?)?;
         file.as_file().sync_all()?;
-        let name = format!("{}-{}.{NOTE_EXTENSION}", jiff::Timestamp::now().as_millisecond(), std::process::id());
+        let name =
+            format!("{}-{}.{NOTE_EXTENSION}", jiff::Timestamp::now().as_millisecond(), std::process::id());
         let path = self.folder.join(name);
         let file = file.persist(&path)?;
         File::open(&self.folder)?.sync_all()?;

@@ -40,7 +40,10 @@ impl Claim {
             all.add(&inquiry.plan, ports);
         }
         let bench = Bench::new(settings::state_dir().join("devices"));
-        let unusable = format!("cannot write to {}; set XDG_STATE_HOME to a folder that this user owns", bench.folder().display());
+        let unusable = format!(
+            "cannot write to {}; set XDG_STATE_HOME to a folder that this user owns",
+            bench.folder().display()
+        );
         let mut claim = Self { cleanup: None, is_untouched: false, bench };
         if let Err(error) = claim.bench.lock(&all, job).await {
             // Without the folder, a crash would leave a device on. A run without a cleanup has no such risk.
@@ -49,7 +52,8 @@ impl Claim {
             }
             print::note(&format!("warning: other commands may use the same devices meanwhile: {unusable}"));
         }
-        let may_resume = plan.resumes() && unfinished.iter().any(|one| one.plan.manifest_digest == plan.manifest_digest);
+        let may_resume =
+            plan.resumes() && unfinished.iter().any(|one| one.plan.manifest_digest == plan.manifest_digest);
         for due in claim.bench.due_cleanups(&all).await.context("cannot read which cleanups are due")? {
             if may_resume && due.job == *job && claim.cleanup.is_none() {
                 claim.cleanup = Some(due);

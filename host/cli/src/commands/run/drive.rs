@@ -33,7 +33,12 @@ impl<'a> LocalDriver<'a> {
     /// If the process cannot listen for signals.
     pub(super) fn new(host: &'a Host, quiet: bool) -> anyhow::Result<Self> {
         let signals = Signals::with_hangup().context("cannot listen for signals")?;
-        Ok(Self { host, operator: Arc::new(Operator::new(progress::display(quiet))), signals, was_signalled: false })
+        Ok(Self {
+            host,
+            operator: Arc::new(Operator::new(progress::display(quiet))),
+            signals,
+            was_signalled: false,
+        })
     }
 
     pub(super) fn was_signalled(&self) -> bool {
@@ -55,7 +60,9 @@ impl<'a> LocalDriver<'a> {
             let is_same = is_same_work(plan, &submission.plan) && !is_only_cleanup;
             let resumes = plan.resumes() && (!plan.has_cleanup() || (is_same && is_bench_untouched));
             if !resumes {
-                print::note(&format!("note: the interrupted inquiry {id} is ended, because another unit may be connected now"));
+                print::note(&format!(
+                    "note: the interrupted inquiry {id} is ended, because another unit may be connected now"
+                ));
             }
             let driven = self.drive(id, plan, !resumes).await?;
             if self.was_signalled {
@@ -74,7 +81,12 @@ impl<'a> LocalDriver<'a> {
     }
 
     /// Drives one inquiry to its end. Returns `None` if a signal left it to be resumed later.
-    async fn drive(&mut self, id: &InquiryId, plan: &Plan, is_abandoned: bool) -> anyhow::Result<Option<Driven>> {
+    async fn drive(
+        &mut self,
+        id: &InquiryId,
+        plan: &Plan,
+        is_abandoned: bool,
+    ) -> anyhow::Result<Option<Driven>> {
         let Host { engine, conductor } = self.host;
         let drive = Drive { is_abandoned, ..Drive::once() };
         let end = drive.end.clone();
@@ -106,7 +118,8 @@ impl<'a> LocalDriver<'a> {
             // The finding still counts if its reports could not be written to their destination.
             Err(error @ EngineError::Destination { .. }) => {
                 print::note(&format!("error: {error}"));
-                let inquiry = conductor.inquiry(id).await?.with_context(|| format!("there is no inquiry {id}"))?;
+                let inquiry =
+                    conductor.inquiry(id).await?.with_context(|| format!("there is no inquiry {id}"))?;
                 Ok(Some(Driven { inquiry, delivered: false }))
             }
             Err(error) => Err(error.into()),

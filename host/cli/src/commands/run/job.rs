@@ -47,7 +47,11 @@ impl Job {
     pub(super) fn new(args: &Run, settings: &Settings, manifest: input::Text) -> anyhow::Result<Self> {
         let mut plugins = Vec::new();
         for plugin in &args.sources.plugin {
-            plugins.push(if registry::reference(plugin)?.is_some() { plugin.clone() } else { absolute(plugin) });
+            plugins.push(if registry::reference(plugin)?.is_some() {
+                plugin.clone()
+            } else {
+                absolute(plugin)
+            });
         }
         let folder = |path: &PathBuf| if shipped::is_meant_by(path) { path.clone() } else { absolute(path) };
         Ok(Self {
@@ -77,7 +81,8 @@ impl Job {
         };
         let runtime = host::runtime(self.cache_dir.as_deref(), settings)?;
         let catalogue = host::catalogue(&runtime, &sources, settings).await?;
-        let manifest = input::Text { name: self.name.clone(), text: self.text.clone(), folder: self.folder.clone() };
+        let manifest =
+            input::Text { name: self.name.clone(), text: self.text.clone(), folder: self.folder.clone() };
         let validated = validate::checked(&runtime, &catalogue, &manifest, Some(&self.inputs)).await;
         Ok(Compiled { runtime, catalogue, validated })
     }

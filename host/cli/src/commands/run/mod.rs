@@ -61,7 +61,9 @@ pub(super) async fn execute(
     };
 
     if args.cleanup && !plan.has_cleanup() {
-        bail!("the manifest has no `cleanup` step with `instrument` and `parameters`, so --cleanup has nothing to send");
+        bail!(
+            "the manifest has no `cleanup` step with `instrument` and `parameters`, so --cleanup has nothing to send"
+        );
     }
     let serial_ports = host::serial_ports(&plan, &args.serial_port, settings)?;
     if let Some(note) = observed_once(&plan) {
@@ -109,8 +111,7 @@ pub(super) async fn execute(
             .path()
             .to_owned(),
     };
-    let host =
-        host::open(&data_dir, runtime, catalogue, job.secrets(), serial_ports.clone(), signer).await?;
+    let host = host::open(&data_dir, runtime, catalogue, job.secrets(), serial_ports.clone(), signer).await?;
     if temporary.is_some() {
         // Use the newest data format, which stores readings faster. This is safe, because no earlier release
         // will ever open a temporary folder.
@@ -127,7 +128,8 @@ pub(super) async fn execute(
         }
         let claim = Claim::take(&job, &submission.plan, &unfinished, &serial_ports, settings).await?;
         let mut driver = LocalDriver::new(&host, args.quiet)?;
-        let Some(driven) = driver.run(&unfinished, submission, claim.is_untouched, args.cleanup).await? else {
+        let Some(driven) = driver.run(&unfinished, submission, claim.is_untouched, args.cleanup).await?
+        else {
             let hint = if temporary.is_some() { "" } else { "; run the same command again to finish it" };
             print::note(&format!("interrupted{hint}"));
             return Ok(ExitCode::from(exit::INTERRUPTED));
@@ -140,12 +142,17 @@ pub(super) async fn execute(
             return Ok(ExitCode::SUCCESS);
         }
 
-        let mut shown = show(global, artifact_dir.map(PathBuf::as_path), delivery, &host.conductor, &driven).await;
-        if let Some(failures) = validate::failed_scripts(&validated.parsed, &steps, print::color_stderr(global)) {
+        let mut shown =
+            show(global, artifact_dir.map(PathBuf::as_path), delivery, &host.conductor, &driven).await;
+        if let Some(failures) =
+            validate::failed_scripts(&validated.parsed, &steps, print::color_stderr(global))
+        {
             print::note(&failures);
         }
         if !is_safe {
-            print::note("note: to send the cleanup again, add --cleanup to this command; the next run on these devices sends it too");
+            print::note(
+                "note: to send the cleanup again, add --cleanup to this command; the next run on these devices sends it too",
+            );
         } else if driver.was_signalled() && driven.inquiry.status.verdict().is_none() {
             shown = shown.and(Ok(ExitCode::from(exit::INTERRUPTED)));
         }
