@@ -28,6 +28,7 @@ use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_journal::execution::{Executors, Worker};
 use inquisitor_journal::lineage::LineageChange;
+use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_ledger::Signer;
 use inquisitor_peer::WorkerHandler;
 use openraft::ServerState;
@@ -508,6 +509,10 @@ impl Journal for Conductor {
 
     fn verifier_key(&self) -> Option<String> {
         self.signer.verifier_keys().next().map(ToString::to_string)
+    }
+
+    fn failed_cleanups(&self, tenant: &str) -> Result<Vec<Saved<FailedCleanup>>, JournalError> {
+        Ok(self.all_saved(Some(tenant))?)
     }
 
     async fn behind(&self, inquiry: &InquiryId) -> Result<Vec<usize>, JournalError> {

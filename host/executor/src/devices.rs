@@ -12,7 +12,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Capabilities;
 use inquisitor_values::{Failure, InquiryId};
@@ -71,15 +71,20 @@ impl Devices {
         Self(devices)
     }
 
-    /// Returns the devices of all steps of a plan. An HTTP server counts as a device only if a cleanup calls it.
+    /// Returns the devices of a step. An HTTP server counts as a device only if the step is a cleanup.
+    pub fn of_step(plan: &Plan, step: &PlannedStep) -> Self {
+        let mut granted = plan.capabilities_of_step(step);
+        if step.is_cleanup {
+            granted.tcp.append(&mut granted.http);
+        }
+        Self::of(&granted)
+    }
+
+    /// Returns the devices of all steps of a plan.
     pub fn of_plan(plan: &Plan) -> Self {
         let mut devices = BTreeMap::new();
         for step in &plan.steps {
-            let mut granted = plan.capabilities_of_step(step);
-            if step.is_cleanup {
-                granted.tcp.append(&mut granted.http);
-            }
-            for (device, is_exclusive) in Self::of(&granted).0 {
+            for (device, is_exclusive) in Self::of_step(plan, step).0 {
                 *devices.entry(device).or_default() |= is_exclusive;
             }
         }

@@ -308,11 +308,18 @@ fn whole(
         pairing.select(&[Term::of(&belief.quantity)], &[]).failed_setting(|_| true).is_some()
     });
     finding.verdict = verdict(&finding, is_determined, invalid_belief.is_some() || follows_failed_setting);
+    let is_incomplete = matches!(finding.verdict, Verdict::Verified | Verdict::Measured)
+        && plan.is_procedure()
+        && failures.iter().any(|failure| !failure.is_tolerated(plan));
+    if is_incomplete {
+        finding.verdict = Verdict::Inconclusive;
+    }
     finding.reasons_details = reasons::all(&ReasonInput {
         plan,
         table,
         judged,
         failures,
+        is_incomplete,
         estimated: &estimated,
         believed: believed.as_ref(),
         invalid_belief: invalid_belief.as_ref(),

@@ -21,6 +21,8 @@ pub(crate) struct ReasonInput<'t, 'a> {
     pub(crate) table: &'t Table<'a>,
     pub(crate) judged: &'t Judged,
     pub(crate) failures: &'t [StepFailure],
+    /// Whether only the failed steps keep a procedure from passing.
+    pub(crate) is_incomplete: bool,
     pub(crate) estimated: &'t [Estimated],
     pub(crate) believed: Option<&'t Believed>,
     pub(crate) invalid_belief: Option<&'t InvalidBelief>,
@@ -37,9 +39,10 @@ pub(crate) fn all(input: &ReasonInput<'_, '_>) -> Vec<Reason> {
     silence(input, &mut reasons);
     let had_readings =
         finding.requirements.iter().flat_map(|one| &one.subjects).any(|one| one.latest.is_some());
-    // If there are no readings because steps failed, list the failures first.
-    let has_only_failed = input.table.len() == 0 && !had_readings && !input.failures.is_empty();
-    if has_only_failed {
+    // List the failures first if they explain the verdict, or explain why there are no readings.
+    let failures_come_first =
+        input.is_incomplete || (input.table.len() == 0 && !had_readings && !input.failures.is_empty());
+    if failures_come_first {
         failures(input, &mut reasons);
     } else if input.table.len() == 0 {
         reasons.push(if had_readings { Reason::NoKeptReading } else { Reason::NoReading });
@@ -64,7 +67,7 @@ pub(crate) fn all(input: &ReasonInput<'_, '_>) -> Vec<Reason> {
     estimates(input, &mut reasons);
     derived(finding, &mut reasons);
     exclusions(input, &mut reasons);
-    if !has_only_failed {
+    if !failures_come_first {
         failures(input, &mut reasons);
     }
     for position in 0..finding.remarks_details.len() {

@@ -12,6 +12,7 @@ use crate::command::{Applied, Command};
 use crate::inquiry::{Inquiry, Outline};
 use crate::lineage::{Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings};
 use crate::record::StepRecord;
+use crate::saved::{FailedCleanup, Saved};
 
 /// The size and root hash of the ledger at one moment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -114,6 +115,15 @@ pub trait Journal: AttemptStore {
     /// Returns the public key for verifying the ledger's checkpoints, or `None` if there is no signing key.
     fn verifier_key(&self) -> Option<String> {
         None
+    }
+
+    /// Returns a tenant's cleanups that have failed and are not settled yet.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    fn failed_cleanups(&self, tenant: &str) -> Result<Vec<Saved<FailedCleanup>>, JournalError> {
+        let _ = tenant;
+        Ok(Vec::new())
     }
 
     /// Returns the positions of the steps that failed to read pushed rows and have not caught up since.

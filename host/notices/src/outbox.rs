@@ -87,16 +87,16 @@ impl Outbox {
                 (None, SummaryStage::Running) => continue,
             };
             let inquiry = self.inquiry(&id).await?;
-            let mut cleanup_failed = Vec::new();
+            let mut unsafe_devices = Vec::new();
             if interim.is_none()
                 && inquiry.as_ref().is_some_and(|inquiry| inquiry.plan.has_cleanup())
                 && let Some(with_steps) = sender.conductor.inquiry(&id).await?
             {
-                cleanup_failed = failed_cleanups(&outcomes(&with_steps));
+                unsafe_devices = failed_cleanups(&outcomes(&with_steps));
             }
             // A failed cleanup is announced whatever the verdict is, and also without a verdict.
             let is_wanted = |verdicts: &[String]| {
-                !cleanup_failed.is_empty()
+                !unsafe_devices.is_empty()
                     || verdict
                         .is_some_and(|verdict| verdicts.is_empty() || verdicts.contains(&verdict.to_string()))
             };
@@ -117,8 +117,8 @@ impl Outbox {
                         "before": before,
                     },
                 });
-                if !cleanup_failed.is_empty() {
-                    body["cleanup_failed"] = json!(cleanup_failed);
+                if !unsafe_devices.is_empty() {
+                    body["failed_cleanups"] = json!(unsafe_devices);
                 }
                 if !inquiry.plan.inputs.is_empty() {
                     body["data"]["inputs"] = json!(inquiry.plan.inputs);

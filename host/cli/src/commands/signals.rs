@@ -1,44 +1,70 @@
 //! Signals that ask this process to stop.
 
+use std::io;
+
+use rustix::process::Signal as Number;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// A stream of SIGINT and SIGTERM signals.
-pub(crate) struct Signals {
-    interrupt: Signal,
-    terminate: Signal,
-    hangup: Option<Signal>,
-}
+/// A stream of the signals that this process handles.
+pub(crate) struct Signals(Vec<(&'static str, Signal)>);
+
+const HANGUP: &str = "SIGHUP";
 
 impl Signals {
-    /// Installs the signal handlers. After this call, the signals do not terminate the process.
+    /// Handles SIGINT and SIGTERM. After this call, they do not terminate the process.
     ///
     /// # Errors
     /// Fails if the operating system cannot install a handler.
-    pub(crate) fn new() -> std::io::Result<Self> {
-        Ok(Self {
-            interrupt: signal(SignalKind::interrupt())?,
-            terminate: signal(SignalKind::terminate())?,
-            hangup: None,
-        })
+    pub(crate) fn new() -> io::Result<Self> {
+        Ok(Self(vec![
+            ("SIGINT", signal(SignalKind::interrupt())?),
+            ("SIGTERM", signal(SignalKind::terminate())?),
+        ]))
     }
 
-    /// Like [`Self::new`], but also handles SIGHUP, which a closed terminal sends. A process that ignores SIGHUP,
-    /// such as one under `nohup`, continues to ignore it.
+    /// Also handles the other signals with which a terminal ends a process, for a process that may have to switch a
+    /// device off first. A process that ignores SIGHUP, such as one under `nohup`, continues to ignore it.
     ///
     /// # Errors
     /// Fails if the operating system cannot install a handler.
-    pub(crate) fn with_hangup() -> std::io::Result<Self> {
-        let hangup = if ignores_hangup() { None } else { Some(signal(SignalKind::hangup())?) };
-        Ok(Self { hangup, ..Self::new()? })
+    pub(crate) fn of_terminal() -> io::Result<Self> {
+        let mut signals = Self::new()?;
+        signals.0.push(("SIGQUIT", signal(SignalKind::quit())?));
+        if !ignores_hangup() {
+            signals.0.push((HANGUP, signal(SignalKind::hangup())?));
+        }
+        Ok(signals)
     }
 
-    /// Wait for the next signal and return its name.
+    /// Also handles Ctrl-Z, which would otherwise freeze the process while a device is on.
+    ///
+    /// # Errors
+    /// Fails if the operating system cannot install a handler.
+    pub(crate) fn catch_suspension(&mut self) -> io::Result<()> {
+        self.0.push(("SIGTSTP", signal(SignalKind::from_raw(Number::TSTP.as_raw()))?));
+        Ok(())
+    }
+
+    /// Waits for the next signal and returns its name.
     pub(crate) async fn next(&mut self) -> &'static str {
-        tokio::select! {
-            Some(()) = self.interrupt.recv() => "SIGINT",
-            Some(()) = self.terminate.recv() => "SIGTERM",
-            Some(()) = async { self.hangup.as_mut()?.recv().await } => "SIGHUP",
-            else => std::future::pending().await,
+        std::future::poll_fn(|context| {
+            for (name, signal) in &mut self.0 {
+                if signal.poll_recv(context).is_ready() {
+                    return std::task::Poll::Ready(*name);
+                }
+            }
+            std::task::Poll::Pending
+        })
+        .await
+    }
+
+    /// Like [`Self::next`], but skips SIGHUP.
+    pub(crate) async fn next_request(&mut self) -> &'static str {
+        loop {
+            let name = self.next().await;
+            if name != HANGUP {
+                return name;
+            }
         }
     }
 }

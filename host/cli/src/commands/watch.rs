@@ -67,7 +67,7 @@ pub(crate) async fn to_its_end(
     display.show(&Progress::Ended);
     if !result? {
         print::note(&format!(
-            "the inquiry goes on; `inquisitor inquiry events {id} --follow` follows it again"
+            "the inquiry goes on; `inquisitor inquiry events {id} --follow` follows it again, and `inquisitor inquiry cancel {id}` ends it"
         ));
         return Ok(Ended {
             code: ExitCode::from(exit::INTERRUPTED),

@@ -75,7 +75,7 @@ impl Observer for Activity {
         match event {
             Event::StepLog { .. } | Event::StepProgress { .. } => {}
             Event::WaitingForDevice { .. } | Event::StepWaiting { .. } | Event::Asked { .. } => {
-                *self.last.lock() = None
+                *self.last.lock() = None;
             }
             _ => *self.last.lock() = Some(Instant::now()),
         }

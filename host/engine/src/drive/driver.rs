@@ -7,6 +7,7 @@ use futures::FutureExt as _;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::{Ending, Event, Observer};
 use inquisitor_journal::{Abort, Command, INTERRUPTED, Inquiry, Journal, JournalError, Status};
+use inquisitor_policy::Origin;
 use inquisitor_sources::{Leaving, keeps_listening};
 use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 use parking_lot::Mutex;
@@ -14,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
 use super::preflight::preflight;
+use super::recovery::repeat_failed_cleanups;
 use crate::commit::{commit, load};
 use crate::conclude::{Concluder, Notices, UnsavedNotices};
 use crate::continuous;
@@ -279,6 +281,16 @@ impl Driver {
         // An inquiry that has begun has already passed its preflight checks, so they are not repeated after
         // an interruption.
         if run.inquiry.steps.is_empty() {
+            // The command line keeps track of failed cleanups itself, because it often has no data directory.
+            if run.holds_devices
+                && run.inquiry.origin != Origin::Local
+                && let Some(message) =
+                    repeat_failed_cleanups(run.journal, run.executor, run.inquiry).boxed().await?
+            {
+                return Ok(Some(EarlyEnd::Aborted(Abort::Preflight {
+                    message: inquisitor_values::text::bounded(message),
+                })));
+            }
             let checked = tokio::select! {
                 biased;
                 stop = run.signals.stopped() => Err(stop),

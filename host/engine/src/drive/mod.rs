@@ -2,6 +2,7 @@
 
 mod driver;
 mod preflight;
+mod recovery;
 
 pub use self::driver::Drive;
 pub(crate) use self::driver::Driver;

@@ -1,15 +1,17 @@
 //! Leaves the devices safe when an inquiry ends, however it ends.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use inquisitor_executor::{Attempt, LONGEST_ENDING};
 use inquisitor_findings::loss::SkipReason;
-use inquisitor_journal::events::Event;
+use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::saved::{FailedCleanup, SavedKind};
 use inquisitor_journal::{Applied, Command, Inquiry, StepResult};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_values::Digest;
 use inquisitor_values::text::bounded;
+use tokio_util::sync::CancellationToken;
 
 use super::context::Run;
 use super::progress::Progress;
@@ -70,22 +72,10 @@ impl Run<'_> {
     /// next driver runs and records them again.
     pub(crate) async fn clean_up_unrecorded(&self) {
         for (_, step) in cleanup_steps(&self.inquiry.plan) {
-            let attempt = Attempt {
-                inquiry: self.inquiry,
-                step,
-                number: 1,
-                round: 0,
-                crashes: 0,
-                state: None,
-                is_counted: false,
-                cancel: self.calls.clone(),
-                observer: self.observer.clone(),
-            };
-            // An error only means that the result could not be stored, which is expected here.
-            if let Ok(record) = self.executor.run(&attempt).await
-                && let StepResult::Failed(failure) = record.result
+            if let Some(failure) =
+                call_unrecorded(self.executor, self.inquiry, step, self.observer.clone()).await
             {
-                self.report_failed_cleanup(step, &bounded(failure.to_string()));
+                self.report_failed_cleanup(step, &failure);
             }
         }
     }
@@ -147,6 +137,32 @@ impl Run<'_> {
             instrument: instrument.to_owned(),
             failure: failure.to_owned(),
         });
+    }
+}
+
+/// Calls a cleanup step on this host, without a lease or a record. Returns why it failed, if it did.
+pub(crate) async fn call_unrecorded(
+    executor: &LocalExecutor,
+    inquiry: &Inquiry,
+    step: &PlannedStep,
+    observer: Arc<dyn Observer>,
+) -> Option<String> {
+    let cancel = CancellationToken::new();
+    let attempt = Attempt {
+        inquiry,
+        step,
+        number: 1,
+        round: 0,
+        crashes: 0,
+        state: None,
+        is_counted: false,
+        cancel,
+        observer,
+    };
+    match executor.run(&attempt).await.map(|record| record.result) {
+        Ok(StepResult::Failed(failure)) => Some(bounded(failure.to_string())),
+        Ok(_) => None,
+        Err(error) => Some(format!("its result is unknown: {error}")),
     }
 }
 

@@ -13,6 +13,7 @@ mod slot;
 mod step;
 mod waits;
 
+pub(crate) use self::cleanup::call_unrecorded;
 pub(crate) use self::context::{Inherited, Run};
 pub(crate) use self::holds::Holds;
 pub use self::holds::{Holder, device_holder};

@@ -2,6 +2,8 @@
 
 use std::collections::{HashMap, HashSet};
 
+use serde_json::Value;
+
 use super::compiler::{Compiler, MAX_EDGES, MAX_PARAMETERS_MIB};
 use super::order::{Cycle, Disorder, Rank, Unit, arrange};
 use crate::diagnostic::{Code, quote};
@@ -195,6 +197,15 @@ impl<'a> Compiler<'a> {
         repeated
     }
 
+    /// Returns whether the manifest runs once, and has inputs, points, a question or a cleanup.
+    fn declares_procedure(&self) -> bool {
+        let mut steps = self.manifest.protocol.phases.iter().flat_map(|phase| phase.steps.iter().flatten());
+        self.manifest.instruments.iter().all(|instrument| instrument.probe_interval.is_none())
+            && (!self.manifest.inputs.is_empty()
+                || !self.points.is_empty()
+                || steps.any(|step| matches!(Work::of_step(step), Work::Ask | Work::Cleanup)))
+    }
+
     /// Returns the unit of each source, with the sources that it depends on.
     fn units_to_order(&self, sources: &[Source<'a>]) -> Vec<Unit> {
         let mut named: HashMap<&str, Vec<usize>> = HashMap::new();
@@ -203,6 +214,9 @@ impl<'a> Compiler<'a> {
         }
         let mut units = Vec::new();
         let mut last_preparation: Option<usize> = None;
+        let mut last_outside_points: Option<usize> = None;
+        let is_ordered_procedure =
+            self.manifest.protocol.kind == ProtocolKind::Sequential && self.declares_procedure();
         for (index, source) in sources.iter().enumerate() {
             let is_same_point =
                 |other: &usize| source.point.is_some() && sources[*other].point == source.point;
@@ -217,8 +231,14 @@ impl<'a> Compiler<'a> {
             }
             // If a point could not be prepared, its readings would belong to another setpoint, so they are skipped.
             after.extend(last_preparation.filter(is_same_point));
-            if source.prepares() {
+            // A preparation outside the points, such as a current limit, protects all steps after it.
+            if is_ordered_procedure && source.work.rank() == Rank::Observe {
+                after.extend(last_outside_points);
+            }
+            if source.prepares() && source.point.is_some() {
                 last_preparation = Some(index);
+            } else if source.prepares() {
+                last_outside_points = Some(index);
             }
             units.push(Unit {
                 rank: source.work.rank(),
@@ -294,8 +314,11 @@ impl<'a> Compiler<'a> {
                         .to_owned();
                 let help =
                     r#"give it both, such as `instrument: supply, parameters: { commands: ["OUTP OFF"] }`"#;
+                // Earlier releases ignored both fields, so a manifest that means no device only gets a warning.
+                let means_device = step.parameters.contains_key("commands") || self.declares_procedure();
+                let code = if means_device { Code::Conflict } else { Code::IgnoredField };
                 let at = self.at(source);
-                return self.complain(at, &source.path(), Code::IgnoredField, message, Some(help.to_owned()));
+                return self.complain(at, &source.path(), code, message, Some(help.to_owned()));
             }
             Work::Ask => "a question",
             Work::SelfTest => "a calibration",
@@ -323,6 +346,11 @@ impl<'a> Compiler<'a> {
     }
 
     fn note_ignored_in_cleanup(&mut self, source: &Source<'a>, step: &Step) {
+        if step.parameters.get("commands").and_then(Value::as_array).is_some_and(Vec::is_empty) {
+            let message = "this cleanup step sends nothing, because `commands` is empty".to_owned();
+            let help = r#"list the commands that make the device safe, such as `["OUTP OFF"]`"#.to_owned();
+            self.complain(self.at(source), &source.path(), Code::Conflict, message, Some(help));
+        }
         if step.at_most_once {
             self.ignored(source, Step::AT_MOST_ONCE, "a cleanup is repeated until it is known to have run");
         }

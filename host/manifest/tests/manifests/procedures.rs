@@ -55,6 +55,14 @@ fn a_sweep_repeats_its_steps_and_each_reading_needs_its_own_setting() {
 }
 
 #[test]
+fn every_point_needs_a_preparation_before_the_sweep() {
+    let limit = "{ name: begin, steps: [{ name: limit, type: diagnostic, instrument: a }] },";
+    let plan = plan(&with_phases(&format!("{limit}{SWEEP}")), &[]);
+    assert!(plan.steps[1..7].iter().all(|step| step.needs.contains(&0)));
+    assert!(plan.steps[7].needs.is_empty(), "the cleanup needs nothing");
+}
+
+#[test]
 fn a_released_manifest_keeps_its_braces_and_its_format() {
     let text = with_phases(
         r#"{ name: p, steps: [{ name: s, type: measurement, parameters: { text: "{{x}}" } }] }, cleanup"#,
@@ -109,6 +117,7 @@ fn mistakes_are_named() {
             "`for_each` cannot repeat it",
         ),
         (step("type: cleanup, parameters: { commands: [X] }"), None, "this cleanup step sends nothing"),
+        (step("type: cleanup, instrument: a, parameters: { commands: [] }"), None, "`commands` is empty"),
         (step("type: operator, ask: Go, instrument: a"), None, "calls no instrument"),
         (
             step("type: diagnostic, stable: { quantity: t, within: 1, for: 2s, timeout: 1s }"),

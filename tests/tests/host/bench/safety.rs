@@ -4,8 +4,11 @@
 //! readings in the finding.
 
 use std::io::Write as _;
+use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::inquisitor;
@@ -43,6 +46,8 @@ enum Ending {
     Terminate,
     /// The terminal is closed.
     Hangup,
+    /// Ctrl-Z for `run`.
+    Suspend,
     /// `kill -9` of the command, or of the leader.
     Crash,
     /// A device hangs until the time limit of the inquiry is over.
@@ -53,10 +58,11 @@ enum Ending {
     Colleague,
 }
 
-const ENDINGS: [Ending; 7] = [
+const ENDINGS: [Ending; 8] = [
     Ending::Cancel,
     Ending::Terminate,
     Ending::Hangup,
+    Ending::Suspend,
     Ending::Crash,
     Ending::Timeout,
     Ending::FailedStep,
@@ -199,6 +205,7 @@ fn end_local_sweeps(seed: Option<u64>) {
             Ending::Cancel => signal(&first, "INT"),
             Ending::Terminate => signal(&first, "TERM"),
             Ending::Hangup => signal(&first, "HUP"),
+            Ending::Suspend => signal(&first, "TSTP"),
             Ending::Crash => first.kill().unwrap(),
             Ending::Timeout | Ending::FailedStep => bench.until(&story, has_cleaned_up),
             Ending::Colleague => {
@@ -260,7 +267,7 @@ fn end_sweeps_on_hosts(size: usize, seed: Option<u64>) {
     let bench = Bench::new();
     let mut cluster = cluster_for(size, &bench);
     let file = cluster.folder().join("sweep.yaml");
-    for (ending, at) in situations(seed).into_iter().filter(|(ending, _)| *ending != Ending::Hangup) {
+    for (ending, at) in situations(seed).into_iter().filter(|(ending, _)| *ending != Ending::Suspend) {
         let story = format!("{ending:?} at command {at}");
         let hangs = matches!(ending, Ending::Timeout | Ending::FailedStep);
         std::fs::write(&file, manifest(&bench, Some(ending))).unwrap();
@@ -274,14 +281,15 @@ fn end_sweeps_on_hosts(size: usize, seed: Option<u64>) {
         let next = (!hangs).then(|| submit(&cluster, other, &file, "B"));
         match ending {
             Ending::Cancel => {
-                assert_eq!(cluster.run(other, ["inquiry", "cancel", &first]).code, 0, "{story}")
+                assert_eq!(cluster.run(other, ["inquiry", "cancel", &first]).code, 0, "{story}");
             }
             Ending::Terminate => cluster.signal(leader, "TERM"),
+            Ending::Hangup => cluster.signal(leader, "HUP"),
             Ending::Crash => cluster.kill(leader),
             _ => {}
         }
         release(&bench);
-        if matches!(ending, Ending::Terminate | Ending::Crash) {
+        if matches!(ending, Ending::Terminate | Ending::Hangup | Ending::Crash) {
             cluster.until_stopped(leader);
             if size > 1 {
                 // The other members clean up without the one that is gone.
@@ -295,7 +303,7 @@ fn end_sweeps_on_hosts(size: usize, seed: Option<u64>) {
             let next = until_ended(&cluster, other, &next);
             let commands = bench.with(|state| state.commands.clone());
             // A stopping host may begin the next unit and end it at once. Any other time, it is tested in full.
-            if ending != Ending::Terminate || next["status"] == "concluded" {
+            if !matches!(ending, Ending::Terminate | Ending::Hangup) || next["status"] == "concluded" {
                 assert_eq!(next["finding"]["verdict"], "VERIFIED", "{story}: {next}");
                 let (before, last) = commands.split_at(commands.len() - SWEEP.len());
                 assert_eq!(
@@ -325,19 +333,19 @@ fn a_sweep_on_three_hosts_ends_safely_in_every_way() {
 }
 
 #[test]
-#[ignore = "slow: ends 47 sweeps"]
+#[ignore = "slow: ends 54 sweeps"]
 fn a_local_sweep_ends_safely_at_every_command() {
     end_local_sweeps(None);
 }
 
 #[test]
-#[ignore = "slow: ends 40 sweeps, and restarts the host 14 times"]
+#[ignore = "slow: ends 47 sweeps, and restarts the host 21 times"]
 fn a_sweep_on_one_host_ends_safely_at_every_command() {
     end_sweeps_on_hosts(1, None);
 }
 
 #[test]
-#[ignore = "slow: ends 40 sweeps, and loses the leader 14 times"]
+#[ignore = "slow: ends 47 sweeps, and loses the leader 21 times"]
 fn a_sweep_on_three_hosts_ends_safely_at_every_command() {
     end_sweeps_on_hosts(3, None);
 }
@@ -364,57 +372,145 @@ fn an_interrupted_run_never_joins_two_units() {
     }
 }
 
+/// A device that hangs up on every client until it is plugged in.
+struct Relay {
+    address: String,
+    is_plugged_in: Arc<AtomicBool>,
+}
+
+impl Relay {
+    fn unplugged() -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let relay =
+            Self { address: listener.local_addr().unwrap().to_string(), is_plugged_in: Arc::default() };
+        let is_plugged_in = relay.is_plugged_in.clone();
+        let working = device(|_| None);
+        std::thread::spawn(move || {
+            for client in listener.incoming().flatten().filter(|_| is_plugged_in.load(Ordering::SeqCst)) {
+                let server = TcpStream::connect(&working).unwrap();
+                for (mut from, mut to) in
+                    [(client.try_clone().unwrap(), server.try_clone().unwrap()), (server, client)]
+                {
+                    std::thread::spawn(move || std::io::copy(&mut from, &mut to));
+                }
+            }
+        });
+        relay
+    }
+
+    fn plug_in(&self) {
+        self.is_plugged_in.store(true, Ordering::SeqCst);
+    }
+
+    /// Returns the sweep, with a cleanup that opens the relay before the supply is switched off.
+    fn manifest(&self, bench: &Bench) -> String {
+        let address = &self.address;
+        let relay = format!(
+            "  - {{ id: relay, type: scpi, parameters: {{ address: '{address}' }}, capabilities: {{ tcp: ['{address}'] }} }}\n"
+        );
+        let open =
+            "        - { name: open, type: cleanup, instrument: relay, parameters: { commands: [OPEN] } }\n";
+        let protocol =
+            PROTOCOL.replace("        - { name: switch-off", &format!("{open}        - {{ name: switch-off"));
+        format!(
+            "{}{relay}{protocol}execution: {{ retry_policy: {{ backoff_factor: 0.1 }} }}\n",
+            bench.instruments()
+        )
+    }
+}
+
+#[test]
+fn a_host_begins_no_procedure_until_a_failed_cleanup_has_succeeded() {
+    let bench = Bench::new();
+    let relay = Relay::unplugged();
+    let cluster = cluster_for(1, &bench);
+    assert_eq!(cluster.run(0, ["tenant", "set", "default", "--add", "--allow-tcp", &relay.address]).code, 0);
+    let file = cluster.folder().join("sweep.yaml");
+    std::fs::write(&file, relay.manifest(&bench)).unwrap();
+    let test = |serial: &str| until_ended(&cluster, 0, &submit(&cluster, 0, &file, serial));
+    assert!(test("A")["failed_cleanups"][0].as_str().unwrap().contains("relay"));
+    connect(&bench, 0.0, None);
+    assert!(test("B")["message"].as_str().unwrap().contains("`relay` may still be on"));
+    assert!(bench.with(|state| state.commands.is_empty()));
+    relay.plug_in();
+    assert_eq!(test("C")["finding"]["verdict"], "VERIFIED");
+}
+
+#[test]
+fn a_reader_that_blocks_the_progress_does_not_hold_back_the_cleanup() {
+    let bench = Bench::new();
+    let desk = Desk::new();
+    // Compile the plugin first, because a slow compilation prints a note before the run begins.
+    assert_eq!(finish(desk.start(&manifest(&bench, None), "A")).code, Some(0));
+    connect(&bench, 0.0, None);
+    let (reader, mut writer) = std::io::pipe().unwrap();
+    rustix::io::ioctl_fionbio(&writer, true).unwrap();
+    while writer.write(&[b'x'; 4096]).is_ok() {}
+    rustix::io::ioctl_fionbio(&writer, false).unwrap();
+    let mut command = inquisitor();
+    command.arg("run").arg(desk.0.path().join("A.yaml")).args(["--set", "serial=A"]);
+    let mut child = command.stdout(Stdio::null()).stderr(writer).spawn().unwrap();
+    bench.until("the cleanup", has_cleaned_up);
+    drop(reader);
+    assert!(child.wait().unwrap().success());
+}
+
+#[test]
+fn a_step_that_fails_after_the_last_reading_keeps_the_unit_from_passing() {
+    let bench = Bench::new();
+    let desk = Desk::new();
+    for kind in ["diagnostic", "measurement"] {
+        // The supply answers no such query.
+        let query = "{ queries: [{ ask: '*TST?', quantity: self_test, unit: '1' }] }";
+        let step = format!(
+            "        - {{ name: self-test, type: {kind}, instrument: supply, parameters: {query} }}\n"
+        );
+        let text = manifest(&bench, None)
+            .replace("        - { name: switch-off", &format!("{step}        - {{ name: switch-off"));
+        let ended = finish(desk.start(&text, "A"));
+        assert_eq!(ended.code, Some(3), "{kind}: {}", ended.stdout);
+        assert!(ended.stdout.contains("self-test"), "{}", ended.stdout);
+    }
+}
+
+#[test]
+fn a_mistaken_cleanup_is_replaced_by_its_correction() {
+    let bench = Bench::new();
+    let desk = Desk::new();
+    let mistaken = Relay::unplugged().manifest(&bench);
+    assert_eq!(finish(desk.start(&mistaken, "A")).code, Some(1));
+    let corrected =
+        mistaken.replace("type: cleanup, instrument: relay", "type: diagnostic, instrument: relay");
+    assert_eq!(finish(desk.command(&corrected, "A").arg("--cleanup").spawn().unwrap()).code, Some(0));
+    assert_eq!(finish(desk.start(&manifest(&bench, None), "B")).code, Some(0));
+}
+
 #[test]
 fn a_failed_cleanup_is_announced_first_and_blocks_the_next_run_until_it_succeeds() {
     let bench = Bench::new();
     let desk = Desk::new();
     let hook = Hook::start(OK);
-    let limits = "execution: { retry_policy: { backoff_factor: 0.1 } }";
     let notify = format!("notify: [{{ url: 'http://{}/end', verdicts: [FALSIFIED] }}]", hook.address);
-    // The relay hangs up on every client, as if its cable were pulled, until the test lets it answer.
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    let refusing = std::sync::Arc::new(std::sync::atomic::AtomicBool::new(true));
-    let relay = format!(
-        "  - {{ id: relay, type: scpi, parameters: {{ address: '{address}' }}, capabilities: {{ tcp: ['{address}'] }} }}\n"
-    );
-    let is_refusing = refusing.clone();
-    let working = device(|_| None);
-    std::thread::spawn(move || {
-        for client in
-            listener.incoming().flatten().filter(|_| !is_refusing.load(std::sync::atomic::Ordering::SeqCst))
-        {
-            let server = std::net::TcpStream::connect(&working).unwrap();
-            for (mut from, mut to) in
-                [(client.try_clone().unwrap(), server.try_clone().unwrap()), (server, client)]
-            {
-                std::thread::spawn(move || std::io::copy(&mut from, &mut to));
-            }
-        }
-    });
-    let open =
-        "        - { name: open, type: cleanup, instrument: relay, parameters: { commands: [OPEN] } }\n";
-    let protocol =
-        PROTOCOL.replace("        - { name: switch-off", &format!("{open}        - {{ name: switch-off"));
-    let text = format!("{}{relay}{protocol}{limits}\n{notify}\n", bench.instruments());
+    let relay = Relay::unplugged();
+    let text = format!("{}{notify}\n", relay.manifest(&bench));
 
     let failed = finish(desk.start(&text, "A"));
     assert_eq!(failed.code, Some(1), "{}", failed.stderr);
     assert_eq!(failed.result["finding"]["verdict"], "VERIFIED");
     assert!(
-        failed.stdout.trim_start_matches(['{', '\n', ' ']).starts_with("\"cleanup_failed\""),
+        failed.stdout.trim_start_matches(['{', '\n', ' ']).starts_with("\"failed_cleanups\""),
         "{}",
         failed.stdout
     );
     assert!(bench.with(|state| has_cleaned_up(state)), "the cleanup after the failed one still runs");
-    assert!(hook.bodies("/end")[0]["cleanup_failed"][0].as_str().unwrap().contains("relay"));
+    assert!(hook.bodies("/end")[0]["failed_cleanups"][0].as_str().unwrap().contains("relay"));
 
     connect(&bench, 0.0, None);
     let blocked = finish(desk.start(&text, "B"));
     assert!(blocked.code == Some(1) && blocked.stderr.starts_with("CLEANUP FAILED"), "{}", blocked.stderr);
     assert_eq!(bench.with(|state| state.commands.clone()), ["OUTP OFF"]);
 
-    refusing.store(false, std::sync::atomic::Ordering::SeqCst);
+    relay.plug_in();
     assert_eq!(finish(desk.command(&text, "B").arg("--cleanup").spawn().unwrap()).code, Some(0));
     connect(&bench, 0.0, None);
     assert_eq!(finish(desk.start(&text, "B")).code, Some(0));

@@ -79,10 +79,16 @@ struct Note {
 pub(super) struct DueCleanup {
     pub(super) job: Job,
     pub(super) path: PathBuf,
+    devices: Vec<String>,
     _locked: File,
 }
 
 impl DueCleanup {
+    /// Returns whether all devices of this cleanup's run are among `devices`.
+    pub(super) fn is_within(&self, devices: &UsedDevices) -> bool {
+        self.devices.iter().all(|device| devices.0.contains_key(device))
+    }
+
     /// Removes the note, because the cleanup has succeeded.
     pub(super) fn done(self) {
         if let Err(error) = std::fs::remove_file(&self.path) {
@@ -162,7 +168,7 @@ impl Bench {
                 wait_for_lock(&file, Use::Held).await?;
             }
             if path.exists() {
-                due.push(DueCleanup { job: note.job, path, _locked: file });
+                due.push(DueCleanup { job: note.job, devices: note.devices, path, _locked: file });
             }
         }
         Ok(due)
@@ -185,7 +191,7 @@ impl Bench {
         let path = self.folder.join(name);
         let file = file.persist(&path)?;
         File::open(&self.folder)?.sync_all()?;
-        Ok(DueCleanup { job: note.job, path, _locked: file })
+        Ok(DueCleanup { job: note.job, devices: note.devices, path, _locked: file })
     }
 
     fn create_folder(&self) -> io::Result<()> {

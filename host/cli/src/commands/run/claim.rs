@@ -17,12 +17,15 @@ pub(super) struct Claim {
     cleanup: Option<DueCleanup>,
     /// Whether the same run was interrupted, and no command has cleaned up after it since.
     pub(super) is_untouched: bool,
+    /// The due cleanups of earlier versions of this manifest, which this run's cleanup replaces.
+    replaced: Vec<DueCleanup>,
     bench: Bench,
 }
 
 impl Claim {
     /// Waits for the devices of `plan` and of the `unfinished` inquiries, sends the cleanups that are due on them,
-    /// and notes that this run's cleanup is due.
+    /// and notes that this run's cleanup is due. With `is_only_cleanup`, this run's cleanup replaces those of the same
+    /// file, so that a mistyped command can be corrected.
     ///
     /// # Errors
     /// If an earlier cleanup fails again, or this run's cleanup cannot be noted.
@@ -31,6 +34,7 @@ impl Claim {
         plan: &Plan,
         unfinished: &[Inquiry],
         ports: &Ports,
+        is_only_cleanup: bool,
         settings: &Settings,
     ) -> anyhow::Result<Self> {
         let mut own = UsedDevices::default();
@@ -44,7 +48,7 @@ impl Claim {
             "cannot write to {}; set XDG_STATE_HOME to a folder that this user owns",
             bench.folder().display()
         );
-        let mut claim = Self { cleanup: None, is_untouched: false, bench };
+        let mut claim = Self { cleanup: None, is_untouched: false, replaced: Vec::new(), bench };
         if let Err(error) = claim.bench.lock(&all, job).await {
             // Without the folder, a crash would leave a device on. A run without a cleanup has no such risk.
             if plan.has_cleanup() {
@@ -58,6 +62,8 @@ impl Claim {
             if may_resume && due.job == *job && claim.cleanup.is_none() {
                 claim.cleanup = Some(due);
                 claim.is_untouched = true;
+            } else if is_only_cleanup && due.job.is_same_file(job) && due.is_within(&own) {
+                claim.replaced.push(due);
             } else {
                 recover(due, settings).await?;
             }
@@ -70,8 +76,11 @@ impl Claim {
 
     /// Frees the devices. If they are not safe, the cleanup stays due for the next run.
     pub(super) fn release(self, is_safe: bool) {
-        if is_safe && let Some(cleanup) = self.cleanup {
-            cleanup.done();
+        if is_safe {
+            self.replaced.into_iter().chain(self.cleanup).for_each(DueCleanup::done);
+        } else if !self.replaced.is_empty() {
+            // The earlier notes stay, so another one for the same devices would only pile up.
+            self.cleanup.into_iter().for_each(DueCleanup::done);
         }
     }
 }

@@ -32,7 +32,7 @@ impl<'a> LocalDriver<'a> {
     /// # Errors
     /// If the process cannot listen for signals.
     pub(super) fn new(host: &'a Host, quiet: bool) -> anyhow::Result<Self> {
-        let signals = Signals::with_hangup().context("cannot listen for signals")?;
+        let signals = Signals::of_terminal().context("cannot listen for signals")?;
         Ok(Self {
             host,
             operator: Arc::new(Operator::new(progress::display(quiet))),
@@ -88,6 +88,9 @@ impl<'a> LocalDriver<'a> {
         is_abandoned: bool,
     ) -> anyhow::Result<Option<Driven>> {
         let Host { engine, conductor } = self.host;
+        if plan.has_cleanup() {
+            self.signals.catch_suspension().context("cannot listen for signals")?;
+        }
         let drive = Drive { is_abandoned, ..Drive::once() };
         let end = drive.end.clone();
         let mut work = engine.drive(id, self.operator.clone(), drive);
@@ -105,6 +108,7 @@ impl<'a> LocalDriver<'a> {
                         // Stopping here is safe. All records so far are on disk, and the next run does the rest.
                         drop(work);
                         engine.executor().calls_ended(id).await;
+                        self.operator.flush().await;
                         return Ok(None);
                     }
                     // A second signal changes nothing, because people often press Ctrl-C twice.
@@ -113,6 +117,7 @@ impl<'a> LocalDriver<'a> {
                 }
             }
         };
+        self.operator.flush().await;
         match result {
             Ok(inquiry) => Ok(Some(Driven { inquiry, delivered: true })),
             // The finding still counts if its reports could not be written to their destination.

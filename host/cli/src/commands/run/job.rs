@@ -95,6 +95,11 @@ impl Job {
         }
     }
 
+    /// Returns whether both jobs come from the same file, whose text may have changed in between.
+    pub(super) fn is_same_file(&self, other: &Self) -> bool {
+        self.folder == other.folder && Path::new(&self.name).file_name() == Path::new(&other.name).file_name()
+    }
+
     /// Names the job for the user, such as `supply.yaml (serial=SN13)`.
     pub(super) fn title(&self) -> String {
         let inputs: Vec<String> = self.inputs.iter().map(|(name, value)| format!("{name}={value}")).collect();

@@ -126,7 +126,8 @@ pub(super) async fn execute(
         for id in host.conductor.unfinished().await? {
             unfinished.extend(host.conductor.inquiry(&id).await?);
         }
-        let claim = Claim::take(&job, &submission.plan, &unfinished, &serial_ports, settings).await?;
+        let claim =
+            Claim::take(&job, &submission.plan, &unfinished, &serial_ports, args.cleanup, settings).await?;
         let mut driver = LocalDriver::new(&host, args.quiet)?;
         let Some(driven) = driver.run(&unfinished, submission, claim.is_untouched, args.cleanup).await?
         else {

@@ -1,6 +1,7 @@
 //! Asks the person at the terminal the questions of `operator` steps.
 
 use std::io::IsTerminal as _;
+use std::sync::mpsc;
 
 use anyhow::Context as _;
 use inquisitor_conductor::Conductor;
@@ -11,9 +12,15 @@ use tokio::sync::{Notify, oneshot};
 
 use crate::progress::Display;
 
+/// A piece of work for the thread that writes to the terminal.
+type Output = Box<dyn FnOnce(&Display) + Send>;
+
 /// Shows the progress of an inquiry, and notices when the inquiry asks a question.
+///
+/// A thread of its own does the writing. A full pipe or Ctrl-S blocks every write, and must not keep the inquiry
+/// from its cleanup.
 pub(super) struct Operator {
-    display: Display,
+    outputs: mpsc::Sender<Output>,
     asked: Notify,
 }
 
@@ -22,18 +29,35 @@ impl Observer for Operator {
         if matches!(event, Event::Asked { .. }) {
             self.asked.notify_one();
         }
-        self.display.event(inquiry, event);
+        let inquiry = inquiry.clone();
+        self.write(move |display| display.event(&inquiry, event));
     }
 }
 
 impl Operator {
     pub(super) fn new(display: Display) -> Self {
-        Self { display, asked: Notify::new() }
+        let (outputs, waiting) = mpsc::channel::<Output>();
+        std::thread::spawn(move || waiting.into_iter().for_each(|output| output(&display)));
+        Self { outputs, asked: Notify::new() }
+    }
+
+    fn write(&self, output: impl FnOnce(&Display) + Send + 'static) {
+        // This fails only if the thread has panicked, and the inquiry goes on without its progress then.
+        let _ = self.outputs.send(Box::new(output));
     }
 
     /// Shows a line even if progress is not shown.
     pub(super) fn announce(&self, line: &str) {
-        self.display.announce(line);
+        let line = line.to_owned();
+        self.write(move |display| display.announce(&line));
+    }
+
+    /// Waits until everything so far has been written.
+    pub(super) async fn flush(&self) {
+        // Dropping the sender wakes the receiver.
+        let (sender, written) = oneshot::channel::<()>();
+        self.write(move |_| drop(sender));
+        let _ = written.await;
     }
 
     /// Asks each question of an inquiry, and records the answer. Returns only if the journal fails.

@@ -23,7 +23,7 @@ pub(super) async fn recover(due: DueCleanup, settings: &Settings) -> anyhow::Res
         print::note(&printable_lines(&format!("{error:#}")));
         bail!(
             "the cleanup of the earlier run of {title} is still due, so this run did not begin; connect the device and run \
-             again, or make it safe by hand and remove {}",
+             again, correct that manifest and run it with --cleanup, or make the device safe by hand and remove {}",
             due.path.display()
         );
     }

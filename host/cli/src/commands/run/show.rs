@@ -28,7 +28,7 @@ pub(crate) struct Delivery<'a> {
 struct Document<'a> {
     /// Comes first, because a device may still be on.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
-    cleanup_failed: &'a [String],
+    failed_cleanups: &'a [String],
     inquiry: &'a InquiryId,
     manifest: &'a str,
     name: &'a str,
@@ -51,10 +51,10 @@ pub(super) async fn show(
     let inquiry = &driven.inquiry;
     let ledger = conductor.checkpoint().await?;
     let steps = outcomes(inquiry);
-    let cleanup_failed = failed_cleanups(&steps);
+    let unsafe_devices = failed_cleanups(&steps);
     if global.output != Output::Text {
         let document = Document {
-            cleanup_failed: &cleanup_failed,
+            failed_cleanups: &unsafe_devices,
             inquiry: &inquiry.id,
             manifest: &inquiry.plan.manifest_id,
             name: &inquiry.plan.name,
@@ -90,11 +90,11 @@ pub(super) async fn show(
             for refusal in &refusals {
                 print::note(&printable(&format!("error: {refusal}")));
             }
-            let is_complete = driven.delivered && cleanup_failed.is_empty() && refusals.is_empty();
+            let is_complete = driven.delivered && unsafe_devices.is_empty() && refusals.is_empty();
             Ok(if is_complete { exit::of(finding.verdict) } else { ExitCode::from(exit::ERROR) })
         }
         Status::Aborted { reason, .. } => {
-            for line in &cleanup_failed {
+            for line in &unsafe_devices {
                 print::note(&printable(line));
             }
             print::note(&format!("error: {reason}"));

@@ -65,7 +65,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
         say_who_may_ask(&effective, server.api_key.as_deref());
     }
 
-    let mut signals = Signals::new().context("cannot listen for signals")?;
+    let mut signals = Signals::of_terminal().context("cannot listen for signals")?;
     let runtime = Runtime::new(host::runtime_config(None, &effective))?;
     let address_file = effective.address_file.clone().map(AddressFile);
     let (stop, stopping) = watch::channel(false);
@@ -73,7 +73,8 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
         let signal = signals.next().await;
         tracing::info!(signal, "stopping when what is under way is done; a second signal stops at once");
         stop.send_replace(true);
-        let signal = signals.next().await;
+        // A terminal that closes may send SIGHUP twice, and nobody means that as a second request.
+        let signal = signals.next_request().await;
         tracing::warn!(signal, "stopping at once; what was not recorded is done again at the next start");
         std::process::exit(i32::from(exit::INTERRUPTED));
     });
