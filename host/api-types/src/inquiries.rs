@@ -284,7 +284,7 @@ pub struct Question {
 pub struct NewAnswer {
     /// Name of the step that asks. It keeps a late answer from confirming the next question.
     pub step: String,
-    /// Whether the operator did what was asked. If not, the step fails.
+    /// Whether the operator did what was asked. If not, the inquiry is cancelled and cleans up.
     pub done: bool,
 }
 

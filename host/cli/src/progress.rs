@@ -117,8 +117,12 @@ fn of_engine(event: Event) -> Option<Progress> {
             Progress::Note(format!("{step}: {} missed", counted(rounds, "round")))
         }
         Event::Ended { .. } => Progress::Ended,
-        // `run` reports these itself, because they must show even with `--quiet`.
-        Event::Asked { .. } | Event::CleanupFailed { .. } | Event::WaitingForDevice { .. } => return None,
+        Event::WaitingForDevice { device, .. } => Progress::Note(format!("waiting for {device}")),
+        Event::CleanupFailed { step, instrument, failure } => {
+            Progress::Note(inquisitor_report::failed_cleanup(&step, &instrument, failure))
+        }
+        // `run` asks the question itself, because it must show even with `--quiet`.
+        Event::Asked { .. } => return None,
         Event::StepWaiting { .. } | Event::Called { .. } | Event::Updated { .. } | Event::StateChanged(_) => {
             return None;
         }

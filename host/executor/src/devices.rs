@@ -59,7 +59,7 @@ impl fmt::Display for Device {
 
 /// The devices that an instrument may reach, each mapped to whether the instrument needs exclusive access to
 /// it.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Devices(BTreeMap<Device, bool>);
 
 impl Devices {

@@ -14,6 +14,7 @@ use crate::belief;
 use crate::believing::believe;
 use crate::calibration::{self, Calibrations};
 use crate::categorical;
+use crate::completeness;
 use crate::course::thin;
 use crate::derived::{self, Formulas};
 use crate::draft::Draft;
@@ -308,10 +309,9 @@ fn whole(
         pairing.select(&[Term::of(&belief.quantity)], &[]).failed_setting(|_| true).is_some()
     });
     finding.verdict = verdict(&finding, is_determined, invalid_belief.is_some() || follows_failed_setting);
-    let is_incomplete = matches!(finding.verdict, Verdict::Verified | Verdict::Measured)
-        && plan.is_procedure()
-        && failures.iter().any(|failure| !failure.is_tolerated(plan));
-    if is_incomplete {
+    let passes = matches!(finding.verdict, Verdict::Verified | Verdict::Measured);
+    let is_incomplete = passes && completeness::has_failed_step(evidence, &finding.requirements);
+    if is_incomplete || (passes && completeness::has_unused_certificate(evidence)) {
         finding.verdict = Verdict::Inconclusive;
     }
     finding.reasons_details = reasons::all(&ReasonInput {

@@ -29,6 +29,7 @@
 //! | `derived` | quantities that are calculated from others |
 //! | `pairing` | which readings belong together: by point, by step or by row; figures of waveforms |
 //! | [`analysis`] | statistical tests |
+//! | `completeness` | keeps a unit from passing if a step has failed or a certificate was not applied |
 //! | `reasons`, `remarks`, `draft` | collect the reasons and remarks of a finding; a finding without its sentences |
 //! | [`coverage`], [`series`], [`units`], [`mod@format`], [`arithmetic`] | helpers for the other modules |
 //! | `distributions`, `curves` | tails and quantiles; the scales of logarithmic and trigonometric units |
@@ -52,6 +53,7 @@ mod believing;
 mod calibration;
 mod categorical;
 mod column;
+mod completeness;
 mod conclude;
 mod course;
 pub mod coverage;

@@ -196,14 +196,4 @@ impl StepFailure {
         let step = plan.steps.iter().find(|step| step.name == self.step);
         step.is_none_or(|step| matches!(step.action, Action::Observe { counts: true, .. }))
     }
-
-    /// Returns whether a procedure may pass despite this failure. Only `max_faulty` allows that, for the
-    /// measurement of an instrument in a consensus. Any other step may be a test that the unit has failed.
-    pub(crate) fn is_tolerated(&self, plan: &Plan) -> bool {
-        let is_in_consensus = plan.requirements.iter().any(|asked| {
-            asked.of == Some(Subject::Consensus)
-                && (asked.instruments.is_empty() || asked.instruments.contains(&self.instrument))
-        });
-        plan.arbitration.max_faulty > 0 && is_in_consensus && self.is_of_measurement(plan)
-    }
 }

@@ -51,7 +51,11 @@ impl Device {
     ) -> Result<(), Error> {
         let mut first_failure = None;
         let mut kept = None;
-        for command in parameters.setup.iter().chain(commands) {
+        for (index, command) in parameters.setup.iter().chain(commands).enumerate() {
+            // Each unconfirmed entry of `setup` costs a whole timeout, and the commands must be sent in time.
+            if first_failure.is_some() && index < parameters.setup.len() {
+                continue;
+            }
             let mut device = match kept.take() {
                 Some(device) => device,
                 None => Self::connect(parameters, context)?,

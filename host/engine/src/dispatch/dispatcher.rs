@@ -342,7 +342,8 @@ impl Shared {
             false => None,
         };
         let began = tokio::time::Instant::now();
-        let driven = AssertUnwindSafe(self.engine.drive(&inquiry, observer, drive)).catch_unwind().await;
+        let driven =
+            AssertUnwindSafe(self.engine.drive(&inquiry, observer, drive.clone())).catch_unwind().await;
         drop(ending);
         // If the inquiry was driven for at least `MAX_BACKOFF`, it counts as recovered, and its failure count
         // is reset.
@@ -369,7 +370,16 @@ impl Shared {
                 true
             }
         };
-        if again {
+        if again && drive.holds_devices.is_cancelled() {
+            // The inquiry keeps its slot. The inquiries that wait for its devices could otherwise take all slots, and
+            // its cleanup would never run.
+            let _ = tokio::time::timeout(backoff(failures), drive.hand_back.cancelled()).await;
+            self.restart(
+                number,
+                Waiting { inquiry, tenant, failures: failures.saturating_add(1), slots },
+                drive,
+            );
+        } else if again {
             if self.rest(&inquiry, number) {
                 tokio::time::sleep(backoff(failures)).await;
             }
@@ -377,6 +387,17 @@ impl Shared {
         } else {
             self.remove(&inquiry, number, None);
         }
+    }
+
+    /// Drives an inquiry again in the slot that its drive `number` has, unless the dispatcher has stopped.
+    fn restart(self: &Arc<Self>, number: u64, waiting: Waiting, drive: Drive) {
+        let mut state = self.state();
+        let is_current = state.active.get(&waiting.inquiry).is_some_and(|active| active.number == number);
+        if is_current && state.stage == DispatcherState::Driving {
+            return self.start_one(&mut state, waiting, false, drive);
+        }
+        drop(state);
+        self.remove(&waiting.inquiry, number, None);
     }
 
     /// Frees the inquiry's slot while it waits for its retry. Returns false if the inquiry should not be

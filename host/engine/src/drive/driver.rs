@@ -39,6 +39,8 @@ pub struct Drive {
     pub hand_back: CancellationToken,
     /// Whether the inquiry counts as interrupted, whatever its manifest says. Only its cleanup then runs.
     pub is_abandoned: bool,
+    /// The engine cancels this token once the inquiry holds its devices. Other inquiries may then wait for it.
+    pub holds_devices: CancellationToken,
 }
 
 impl Drive {
@@ -142,6 +144,9 @@ impl Driver {
                 stop = signals.stopped() => return self.end(&id, observer.as_ref(), Some(stop.into()), Ok(())).await,
             }
         }
+        if holds_devices {
+            drive.holds_devices.cancel();
+        }
         signals.deadline = inquiry.plan.execution.timeout.map(|seconds| {
             // The timeout starts at the first attempt, so that time in the queue does not count. For a
             // continuous inquiry it starts at submission, because such an inquiry discards the records of its
@@ -244,7 +249,9 @@ impl Driver {
         is_abandoned: bool,
     ) -> Result<(Option<EarlyEnd>, bool), EngineError> {
         let inquiry = run.inquiry;
-        let resumes = inquiry.plan.resumes() && !is_abandoned;
+        // Once a cleanup has begun, the devices are no longer as the remaining steps expect them.
+        let is_cleaning_up = inquiry.steps.keys().any(|position| inquiry.plan.steps[*position].is_cleanup);
+        let resumes = inquiry.plan.resumes() && !is_abandoned && (run.continuous || !is_cleaning_up);
         if !resumes {
             run.signals = run.signals.without_resuming();
         }

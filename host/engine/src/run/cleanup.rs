@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use inquisitor_executor::{Attempt, LONGEST_ENDING};
+use inquisitor_executor::{Attempt, Devices, LONGEST_ENDING, LocalExecutor};
 use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::saved::{FailedCleanup, SavedKind};
@@ -39,16 +39,22 @@ impl Run<'_> {
         }
         self.signals = Signals::default();
         let stored = load(self.journal, &inquiry.id).await?;
-        if !stored.has_begun() && !is_forced {
+        let link = match self.journal.lineages() {
+            Ok(lineages) if self.continuous => Some(lineages.lineage(&inquiry.id).await?.0),
+            _ => None,
+        };
+        // An edited watch inherits the devices in the state in which its predecessor left them.
+        let has_predecessor = link.as_ref().is_some_and(|link| link.takeover.is_some());
+        if !stored.has_begun() && !has_predecessor && !is_forced {
             return Ok(false);
         }
         // A call on another host could otherwise switch a device on again after its cleanup.
         if self.may_run_elsewhere(&stored) {
             tokio::time::sleep(LONGEST_ENDING).await;
         }
-        let has_successor = match self.journal.lineages() {
-            Ok(lineages) if self.continuous => lineages.lineage(&inquiry.id).await?.0.successor.is_some(),
-            _ => false,
+        let successor = match link.and_then(|link| link.successor) {
+            Some(successor) => self.journal.inquiry(&successor).await?,
+            None => None,
         };
         let mut progress = Progress::new(&stored, HistoryLocation::Stored);
         for (position, step) in cleanup_steps(&inquiry.plan) {
@@ -56,7 +62,7 @@ impl Run<'_> {
             if progress.done.contains_key(&position) {
                 continue;
             }
-            if has_successor {
+            if successor.as_ref().is_some_and(|next| cleans_up_too(&next.plan, &inquiry.plan, step)) {
                 let reason = SkipReason::Other("the watch was edited, and goes on".to_owned());
                 self.skip(position, 0, so_far, reason).await?;
             } else if let Some(mut recorded) =
@@ -164,6 +170,15 @@ pub(crate) async fn call_unrecorded(
         Ok(_) => None,
         Err(error) => Some(format!("its result is unknown: {error}")),
     }
+}
+
+/// Returns whether the plan `next` has a cleanup for the device that `step` of `plan` cleans up. If an edit has
+/// removed that cleanup, the end of the old plan is the last chance to send it.
+fn cleans_up_too(next: &Plan, plan: &Plan, step: &PlannedStep) -> bool {
+    let devices = Devices::of_step(plan, step);
+    cleanup_steps(next).any(|(_, other)| {
+        other.action.instrument() == step.action.instrument() && Devices::of_step(next, other) == devices
+    })
 }
 
 fn cleanup_steps(plan: &Plan) -> impl Iterator<Item = (usize, &PlannedStep)> {

@@ -36,7 +36,7 @@ impl Run<'_> {
             self.executor.disk().wait_for_room().await;
         }
         let granted = self.inquiry.plan.capabilities_of_step(step);
-        if !self.holds.is_empty() && !self.holds_devices && !step.is_cleanup {
+        if !self.holds.is_empty() && !self.holds_devices {
             let patience = self.executor.attempt_timeout(self.inquiry);
             if let Err(holder) =
                 self.holds.wait_for_step(self.inquiry, &Devices::of(&granted), patience).await

@@ -176,6 +176,14 @@ impl<'t> Pairing<'t> {
         selection
     }
 
+    /// Returns whether an instrument read a quantity, or the manifest shows that it should have.
+    pub(crate) fn measures(&self, instrument: &str, quantity: &str) -> bool {
+        let Some(steps) = &self.steps else { return false };
+        let steps = steps.of_instrument(instrument);
+        steps.iter().any(|step| !self.runs_of(*step, quantity).is_empty())
+            || self.is_meant_to_read(instrument, steps, quantity)
+    }
+
     /// Returns whether a step should have read a quantity. A step that gave other readings shows what it
     /// measures. A step that never gave any might have measured the quantity.
     fn expects(&self, steps: &Steps, step: usize, instrument: &str, quantity: &str) -> bool {

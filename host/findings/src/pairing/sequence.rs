@@ -36,7 +36,8 @@ impl Pairing<'_> {
         channels.iter().filter(|other| other.steps.len() > 1 && other.steps != channel.steps).any(|other| {
             let Some((other_first, other_last)) = self.stages_of(other) else { return false };
             if channel.steps.len() > 1 {
-                first <= other_last && other_first <= last
+                // Steps that all run at once do not take turns.
+                first <= other_last && other_first <= last && (first < last || other_first < other_last)
             } else {
                 // A single reading before or after all others is a constant, unless they changed a setting.
                 other_first < first && (first < other_last || self.sets_device(other))

@@ -2,9 +2,10 @@
 
 use std::ops::Range;
 
-use super::compiler::Compiler;
+use super::compiler::{Compiler, MAX_PARAMETERS_MIB};
 use super::inputs::{Scripts, as_parameter};
 use crate::placeholder;
+use crate::plan::memory_of;
 use crate::spec::{InputValue, Parameters, Step};
 
 impl Compiler<'_> {
@@ -30,6 +31,11 @@ impl Compiler<'_> {
         if points.is_empty() || step.parameters.values().all(|value| placeholder::names_in(value).is_empty())
         {
             return vec![step.parameters.clone()];
+        }
+        // Copies of this size are refused later, with the size of all steps.
+        let memory = memory_of(&serde_json::to_vec(&step.parameters).unwrap_or_default());
+        if memory.saturating_mul(points.len()) > MAX_PARAMETERS_MIB << 20 {
+            return Vec::new();
         }
         let scripts = Scripts::of(self.manifest, step.instrument.as_deref(), self.catalogue);
         let mut all = Vec::new();

@@ -198,7 +198,7 @@ impl<'a> Compiler<'a> {
     }
 
     /// Returns whether the manifest runs once, and has inputs, points, a question or a cleanup.
-    fn declares_procedure(&self) -> bool {
+    fn is_one_time_procedure(&self) -> bool {
         let mut steps = self.manifest.protocol.phases.iter().flat_map(|phase| phase.steps.iter().flatten());
         self.manifest.instruments.iter().all(|instrument| instrument.probe_interval.is_none())
             && (!self.manifest.inputs.is_empty()
@@ -216,7 +216,7 @@ impl<'a> Compiler<'a> {
         let mut last_preparation: Option<usize> = None;
         let mut last_outside_points: Option<usize> = None;
         let is_ordered_procedure =
-            self.manifest.protocol.kind == ProtocolKind::Sequential && self.declares_procedure();
+            self.manifest.protocol.kind == ProtocolKind::Sequential && self.is_one_time_procedure();
         for (index, source) in sources.iter().enumerate() {
             let is_same_point =
                 |other: &usize| source.point.is_some() && sources[*other].point == source.point;
@@ -315,7 +315,7 @@ impl<'a> Compiler<'a> {
                 let help =
                     r#"give it both, such as `instrument: supply, parameters: { commands: ["OUTP OFF"] }`"#;
                 // Earlier releases ignored both fields, so a manifest that means no device only gets a warning.
-                let means_device = step.parameters.contains_key("commands") || self.declares_procedure();
+                let means_device = step.parameters.contains_key("commands") || self.is_one_time_procedure();
                 let code = if means_device { Code::Conflict } else { Code::IgnoredField };
                 let at = self.at(source);
                 return self.complain(at, &source.path(), code, message, Some(help.to_owned()));

@@ -25,6 +25,7 @@ impl Rules<'_> {
             self.refuse_in_watch(execution, WrittenExecution::RESUME, &path);
             self.refuse_in_watch(execution, WrittenExecution::HOLD_DEVICES, &path);
         }
+        self.variables_in_instruments(body, path);
         let Some(phases) = body.at(&[Manifest::PROTOCOL, Protocol::PHASES]) else { return };
         let path = path.field(Manifest::PROTOCOL);
         let path = path.field(Protocol::PHASES);
@@ -170,6 +171,30 @@ impl Rules<'_> {
         }
         if let (Some(stable), Some(stable_at)) = (&step.stable, at.get(Step::STABLE)) {
             self.stable(stable_at, &path.field(Step::STABLE), stable, &step);
+        }
+    }
+
+    /// Refuses the placeholder of a variable in an instrument's parameters, which are the same at all points. A
+    /// script is exempt, because nothing in it is a placeholder.
+    fn variables_in_instruments(&mut self, body: At<'_>, path: &Path<'_>) {
+        let manifest = self.manifest;
+        let is_variable = |name: &&str| {
+            manifest
+                .protocol
+                .phases
+                .iter()
+                .flat_map(|phase| &phase.for_each)
+                .any(|(variable, _)| variable == name)
+        };
+        let path = path.field(Manifest::INSTRUMENTS);
+        for (index, (at, instrument)) in
+            body.items_of(Manifest::INSTRUMENTS).zip(&manifest.instruments).enumerate()
+        {
+            let values = instrument.parameters.iter().filter(|(name, _)| *name != "script");
+            if let Some(name) = values.flat_map(|(_, value)| placeholder::names_in(value)).find(is_variable) {
+                let message = format!("the variable {} has a value only in a step", quote(name));
+                self.conflict(at, &path.index(index), message, "move the parameter to the step");
+            }
         }
     }
 

@@ -118,6 +118,11 @@ fn mistakes_are_named() {
         ),
         (step("type: cleanup, parameters: { commands: [X] }"), None, "this cleanup step sends nothing"),
         (step("type: cleanup, instrument: a, parameters: { commands: [] }"), None, "`commands` is empty"),
+        (
+            with_phases(SWEEP).replace("id: a }", "id: a, parameters: { setup: ['T {{t}}'] } }"),
+            None,
+            "has a value only in a step",
+        ),
         (step("type: operator, ask: Go, instrument: a"), None, "calls no instrument"),
         (
             step("type: diagnostic, stable: { quantity: t, within: 1, for: 2s, timeout: 1s }"),

@@ -175,7 +175,9 @@ pub fn read(file: impl Read) -> Result<Calibration, CertificateError> {
         return Err(CertificateError::NotIssued(printable(reason).into_owned()));
     }
     let certified: Certified = serde_json::from_slice(&json).map_err(|_| CertificateError::Damaged)?;
-    certified.into_calibration(digest(&pdf)).ok_or(CertificateError::Damaged)
+    // The same certificate may come with or without its bundle, so the digest leaves the bundle out.
+    let report = crate::appendix::Attached::find(&pdf).map_or(pdf.as_slice(), |attached| attached.report);
+    certified.into_calibration(digest(report)).ok_or(CertificateError::Damaged)
 }
 
 /// Returns the content of the first stream in `object`, if it is intact and has a certificate's data.

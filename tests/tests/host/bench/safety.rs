@@ -90,7 +90,9 @@ fn manifest(bench: &Bench, ending: Option<Ending>) -> String {
         Some(Ending::FailedStep) => "execution: { retry_policy: { timeout: 2 } }",
         _ => "",
     };
-    format!("{}{PROTOCOL}{limit}\n", bench.instruments())
+    // A device stays stalled while the test starts other processes, which may take long.
+    let timeout = if ending.is_some() { "timeout: 25, address:" } else { "address:" };
+    format!("{}{PROTOCOL}{limit}\n", bench.instruments().replace("address:", timeout))
 }
 
 /// Connects a unit with this error at each setpoint, and forgets the commands so far.
@@ -299,6 +301,9 @@ fn end_sweeps_on_hosts(size: usize, seed: Option<u64>) {
             cluster.until_ready(leader);
         }
         assert_own_readings(&until_ended(&cluster, other, &first)["finding"], 0.125, &story);
+        if ending == Ending::Crash && at < SWEEP.len() - 2 {
+            assert_eq!(until_ended(&cluster, other, &first)["status"], "aborted", "{story}");
+        }
         if let Some(next) = next {
             let next = until_ended(&cluster, other, &next);
             let commands = bench.with(|state| state.commands.clone());

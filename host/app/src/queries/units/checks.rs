@@ -108,7 +108,18 @@ impl Checks {
 
     /// Returns `None` if the check is new and there is no room for it.
     fn outcome(&mut self, check: CheckStatistics, value: Option<f64>, decision: Decision) -> Option<Outcome> {
-        let key = format!("{:?}", (&check.name, &check.subject, &check.unit, check.min, check.max));
+        let key = format!(
+            "{:?}",
+            (
+                &check.requirement,
+                &check.subject,
+                check.point,
+                &check.variables,
+                &check.unit,
+                check.min,
+                check.max
+            )
+        );
         let position = match self.positions.get(&key) {
             Some(position) => *position,
             None if self.all.len() == MAX_CHECKS => {

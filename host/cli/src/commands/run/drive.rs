@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use inquisitor_engine::{Drive, EngineError, Submission};
+use inquisitor_engine::{Drive, EngineError, Submission, outcomes};
 use inquisitor_journal::{AttemptStore as _, Inquiry};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_report::{failed_cleanups, printable};
 use inquisitor_values::InquiryId;
 
 use super::operator::Operator;
@@ -65,11 +66,15 @@ impl<'a> LocalDriver<'a> {
                 ));
             }
             let driven = self.drive(id, plan, !resumes).await?;
-            if self.was_signalled {
-                return Ok(driven);
-            }
             if resumes && is_same {
                 resumed = driven;
+            } else if let Some(ended) = driven {
+                for line in failed_cleanups(&outcomes(&ended.inquiry)) {
+                    print::note(&printable(&line));
+                }
+            }
+            if self.was_signalled {
+                return Ok(resumed);
             }
         }
         if resumed.is_some() {

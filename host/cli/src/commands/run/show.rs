@@ -97,9 +97,10 @@ pub(super) async fn show(
             for line in &unsafe_devices {
                 print::note(&printable(line));
             }
-            print::note(&format!("error: {reason}"));
+            print::note(&printable(&format!("error: {reason}")));
             for step in steps.iter().filter(|step| step.message.is_some()) {
-                print::note(&format!("  {}: {}", step.step, step.message.as_deref().unwrap_or_default()));
+                let line = format!("  {}: {}", step.step, step.message.as_deref().unwrap_or_default());
+                print::note(&printable(&line));
             }
             Ok(ExitCode::from(exit::ERROR))
         }
