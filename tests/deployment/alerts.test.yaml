@@ -352,11 +352,14 @@ tests:
       - {series: 'inquisitor_access_denied_total{job="inquisitor", instance="m0", namespace="n", reason="unauthenticated"}', values: '0+120x60'}
       - {series: 'inquisitor_access_denied_total{job="inquisitor", instance="m0", namespace="n", reason="policy"}', values: '0+1x60'}
       - {series: 'inquisitor_http_panics_total{job="inquisitor", instance="m0", namespace="n"}', values: '0x20 1x60'}
+      - {series: 'inquisitor_inquiry_failed_cleanups_total{job="inquisitor", instance="m0", namespace="n"}', values: '0x20 1x60'}
       - {series: 'inquisitor_tls_reload_failures_total{job="inquisitor", instance="m0", namespace="n"}', values: '0x20 1x60'}
     alert_rule_test:
       - {eval_time: 19m, alertname: InquisitorPanics, exp_alerts: []}
       - {eval_time: 25m, alertname: InquisitorPanics, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor, namespace: n, instance: m0}}]}
       - {eval_time: 50m, alertname: InquisitorPanics, exp_alerts: []}
+      - {eval_time: 19m, alertname: InquisitorCleanupFailed, exp_alerts: []}
+      - {eval_time: 25m, alertname: InquisitorCleanupFailed, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor, namespace: n}}]}
       - {eval_time: 19m, alertname: InquisitorCertificateNotReloaded, exp_alerts: []}
       - {eval_time: 25m, alertname: InquisitorCertificateNotReloaded, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor, namespace: n, instance: m0}}]}
       - {eval_time: 3m, alertname: InquisitorErrors, exp_alerts: []}

@@ -37,7 +37,7 @@ pub struct InquirySummary {
     pub tags: Vec<String>,
     /// The values of the manifest's inputs as text, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schema(example = json!({"serial": "SN13"}))]
+    #[schema(value_type = InputValues)]
     pub inputs: BTreeMap<String, String>,
     /// The origin of the submission.
     pub origin: InquiryOrigin,
@@ -75,6 +75,12 @@ pub struct InquirySummary {
     /// its steps has begun.
     pub queued: bool,
 }
+
+/// The values of a manifest's inputs as text, by name.
+// The schema needs a name, because client generators cannot merge an unnamed object into `SubmittedInquiry`.
+#[derive(ToSchema)]
+#[schema(example = json!({"serial": "SN13"}))]
+pub struct InputValues(pub BTreeMap<String, String>);
 
 /// An inquiry that the host has just accepted.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]

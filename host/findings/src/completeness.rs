@@ -11,8 +11,14 @@ use crate::requirements::Evidence;
 
 /// Returns whether a step of a procedure has failed. Such a step may be a test that the unit has failed, so only a
 /// measurement that `max_faulty` covers may fail.
-pub(crate) fn has_failed_step(evidence: &Evidence<'_, '_>, requirements: &[RequirementFinding]) -> bool {
-    let Evidence { plan, table, pairing, failures, .. } = *evidence;
+///
+/// `failures` has all failed steps. The evidence has only the failed measurements.
+pub(crate) fn has_failed_step(
+    evidence: &Evidence<'_, '_>,
+    failures: &[StepFailure],
+    requirements: &[RequirementFinding],
+) -> bool {
+    let Evidence { plan, table, pairing, .. } = *evidence;
     if failures.is_empty() || !plan.is_procedure() {
         return false;
     }

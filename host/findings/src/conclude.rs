@@ -310,7 +310,7 @@ fn whole(
     });
     finding.verdict = verdict(&finding, is_determined, invalid_belief.is_some() || follows_failed_setting);
     let passes = matches!(finding.verdict, Verdict::Verified | Verdict::Measured);
-    let is_incomplete = passes && completeness::has_failed_step(evidence, &finding.requirements);
+    let is_incomplete = passes && completeness::has_failed_step(evidence, failures, &finding.requirements);
     if is_incomplete || (passes && completeness::has_unused_certificate(evidence)) {
         finding.verdict = Verdict::Inconclusive;
     }

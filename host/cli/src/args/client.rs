@@ -131,7 +131,7 @@ pub(crate) enum InquiryCommand {
         id: String,
         /// Name of the step that asks. `inquiry show` prints it with the question.
         step: String,
-        /// Say that you cannot do what is asked, so that the step fails.
+        /// Say that you cannot do what is asked. The inquiry then cleans up and ends.
         #[arg(long)]
         no: bool,
     },

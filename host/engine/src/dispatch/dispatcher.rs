@@ -2,6 +2,7 @@
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
@@ -370,7 +371,7 @@ impl Shared {
                 true
             }
         };
-        if again && drive.holds_devices.is_cancelled() {
+        if again && drive.holds_devices.load(Ordering::Relaxed) {
             // The inquiry keeps its slot. The inquiries that wait for its devices could otherwise take all slots, and
             // its cleanup would never run.
             let _ = tokio::time::timeout(backoff(failures), drive.hand_back.cancelled()).await;

@@ -1,6 +1,7 @@
 //! The stages of driving an inquiry: preflight checks, steps, the finding, and notices.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -39,8 +40,8 @@ pub struct Drive {
     pub hand_back: CancellationToken,
     /// Whether the inquiry counts as interrupted, whatever its manifest says. Only its cleanup then runs.
     pub is_abandoned: bool,
-    /// The engine cancels this token once the inquiry holds its devices. Other inquiries may then wait for it.
-    pub holds_devices: CancellationToken,
+    /// The engine sets this once the inquiry holds its devices. Other inquiries may then wait for it.
+    pub holds_devices: Arc<AtomicBool>,
 }
 
 impl Drive {
@@ -145,7 +146,7 @@ impl Driver {
             }
         }
         if holds_devices {
-            drive.holds_devices.cancel();
+            drive.holds_devices.store(true, Ordering::Relaxed);
         }
         signals.deadline = inquiry.plan.execution.timeout.map(|seconds| {
             // The timeout starts at the first attempt, so that time in the queue does not count. For a

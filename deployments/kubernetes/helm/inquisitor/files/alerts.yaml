@@ -150,6 +150,14 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the calls of {{ $labels.plugin }} fail"
           description: More than a quarter of the plugin's calls of the last 15 minutes had another outcome than completed.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorinstrumentfails
+      - alert: InquisitorCleanupFailed
+        expr: sum by (job, namespace) (increase(inquisitor_inquiry_failed_cleanups_total{job="inquisitor"}[15m])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: A cleanup failed, so a device may still be on
+          description: The page "Now" names the device. Make it safe by hand.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorcleanupfailed
       - alert: InquisitorRoundsMissed
         expr: sum by (job, namespace) (increase(inquisitor_inquiry_missed_rounds_total{job="inquisitor"}[15m])) > 0
         for: 15m
