@@ -279,9 +279,11 @@ fn readings_after_a_failed_setting_neither_verify_nor_falsify() {
 }
 
 #[test]
-fn a_setting_that_fails_after_the_last_reading_changes_no_verdict() {
+fn a_setting_that_fails_after_the_last_reading_spoils_no_point_but_cannot_verify() {
     let mut bench = sweep(&[(1.0, Some(1.0))]);
-    assert_eq!(bench.set("off", false).finding().verdict, Verdict::Verified);
+    let finding = bench.set("off", false).finding();
+    assert_eq!(decisions(&finding), [[Conforms]]);
+    assert_eq!(finding.verdict, Verdict::Inconclusive);
 }
 
 #[test]

@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use super::simulator::device;
 use crate::proof::support::{assert_agrees, bundle_of, export, text, verify};
+use crate::python::installed;
 
 /// A bath with a reference thermometer, and a probe that shows 0.5 K too much.
 struct Bath {
@@ -144,6 +145,30 @@ fn a_certificate_corrects_later_readings_and_verify_names_its_chain() {
     let other = tempfile::tempdir().unwrap();
     bath.calibrate(other.path());
     assert_eq!(verify(&bundle, &[text(&other.path().join("cert.pdf"))])["outcome"], "differs");
+}
+
+#[test]
+fn a_reading_that_misses_its_correction_does_not_verify() {
+    if installed("plugins/python.wasm").is_none() {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    Bath::new().calibrate(folder.path());
+    // The certificate is for `temperature`, and validation cannot know what a script measures.
+    let manifest = r#"instruments:
+  - type: python
+    calibration: { file: cert.pdf }
+    parameters:
+      script: |
+        import inquisitor
+
+        def observe(step):
+            yield inquisitor.Reading(quantity="air", value=20.0, unit="Cel", uncertainty=0.01)
+requirements: [{ quantity: air, unit: Cel, min: 19.8, max: 20.2 }]
+"#;
+    let finding = &run_manifest(folder.path(), manifest, &[]).json()["finding"];
+    assert_eq!(finding["verdict"], "INCONCLUSIVE");
+    assert_has(&finding["reasons"], "it is for temperature");
 }
 
 #[test]

@@ -377,6 +377,45 @@ fn an_interrupted_run_never_joins_two_units() {
     }
 }
 
+#[test]
+fn a_run_that_crashed_during_its_cleanup_is_not_resumed() {
+    let bench = Bench::new();
+    let desk = Desk::new();
+    let load = Bench::new();
+    let text = with_second_cleanup(&manifest(&bench, Some(Ending::Cancel)), &load.supply);
+    let text = format!("{text}execution: {{ resume: true }}\n");
+    let data = desk.0.path().join("data");
+    let start = || desk.command(&text, "A").arg("--data-dir").arg(&data).spawn().unwrap();
+    connect(&bench, 0.125, Some(2));
+    connect(&load, 0.0, Some(0));
+    let mut first = start();
+    bench.until("the first reading", |state| state.commands.len() > 2);
+    signal(&first, "INT");
+    load.until("the second cleanup", has_cleaned_up);
+    first.kill().unwrap();
+    finish(first);
+
+    // The supply is off now, so a resumed reading would be 0 V.
+    connect(&bench, 0.25, None);
+    release(&load);
+    let second = finish(start());
+    assert!(second.code == Some(1) && second.stderr.contains("is not resumed"), "{}", second.stderr);
+    assert!(bench.with(|state| !state.commands.contains(&"READ?".to_owned())));
+    assert_own_readings(&finish(start()).result["finding"], 0.25, "the run after that");
+}
+
+/// Adds a device that is switched off after the supply.
+fn with_second_cleanup(manifest: &str, address: &str) -> String {
+    let load = format!(
+        "  - {{ id: load, type: scpi, parameters: {{ address: '{address}', timeout: 25 }}, capabilities: {{ tcp: ['{address}'] }} }}\n"
+    );
+    let step =
+        "        - { name: unload, type: cleanup, instrument: load, parameters: { commands: [OUTP OFF] } }\n";
+    manifest
+        .replace("instruments:\n", &format!("instruments:\n{load}"))
+        .replace("derived:", &format!("{step}derived:"))
+}
+
 /// A device that hangs up on every client until it is plugged in.
 struct Relay {
     address: String,
@@ -579,4 +618,12 @@ protocol:
     assert_eq!(cluster.run(0, ["inquiry", "cancel", &second]).code, 0);
     until_ended(&cluster, 0, &second);
     assert!(bench.with(|state| has_cleaned_up(state)));
+
+    // An edit that removes the cleanup is the last chance to send it.
+    let third = submit(&cluster, &text, &[]);
+    reads_again();
+    let only_reading: Vec<&str> = text.lines().filter(|line| !line.contains("OUTP")).collect();
+    submit(&cluster, &only_reading.join("\n"), &["--replace"]);
+    until_ended(&cluster, 0, &third);
+    assert!(bench.with(|state| !state.is_on));
 }
