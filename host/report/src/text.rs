@@ -20,6 +20,12 @@ pub fn printable(text: &str) -> Cow<'_, str> {
     Cow::Owned(text.chars().map(replace).collect())
 }
 
+/// Returns the name of a column with its unit, such as `voltage (V)`.
+pub(crate) fn column_name(name: &str, unit: &str) -> String {
+    let unit = format::unit(unit);
+    if unit.is_empty() { name.to_owned() } else { format!("{name} ({unit})") }
+}
+
 fn is_unprintable(c: char) -> bool {
     let is_invisible =
         matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}');

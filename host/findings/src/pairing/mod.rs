@@ -25,7 +25,7 @@ use std::rc::Rc;
 use std::sync::OnceLock;
 
 use inquisitor_manifest::plan::{Action, Plan};
-use inquisitor_manifest::spec::{Term, Variable, names_quantity};
+use inquisitor_manifest::spec::{Term, Variable, named_quantities};
 use inquisitor_values::Timestamp;
 
 pub use self::pairs::{PairedSeries, Pairs, pairs};
@@ -201,11 +201,11 @@ impl<'t> Pairing<'t> {
     fn is_meant_to_read(&self, instrument: &str, steps: &[usize], quantity: &str) -> bool {
         let Some(planned) = self.plan.instruments.get(instrument) else { return false };
         let step_names_it = |step: &usize| match &self.plan.steps[*step].action {
-            Action::Observe { parameters, .. } => names_quantity(parameters, quantity),
+            Action::Observe { parameters, .. } => named_quantities(parameters).contains(quantity),
             _ => false,
         };
         planned.declares(quantity)
-            || names_quantity(&planned.parameters, quantity)
+            || named_quantities(&planned.parameters).contains(quantity)
             || steps.iter().any(step_names_it)
     }
 

@@ -3,15 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
-
 use super::compiler::Compiler;
 use super::instruments::Resolved;
 use crate::catalogue::PluginInfo;
 use crate::diagnostic::{Code, list_all, quote};
 use crate::parsed::Parsed;
 use crate::plan::ANY_QUANTITY;
-use crate::spec::{Calibration, Instrument, Manifest};
+use crate::spec::{Calibration, Instrument, Manifest, named_quantities};
 
 /// A mistake in a calibration with a `file`, as a message and a help text.
 type Mistake = (String, String);
@@ -95,17 +93,6 @@ impl Compiler<'_> {
                 format!("use the certificate of this instrument, or call its quantity {}", quote(quantity));
             return Some((message, help));
         }
-        // A table takes its quantities from its columns. A verdict must not rest on readings that were meant to
-        // be corrected, but have another name than in the certificate.
-        if measured.is_empty()
-            && !self.manifest.requirements.is_empty()
-            && !self.parsed.text().contains(quantity)
-        {
-            let message =
-                format!("{file} is for the quantity {}, which the manifest never names", quote(quantity));
-            let help = format!("if {id} measures it, add `quantity: {quantity}` beside `file`");
-            return Some((message, help));
-        }
         None
     }
 
@@ -126,23 +113,9 @@ impl Compiler<'_> {
         }
         let steps = self.manifest.protocol.phases.iter().flat_map(|phase| phase.steps.iter().flatten());
         let own = steps.filter(|step| step.instrument.as_ref().is_none_or(|id| *id == instrument.id));
-        for (name, value) in own.flat_map(|step| &step.parameters).chain(&instrument.parameters) {
-            gather_quantities(name, value, &mut named);
+        for parameters in own.map(|step| &step.parameters).chain([&instrument.parameters]) {
+            named.extend(named_quantities(parameters));
         }
         named
-    }
-}
-
-/// Collects the value of each parameter with the name `quantity`, at any depth.
-fn gather_quantities<'v>(name: &str, value: &'v Value, found: &mut BTreeSet<&'v str>) {
-    match value {
-        Value::String(text) if name == "quantity" => {
-            found.insert(text);
-        }
-        Value::Array(items) => items.iter().for_each(|item| gather_quantities(name, item, found)),
-        Value::Object(fields) => {
-            fields.iter().for_each(|(name, field)| gather_quantities(name, field, found));
-        }
-        _ => {}
     }
 }

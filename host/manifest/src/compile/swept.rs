@@ -4,7 +4,9 @@ use super::compiler::Compiler;
 use super::steps::Work;
 use crate::catalogue::PluginInfo;
 use crate::diagnostic::{Code, list_all, quote};
-use crate::spec::{Instrument, Manifest, Phase, Protocol, Requirement, Step, Sweep, Within, names_quantity};
+use crate::spec::{
+    Instrument, Manifest, Phase, Protocol, Requirement, Step, Sweep, Within, named_quantities,
+};
 use crate::tree::At;
 
 impl<'a> Compiler<'a> {
@@ -30,8 +32,8 @@ impl<'a> Compiler<'a> {
                 let reads_it = |(instrument, plugin): &(&Instrument, &&PluginInfo)| {
                     let mut steps = phases.iter().flat_map(|phase| measurements(phase, &instrument.id));
                     plugin.quantities.iter().any(|declared| declared.name == *name)
-                        || names_quantity(&instrument.parameters, name)
-                        || steps.any(|step| names_quantity(&step.parameters, name))
+                        || named_quantities(&instrument.parameters).contains(name.as_str())
+                        || steps.any(|step| named_quantities(&step.parameters).contains(name.as_str()))
                 };
                 let measuring = manifest.instruments.iter().zip(plugins);
                 let found = measuring.filter(|(one, _)| !self.is_only_set(&one.id)).find(reads_it);

@@ -1,5 +1,6 @@
 //! The names by which a formula refers to readings, such as `voltage`, `dut.temperature` or `rms(voltage)`.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde_json::Value;
@@ -82,15 +83,17 @@ impl fmt::Display for Term<'_> {
     }
 }
 
-/// Returns whether the parameters have a field `quantity` with this value, at any depth.
-pub fn names_quantity(parameters: &Parameters, quantity: &str) -> bool {
-    fn is_within(value: &Value, quantity: &str) -> bool {
+/// Returns the value of each field `quantity` in the parameters, at any depth.
+pub fn named_quantities(parameters: &Parameters) -> BTreeSet<&str> {
+    let mut found = BTreeSet::new();
+    found.extend(parameters.get("quantity").and_then(Value::as_str));
+    let mut values: Vec<&Value> = parameters.values().collect();
+    while let Some(value) = values.pop() {
         match value {
-            Value::Object(fields) => names_quantity(fields, quantity),
-            Value::Array(items) => items.iter().any(|item| is_within(item, quantity)),
-            _ => false,
+            Value::Object(fields) => found.extend(named_quantities(fields)),
+            Value::Array(items) => values.extend(items),
+            _ => {}
         }
     }
-    parameters.get("quantity").and_then(Value::as_str) == Some(quantity)
-        || parameters.values().any(|value| is_within(value, quantity))
+    found
 }

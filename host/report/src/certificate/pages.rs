@@ -15,7 +15,7 @@ use super::data;
 use super::options::{Options, SERIAL};
 use crate::changes::changes;
 use crate::document::{Block, Cell, Document, Table};
-use crate::text::sentence;
+use crate::text::{column_name, sentence};
 use crate::times::{self, Times};
 use crate::wording::difference_unit;
 use crate::{ReportInput, SOFTWARE};
@@ -137,10 +137,10 @@ impl<'a> Certificate<'a> {
         let header = [
             "Point".to_owned(),
             "Setting".to_owned(),
-            column("Reference", unit),
-            column("Indication", unit),
-            column("Error", difference_unit(unit)),
-            column("Uncertainty U", difference_unit(unit)),
+            column_name("Reference", unit),
+            column_name("Indication", unit),
+            column_name("Error", difference_unit(unit)),
+            column_name("Uncertainty U", difference_unit(unit)),
             "k".to_owned(),
         ];
         let row = |point: &Compared| {
@@ -180,9 +180,9 @@ impl<'a> Certificate<'a> {
         }
         let unit = self.options.unit.as_str();
         let header = [
-            column("Indication", unit),
-            column("Correction to add", difference_unit(unit)),
-            column("Uncertainty U", difference_unit(unit)),
+            column_name("Indication", unit),
+            column_name("Correction to add", difference_unit(unit)),
+            column_name("Uncertainty U", difference_unit(unit)),
             "k".to_owned(),
         ];
         let row = |one: &CalibrationPoint| {
@@ -427,11 +427,6 @@ fn signed(number: String) -> String {
 
 fn degrees_of_freedom(degrees: f64) -> String {
     if degrees > 1000.0 { "> 1000".to_owned() } else { format::significant(degrees, 3) }
-}
-
-fn column(name: &str, code: &str) -> String {
-    let unit = format::unit(code);
-    if unit.is_empty() { name.to_owned() } else { format!("{name} ({unit})") }
 }
 
 /// Returns a table whose first `text_columns` columns are aligned to the left.

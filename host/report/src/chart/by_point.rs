@@ -10,9 +10,10 @@ use super::frame::{Frame, Key, LABEL, with_unit};
 use super::limits::{LIMIT_PEN, Level, draw_levels};
 use super::sweep_axis::{Abscissa, SweepAxis};
 use crate::drawing::{Drawing, Ink, Pen, Point};
-use crate::points::{self, distinct, numbers, variable_in_words};
+use crate::points::{self, distinct, numbers};
 use crate::text::capitalized;
 use crate::wording::Scale;
+use crate::wording::subject::variable_in_words;
 
 /// The diameters of the dot for a value, and of the ring around a value that does not conform.
 const DOT: f64 = 5.0;
@@ -151,10 +152,9 @@ fn draw_varying_limits(frame: &mut Frame, x: &SweepAxis, curves: &[Curve]) {
 }
 
 fn draw_curves(frame: &mut Frame, x: &SweepAxis, curves: &[Curve]) {
-    let ink_of = |position: usize| if position < Ink::SERIES { Ink::Series(position) } else { Ink::Quiet };
     // Draw in reverse order, so that the first curve lies on top.
     for (position, curve) in curves.iter().enumerate().rev() {
-        let ink = ink_of(position);
+        let ink = Ink::of_series(position);
         let y = frame.y;
         let at = |spot: &Spot| Some((x.at(spot.x), y.at(spot.value?)));
         let mut bars = Vec::new();
@@ -173,7 +173,7 @@ fn draw_curves(frame: &mut Frame, x: &SweepAxis, curves: &[Curve]) {
         frame.drawing.dots(curve.spots.iter().filter_map(at), diameter, ink);
     }
     for (position, curve) in curves.iter().enumerate().take(Ink::SERIES) {
-        frame.explain(Key::Dot(ink_of(position), 6.0), curve.name.as_str());
+        frame.explain(Key::Dot(Ink::of_series(position), 6.0), curve.name.as_str());
     }
     if curves.len() > Ink::SERIES {
         frame.explain(Key::Dot(Ink::Quiet, 6.0), counted(curves.len() - Ink::SERIES, "other curve"));

@@ -31,15 +31,17 @@ pub(super) fn draw_paired(
         !is_instrument || instruments.is_none_or(|wanted| wanted.contains(&series.name))
     };
     let series: Vec<&PairedSeries> = pairs.series.iter().filter(is_wanted).collect();
-    let ink = |position: usize| if position < Ink::SERIES { Ink::Series(position) } else { Ink::Quiet };
-    let clouds: Vec<(Ink, &[(f64, f64)])> =
-        series.iter().enumerate().map(|(position, one)| (ink(position), one.values.as_slice())).collect();
+    let clouds: Vec<(Ink, &[(f64, f64)])> = series
+        .iter()
+        .enumerate()
+        .map(|(position, one)| (Ink::of_series(position), one.values.as_slice()))
+        .collect();
     let labels = (with_unit(x_name, &pairs.x_unit), with_unit(y_name, &pairs.y_unit));
     let Some(mut frame) = scatter(title, &labels, &clouds) else {
         return nothing(title, &format!("no reading of {y_name} can be paired with one of {x_name}"));
     };
     for (position, one) in series.iter().enumerate().take(Ink::SERIES) {
-        frame.explain(Key::Dot(ink(position), 6.0), one.name.as_str());
+        frame.explain(Key::Dot(Ink::of_series(position), 6.0), one.name.as_str());
     }
     if series.len() > Ink::SERIES {
         frame.explain(Key::Dot(Ink::Quiet, 6.0), counted(series.len() - Ink::SERIES, "other instrument"));

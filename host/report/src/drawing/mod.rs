@@ -79,6 +79,11 @@ impl Ink {
     /// The number of distinct colours for data series.
     pub(crate) const SERIES: usize = SERIES.len();
 
+    /// Returns the ink of the series at `position`. The series without a colour of their own are grey.
+    pub(crate) fn of_series(position: usize) -> Self {
+        if position < Self::SERIES { Self::Series(position) } else { Self::Quiet }
+    }
+
     /// Returns the colour as 0xRRGGBB, first for a light background and then for a dark one.
     pub(crate) fn colors(self) -> (u32, u32) {
         match self {

@@ -7,7 +7,6 @@ use inquisitor_findings::finding::{
     Decision, DerivedFinding, Finding, PointCheck, PointFinding, RequirementFinding,
 };
 use inquisitor_findings::format;
-use inquisitor_manifest::spec::Variable;
 
 pub use self::table::{PointColumn, PointRow, PointTable};
 
@@ -71,11 +70,6 @@ pub(crate) fn failing(finding: &Finding, asked: &RequirementFinding, subject: &s
 
 fn count(finding: &Finding, asked: &RequirementFinding, subject: &str, decision: Decision) -> usize {
     checks(finding, asked).filter(|(_, check)| check.subject == subject && check.decision == decision).count()
-}
-
-/// Formats a variable, such as `setpoint = 5 V`.
-pub(crate) fn variable_in_words(variable: &Variable) -> String {
-    format!("{} = {}", variable.name, format::with_unit(&format::plain(variable.value), &variable.unit))
 }
 
 /// Returns the items without repetitions, in the order of their first occurrence.

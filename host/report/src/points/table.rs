@@ -7,7 +7,7 @@ use inquisitor_findings::format;
 use unicode_width::UnicodeWidthStr;
 
 use super::{check_at, distinct, numbers, phases};
-use crate::text::printable;
+use crate::text::{column_name, printable};
 use crate::wording::Scale;
 
 /// The text of a cell whose point has no value.
@@ -98,7 +98,7 @@ impl PointTable {
             let cell = |point: &PointFinding| {
                 point.variables.get(position).map(|own| format::plain(own.value)).unwrap_or_default()
             };
-            table.add(heading(&variable.name, &variable.unit), true, points.iter().copied().map(cell));
+            table.add(column_name(&variable.name, &variable.unit), true, points.iter().copied().map(cell));
         }
         if content.has_values {
             table.add_values(finding, points);
@@ -141,7 +141,7 @@ impl PointTable {
                 Some(value) => numbers::value(value.value, value.standard_uncertainty, &[]),
                 None => NO_VALUE.to_owned(),
             };
-            self.add(heading(&name, unit), true, points.iter().copied().map(cell));
+            self.add(column_name(&name, unit), true, points.iter().copied().map(cell));
         }
     }
 
@@ -170,7 +170,7 @@ impl PointTable {
                 Some(check) => numbers::judged(check, &scale).unwrap_or_else(|| NO_VALUE.to_owned()),
                 None => String::new(),
             };
-            self.add(heading(&name, scale.unit()), true, points.iter().copied().map(cell));
+            self.add(column_name(&name, scale.unit()), true, points.iter().copied().map(cell));
         }
         let name = if content.requirements.len() > 1 {
             format!("Limits of {}", asked.id)
@@ -184,7 +184,7 @@ impl PointTable {
         let limits: Vec<String> = points.iter().copied().map(cell).collect();
         let is_constant = asked.within.is_none();
         if content.has_constant_limits || !is_constant {
-            self.add(heading(&name, scale.unit()), true, limits.into_iter());
+            self.add(column_name(&name, scale.unit()), true, limits.into_iter());
         }
     }
 
@@ -279,9 +279,4 @@ fn is_judged_as_it_is(finding: &Finding, point: &PointFinding, value: &PointValu
     let is_judged =
         requirements.any(|asked| subjects().any(|name| check_at(point, &asked.id, name).is_some()));
     is_judged && value.readings <= 1
-}
-
-fn heading(name: &str, unit: &str) -> String {
-    let unit = format::unit(unit);
-    if unit.is_empty() { name.to_owned() } else { format!("{name} ({unit})") }
 }

@@ -47,8 +47,12 @@ pub(super) fn summary(subject: &SubjectFinding, scale: &Scale, reader: Reader<'_
 
 /// Names a point of a sweep, such as `point 7 (setpoint = 7 V)`.
 pub fn point(number: usize, variables: &[Variable]) -> String {
-    let value = |one: &Variable| format!("{} = {}", one.name, with_unit(&plain(one.value), &one.unit));
-    format!("point {number} ({})", variables.iter().map(value).collect::<Vec<_>>().join(", "))
+    format!("point {number} ({})", variables.iter().map(variable_in_words).collect::<Vec<_>>().join(", "))
+}
+
+/// Formats a variable, such as `setpoint = 5 V`.
+pub(crate) fn variable_in_words(variable: &Variable) -> String {
+    format!("{} = {}", variable.name, with_unit(&plain(variable.value), &variable.unit))
 }
 
 /// A sentence in two parts: a short fact, and the details that follow it in the long form.
