@@ -52,7 +52,7 @@ fn message(c: &mut Criterion) {
     let mut group = c.benchmark_group("json message");
     group.bench_function("bare", |b| b.iter(|| serde_json::from_str::<Value>(black_box(&uplink))));
     group.bench_function("decoder", |b| {
-        b.iter(|| decoder.decode(&Message::new(black_box(uplink.as_bytes()), 0)))
+        b.iter(|| decoder.decode(&Message::new(black_box(uplink.as_bytes()), 0)));
     });
 }
 
