@@ -19,8 +19,12 @@ pub(crate) fn has_failed_step(
     requirements: &[RequirementFinding],
 ) -> bool {
     let Evidence { plan, table, pairing, .. } = *evidence;
-    if failures.is_empty() || !plan.is_procedure() {
+    if failures.is_empty() {
         return false;
+    }
+    if !plan.is_procedure() {
+        // Any other inquiry may miss a measurement, but not a step that sets a device.
+        return failures.iter().any(|failure| !failure.is_of_measurement(plan));
     }
     let max_faulty = plan.arbitration.max_faulty as usize;
     let mut combined: BTreeSet<&str> = BTreeSet::new();

@@ -287,6 +287,15 @@ fn a_setting_that_fails_after_the_last_reading_spoils_no_point_but_cannot_verify
 }
 
 #[test]
+fn a_probe_interval_does_not_excuse_a_failed_setting() {
+    let mut bench = Procedure::new(&["supply", "meter"]);
+    bench.set("on", false).read("read", "meter", "voltage", 0.0);
+    bench.plan.instruments.get_mut("meter").unwrap().probe_interval =
+        Some(inquisitor_values::TimeSpan::from_secs(1));
+    assert_eq!(bench.require(between("voltage", -1.0, 1.0)).finding().verdict, Verdict::Inconclusive);
+}
+
+#[test]
 fn a_later_point_that_repeats_a_failed_setting_is_judged_but_cannot_verify() {
     let mut bench = Procedure::new(&["supply", "meter"]);
     bench.point("prepare", "setpoint", 1.0).set("set", false);
