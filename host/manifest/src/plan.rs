@@ -394,6 +394,10 @@ pub struct PlannedStep {
     /// The index in [`Plan::points`] of the point that the step belongs to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub point: Option<usize>,
+    /// The index in [`Plan::steps`] of the same step at the first point of the phase. For `read[3]`, that is `read[1]`.
+    /// `None` at the first point, and outside of points.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repeats: Option<usize>,
     /// How long to wait before the step's first round.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<TimeSpan>,

@@ -2,9 +2,12 @@
 //!
 //! A procedure is a one-time inquiry that changes the state of devices, or that tests one particular unit.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
-use crate::plan::{Action, Plan, PlannedStep};
+use crate::plan::{ANY_QUANTITY, Action, Plan, PlannedStep};
+use crate::spec::named_quantities;
 
 impl Plan {
     /// Returns whether the inquiry runs once, and has inputs, points, a cleanup, a question for the operator
@@ -42,6 +45,29 @@ impl Plan {
             }
             _ => false,
         }
+    }
+
+    /// Returns for each step the first marked step that it waits for, directly or through other steps.
+    pub fn first_awaited(&self, is_marked: impl Fn(usize) -> bool) -> Vec<Option<usize>> {
+        let mut marks: Vec<Option<usize>> = Vec::with_capacity(self.steps.len());
+        for step in &self.steps {
+            let mark = |&earlier: &usize| marks.get(earlier)?.or(is_marked(earlier).then_some(earlier));
+            marks.push(step.after.iter().filter_map(mark).min());
+        }
+        marks
+    }
+
+    /// Returns the quantities that a step is meant to read. Its plugin declares them, or the manifest names them in
+    /// the parameters of the step or its instrument.
+    pub fn quantities_of_step<'p>(&'p self, step: &'p PlannedStep) -> BTreeSet<&'p str> {
+        let Action::Observe { instrument, parameters, .. } = &step.action else { return BTreeSet::new() };
+        let mut quantities = named_quantities(parameters);
+        if let Some(planned) = self.instruments.get(instrument) {
+            quantities.extend(named_quantities(&planned.parameters));
+            quantities.extend(planned.quantities.iter().map(String::as_str));
+        }
+        quantities.remove(ANY_QUANTITY);
+        quantities
     }
 
     fn declares_procedure(&self) -> bool {

@@ -3,6 +3,7 @@
 use std::fmt::Display;
 
 use inquisitor_findings::legacy::steps::without_outcome;
+use inquisitor_values::InquiryId;
 
 use crate::StepOutcome;
 use crate::text::printable;
@@ -14,6 +15,14 @@ pub fn failed_cleanup(step: &str, instrument: &str, failure: impl Display) -> St
     let warning =
         format!("CLEANUP FAILED: `{instrument}` may still be on. The step `{step}` failed: {failure}");
     printable(&warning).into_owned()
+}
+
+/// Explains why a procedure does not begin. The cleanup `step` of an earlier inquiry was repeated, and has failed again.
+pub fn cleanup_failed_again(step: &str, instrument: &str, inquiry: &InquiryId, failure: &str) -> String {
+    format!(
+        "`{instrument}` may still be on, because the cleanup `{step}` of inquiry {inquiry} has failed again; connect the \
+         device, or make it safe and say so on the page Now: {failure}"
+    )
 }
 
 /// Returns the warning for each cleanup step that failed, in the order of the steps.

@@ -113,6 +113,19 @@ async fn a_journal_that_fails_is_tried_again() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn only_an_inquiry_that_holds_devices_keeps_its_slot_until_it_is_tried_again() {
+    for (holds_devices, first) in [(true, "a"), (false, "b")] {
+        let (_cache, journal, dispatcher) = dispatcher(DispatchConfig { max_running: 1, max_continuous: 1 });
+        journal.submit("a", "default", plan("", &format!("execution: {{ hold_devices: {holds_devices} }}")));
+        journal.submit("b", "default", plan("", ""));
+        journal.unavailable.store(1, Ordering::SeqCst);
+        dispatcher.start();
+        until(|| journal.count("lease") > 0).await;
+        assert_eq!(journal.log.lock().unwrap()[0], format!("lease {first} 0 0"));
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_member_that_no_longer_leads_drives_nothing_until_it_leads_again() {
     let (_cache, journal, dispatcher) = dispatcher(DispatchConfig::default());
     journal.submit("x", "default", plan(", probeInterval: 10s", ""));

@@ -23,7 +23,7 @@ use crate::continuous;
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::placement::{Pool, Suspects};
-use crate::run::{Holder, Holds, LogLines, Progress, Run};
+use crate::run::{FailedSettings, Holder, Holds, LogLines, Progress, Run};
 use crate::signals::{Signals, Stop};
 
 /// How an inquiry is driven, and the tokens that stop it.
@@ -117,6 +117,7 @@ impl Driver {
         // Leave the history in the journal for now. The first finding reads it, after waiting until enough
         // memory is free.
         let mut progress = Progress::new(&inquiry, HistoryLocation::Stored);
+        let failed_settings = FailedSettings::new(&inquiry);
         for (position, step) in &mut inquiry.steps {
             // Drop each step's history, except the last completed record of a step that listens for messages.
             // That record shows when the step last read its messages.
@@ -135,7 +136,10 @@ impl Driver {
             let waiting = |holder: &Holder| {
                 observer.event(
                     &id,
-                    Event::WaitingForDevice { device: holder.device.clone(), holder: holder.inquiry.clone() },
+                    Event::WaitingForDevice {
+                        device: holder.device.to_string(),
+                        holder: holder.inquiry.clone(),
+                    },
                 );
             };
             // An inquiry that ends while it waits must not clean up, because the devices belong to another one.
@@ -183,6 +187,7 @@ impl Driver {
             calls,
             memory: Mutex::default(),
             suspects: Suspects::new(&inquiry),
+            failed_settings,
             leases: Default::default(),
             homes: Mutex::default(),
             inherited: Default::default(),

@@ -6,6 +6,7 @@ use inquisitor_executor::{Devices, LocalExecutor};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::{Command, Inquiry, Journal};
+use inquisitor_report::cleanup_failed_again;
 
 use crate::commit::commit;
 use crate::error::EngineError;
@@ -26,10 +27,11 @@ pub(super) async fn repeat_failed_cleanups(
             continue;
         }
         if let Some(failure) = call_unrecorded(executor, &earlier, step, Arc::new(Silent)).await {
-            return Ok(Some(format!(
-                "`{}` may still be on, because the cleanup `{}` of inquiry {} has failed again; connect the device, or make \
-                 it safe and say so on the page Now: {failure}",
-                failed.instrument, failed.step, failed.inquiry
+            return Ok(Some(cleanup_failed_again(
+                &failed.step,
+                &failed.instrument,
+                &failed.inquiry,
+                &failure,
             )));
         }
         commit(

@@ -63,8 +63,7 @@ impl Run<'_> {
                 continue;
             }
             if successor.as_ref().is_some_and(|next| cleans_up_too(&next.plan, &inquiry.plan, step)) {
-                let reason = SkipReason::Other("the watch was edited, and goes on".to_owned());
-                self.skip(position, 0, so_far, reason).await?;
+                self.skip(position, 0, so_far, SkipReason::WatchEdited).await?;
             } else if let Some(mut recorded) =
                 self.step(position, 0, so_far, progress.state(step), None).await?
             {

@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::holds::Holds;
 use super::leases::Leases;
 use super::log_lines::LogLines;
+use super::settings::FailedSettings;
 use crate::clock::Clock;
 use crate::placement::{Home, Pool, Suspects};
 use crate::signals::Signals;
@@ -40,6 +41,7 @@ pub(crate) struct Run<'a> {
     pub(crate) memory: Mutex<Option<Box<Carryover>>>,
     pub(crate) leases: Leases,
     pub(crate) suspects: Suspects,
+    pub(crate) failed_settings: FailedSettings,
     /// The home executor of each continuous step, by position.
     pub(crate) homes: Mutex<BTreeMap<usize, Home>>,
     /// The steps that this driver took over from the predecessor inquiry, by position.

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use inquisitor_executor::Devices;
+use inquisitor_executor::{Device, Devices};
 use inquisitor_journal::{Inquiry, Journal, Status};
 use inquisitor_values::InquiryId;
 use tokio::sync::watch;
@@ -18,8 +18,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// A device that another inquiry holds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holder {
-    /// The device, such as ``the device `10.0.0.5:5025` ``.
-    pub device: String,
+    /// The device.
+    pub device: Device,
     /// The inquiry that holds the device. `None` if it belongs to another tenant.
     pub inquiry: Option<InquiryId>,
 }
@@ -71,12 +71,12 @@ impl Claim {
     /// Describes this claim to the owner of `wanted`, if both need the same device.
     fn blocking(&self, wanted: &Self) -> Option<Holder> {
         let device = self.devices.shared_with(&wanted.devices)?;
-        Some(self.holder(device.to_string(), &wanted.tenant))
+        Some(self.holder(device, &wanted.tenant))
     }
 
-    fn holder(&self, device: String, asking_tenant: &str) -> Holder {
+    fn holder(&self, device: &Device, asking_tenant: &str) -> Holder {
         let inquiry = if self.tenant == asking_tenant { Some(self.inquiry.clone()) } else { None };
-        Holder { device, inquiry }
+        Holder { device: device.clone(), inquiry }
     }
 }
 
@@ -151,7 +151,7 @@ impl Holds {
             let mut others = claims.iter().filter(|claim| claim.is_granted && claim.inquiry != inquiry.id);
             others.find_map(|claim| {
                 let device = claim.devices.conflict_with(devices)?;
-                Some(claim.holder(device.to_string(), &inquiry.bounds.tenant))
+                Some(claim.holder(device, &inquiry.bounds.tenant))
             })
         };
         let mut changes = self.0.subscribe();

@@ -163,6 +163,11 @@ impl Run<'_> {
                 return Ok(None);
             }
             losses.carry(&mut record, round == 0 && number > failed + 1);
+            if self.continuous {
+                let since = so_far.ended.max(self.inquiry.submitted);
+                let loss = self.failed_settings.loss(&self.inquiry.plan, position, since, record.ended);
+                record.losses.extend(loss);
+            }
             let wait = match &record.result {
                 StepResult::Failed(failure) if !step.at_most_once && failed + 1 < max_attempts => {
                     wait_before_retry(failure, failed, execution.backoff_factor)
@@ -356,6 +361,7 @@ impl Run<'_> {
     ) -> Result<Recorded, EngineError> {
         let step = &self.inquiry.plan.steps[position];
         self.emit(recorded_event(step, round, &record));
+        self.failed_settings.note(&self.inquiry.plan, position, &record);
         if let StepResult::Failed(failure) = &record.result {
             self.log_lines.failed(self.inquiry, step, failure, true);
         }

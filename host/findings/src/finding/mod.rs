@@ -14,6 +14,7 @@ mod point;
 mod reason;
 mod remark;
 mod requirement;
+pub mod rise_time;
 mod state;
 mod statistics;
 mod subject_reason;

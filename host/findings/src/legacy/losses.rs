@@ -21,6 +21,8 @@ const KEPT: &str = "the broker keeps the messages";
 /// The stored reason for a step that was skipped because its inquiry was stopped. Earlier releases check for
 /// exactly this text, so that they do not archive the skipped round as failed.
 const INQUIRY_STOPPED: &str = "the inquiry was stopped before it ended";
+/// The stored reason for a cleanup that was skipped because an edit replaced its inquiry.
+const WATCH_EDITED: &str = "the watch was edited, and goes on";
 /// The prefix of the error message of a failed source.
 pub const SOURCE_FAILED: &str = "substrate: ";
 
@@ -81,6 +83,7 @@ pub fn sentence(cause: &Cause) -> String {
         Cause::DriverChanged => "the host stopped, or the cluster's leader changed".to_owned(),
         Cause::StoppedWhileListening => "a host stopped while it listened".to_owned(),
         Cause::InstrumentFailed => "the instrument failed on them".to_owned(),
+        Cause::SettingFailed { step } => format!("the step {step} failed to set a device"),
         Cause::NoRoom => {
             "this host has no room for all messages between two rounds; shorten `probeInterval`, or name \
                           fewer topics"
@@ -236,7 +239,11 @@ pub fn without_advice(sentence: &str) -> &str {
 
 impl From<String> for SkipReason {
     fn from(stored: String) -> Self {
-        if stored == INQUIRY_STOPPED { Self::InquiryStopped } else { Self::Other(stored) }
+        match stored.as_str() {
+            INQUIRY_STOPPED => Self::InquiryStopped,
+            WATCH_EDITED => Self::WatchEdited,
+            _ => Self::Other(stored),
+        }
     }
 }
 
@@ -250,6 +257,7 @@ impl fmt::Display for SkipReason {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::InquiryStopped => formatter.write_str(INQUIRY_STOPPED),
+            Self::WatchEdited => formatter.write_str(WATCH_EDITED),
             Self::Other(reason) => formatter.write_str(reason),
         }
     }

@@ -45,6 +45,11 @@ pub enum Cause {
     StoppedWhileListening,
     /// The messages of a listening window arrived, but the instrument failed while processing them.
     InstrumentFailed,
+    /// A step of a watch failed to set a device, so the readings after it may be those of another state.
+    SettingFailed {
+        /// The name of that step.
+        step: String,
+    },
     /// The host did not have enough memory for all the messages that arrived between two rounds.
     NoRoom,
     /// The broker delivered as many stored messages as its queue can hold, so it may have dropped further
@@ -116,6 +121,8 @@ pub enum MessageProblem {
 pub enum SkipReason {
     /// The inquiry was stopped before the step could run. This does not count as a failure of the instrument.
     InquiryStopped,
+    /// The step is the cleanup of a watch that goes on after an edit.
+    WatchEdited,
     /// Any other reason. No logic depends on the text.
     Other(String),
 }
@@ -155,6 +162,7 @@ impl Cause {
             Self::MissingPages { problem } => problem.texts(),
             Self::Failed { message } | Self::Reported { message } => vec![message],
             Self::Sentence { text } => vec![text],
+            Self::SettingFailed { step } => vec![step],
             Self::DriverChanged
             | Self::StoppedWhileListening
             | Self::InstrumentFailed

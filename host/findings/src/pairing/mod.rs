@@ -24,8 +24,8 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::sync::OnceLock;
 
-use inquisitor_manifest::plan::{Action, Plan};
-use inquisitor_manifest::spec::{Term, Variable, named_quantities};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{Term, Variable};
 use inquisitor_values::Timestamp;
 
 pub use self::pairs::{PairedSeries, Pairs, pairs};
@@ -200,13 +200,9 @@ impl<'t> Pairing<'t> {
     /// never answered from a supply, which may measure anything according to its plugin.
     fn is_meant_to_read(&self, instrument: &str, steps: &[usize], quantity: &str) -> bool {
         let Some(planned) = self.plan.instruments.get(instrument) else { return false };
-        let step_names_it = |step: &usize| match &self.plan.steps[*step].action {
-            Action::Observe { parameters, .. } => named_quantities(parameters).contains(quantity),
-            _ => false,
-        };
-        planned.declares(quantity)
-            || named_quantities(&planned.parameters).contains(quantity)
-            || steps.iter().any(step_names_it)
+        let step_names_it =
+            |step: &usize| self.plan.quantities_of_step(&self.plan.steps[*step]).contains(quantity);
+        planned.declares(quantity) || steps.iter().any(step_names_it)
     }
 
     fn runs_of(&self, step: usize, quantity: &str) -> &[Range<Row>] {

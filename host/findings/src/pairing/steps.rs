@@ -53,16 +53,10 @@ impl Steps {
         let failed: BTreeSet<&str> = failures.iter().map(|failure| failure.step.as_str()).collect();
         let mut failed_settings = BTreeSet::new();
         let mut counting: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-        let mut firsts = BTreeMap::new();
+
         let mut origin = Vec::with_capacity(plan.steps.len());
         for (position, step) in plan.steps.iter().enumerate() {
-            origin.push(match step.point {
-                Some(point) => {
-                    let name = step.name.replacen(&format!("[{}]", point + 1), "", 1);
-                    *firsts.entry((&step.phase, name)).or_insert(position)
-                }
-                None => position,
-            });
+            origin.push(step.repeats.unwrap_or(position));
             if let Action::Observe { instrument, counts: true, .. } = &step.action {
                 counting.entry(instrument.clone()).or_default().push(position);
             }
@@ -86,7 +80,8 @@ impl Steps {
         if failed.is_empty() {
             return Unset::default();
         }
-        let mut in_doubt = following(plan, |step| failed.contains(&step) && plan.steps[step].point.is_none());
+        let mut in_doubt =
+            plan.first_awaited(|step| failed.contains(&step) && plan.steps[step].point.is_none());
         // Points need a sequential protocol, so the plan's order is the order in which their steps ran.
         let mut not_repeated = BTreeMap::new();
         for (position, doubt) in in_doubt.iter_mut().enumerate() {
@@ -97,18 +92,8 @@ impl Steps {
                 not_repeated.remove(&self.origin[position]);
             }
         }
-        Unset { before: following(plan, |step| failed.contains(&step)), in_doubt }
+        Unset { before: plan.first_awaited(|step| failed.contains(&step)), in_doubt }
     }
-}
-
-/// Returns for each step the first marked step that it waits for, directly or through other steps.
-fn following(plan: &Plan, is_marked: impl Fn(usize) -> bool) -> Vec<Option<usize>> {
-    let mut marks: Vec<Option<usize>> = Vec::with_capacity(plan.steps.len());
-    for step in &plan.steps {
-        let mark = |&earlier: &usize| marks.get(earlier)?.or(is_marked(earlier).then_some(earlier));
-        marks.push(step.after.iter().filter_map(mark).min());
-    }
-    marks
 }
 
 fn stages(plan: &Plan) -> Option<Vec<usize>> {

@@ -6,14 +6,8 @@
 use std::ops::RangeInclusive;
 
 use crate::arithmetic::{self, Squared, count};
+use crate::finding::rise_time::{BINS, FLAT, NUDGE, SETTLED};
 use crate::series::noise;
-
-/// The number of bins in the histogram that finds the flat levels of a pulse.
-const BINS: usize = 100;
-/// A bin is a flat level if it holds at least one in this many samples of its half of the range.
-const FLAT: usize = 20;
-/// The share of the amplitude by which a level is moved to find the slope of an edge.
-const NUDGE: f64 = 0.03;
 
 /// The errors of the two peaks may have opposite signs, as an error of gain has, so they add up.
 pub(super) fn peak_to_peak(values: &[f64], uncertainties: &[f64]) -> (f64, f64) {
@@ -50,8 +44,8 @@ pub(super) fn rise_time(values: &[f64], uncertainties: &[f64], seconds: &[f64]) 
     // Noise crosses a level several times, so the edge reaches to where the signal is near its flat levels.
     let mut before = shares[..=start].iter().rev().take_while(|share| **share < 0.5);
     let mut after = shares[end..].iter().take_while(|share| **share > 0.5);
-    let first = start - before.position(|share| *share <= 0.02).unwrap_or(0);
-    let last = end + after.position(|share| *share >= 0.98).unwrap_or(0);
+    let first = start - before.position(|share| *share <= SETTLED).unwrap_or(0);
+    let last = end + after.position(|share| *share >= 1.0 - SETTLED).unwrap_or(0);
     let edge = Edge { shares: &shares, seconds, samples: first..=last };
 
     let stated = uncertainties[start].midpoint(uncertainties[end]);

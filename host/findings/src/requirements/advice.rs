@@ -267,9 +267,10 @@ fn to_digits(value: f64, digits: usize) -> f64 {
 }
 
 /// Returns a rounded-up `max_loss` that would tolerate the loss. Returns `None` if the data may still arrive,
-/// or if the loss has no known start.
+/// if the loss has no known start, or if a device was not set. A longer `max_loss` would not mend that device.
 pub(crate) fn max_loss_for(span: &Span) -> Option<TimeSpan> {
-    if span.loss.is_recoverable || span.lost_data().is_open() {
+    let is_unset = matches!(span.loss.cause, crate::loss::Cause::SettingFailed { .. });
+    if span.loss.is_recoverable || span.lost_data().is_open() || is_unset {
         return None;
     }
     let whole_seconds = span.longest().round_up(TimeSpan::SECOND).max(TimeSpan::SECOND);

@@ -12,9 +12,9 @@ use super::sample::{MEASURED, Sample};
 use super::subject::Judged;
 use crate::finding::{
     Counted, Decision, Exceedance, ExcludedBy, InstrumentReading, JudgedReading, NoReadingCause,
-    NumberedAxiom, Overload, Rule, Side, SubjectReason,
+    NumberedAxiom, Overload, Rule, Side, SubjectReason, Unjudged,
 };
-use crate::loss::{Span, unreadable};
+use crate::loss::{self, Span, unreadable};
 use crate::reading::is_overload;
 
 /// The maximum number of instruments that a reason lists as contradicting the consensus.
@@ -202,6 +202,9 @@ impl SubjectReasons<'_, '_, '_> {
     /// Returns the reason for the longest loss. If that loss consists of unreadable rows, the reason counts
     /// all unreadable rows of the subject.
     fn lost(&self, longest: &Span) -> SubjectReason {
+        if let loss::Cause::SettingFailed { step } = &longest.loss.cause {
+            return SubjectReason::Unjudged { cause: Unjudged::SettingFailed { step: step.clone() } };
+        }
         match unreadable(self.judged.lost.iter().copied()) {
             Some((rows, first)) if longest.loss.is_of_rows() => {
                 let first = if self.has_times() { Some(first.lost_data()) } else { None };

@@ -161,10 +161,15 @@ impl<'a> Compiler<'a> {
         let mut after = arranged.after.into_iter();
         let mut needs = arranged.needs.into_iter();
         let mut owners = Vec::new();
+        // For each step of the manifest, the position at which its expansion first began.
+        let mut first_positions = HashMap::new();
         for &unit in &arranged.units {
             let source = &sources[unit];
             let template = source.step.map(|(_, step)| step_template(step, source.work)).unwrap_or_default();
-            for (name, action) in self.expand(source) {
+            let place = (source.phase_index, source.step.map(|(index, _)| index));
+            let first = *first_positions.entry(place).or_insert(steps.len());
+            let is_repeated = first < steps.len();
+            for (part, (name, action)) in self.expand(source).into_iter().enumerate() {
                 owners.push(unit);
                 let needs = needs.next().unwrap_or_default();
                 steps.push(PlannedStep {
@@ -175,6 +180,7 @@ impl<'a> Compiler<'a> {
                     // No failure of another step may keep a cleanup from running.
                     needs: if template.is_cleanup { Vec::new() } else { needs },
                     point: source.point,
+                    repeats: if is_repeated { Some(first + part) } else { None },
                     ..template.clone()
                 });
             }
@@ -198,6 +204,10 @@ impl<'a> Compiler<'a> {
     }
 
     /// Returns whether the manifest runs once, and has inputs, points, a question or a cleanup.
+    ///
+    /// [`Plan::is_procedure`](crate::plan::Plan::is_procedure) cannot be used here, because the plan does not exist yet.
+    /// That function also counts a step with `commands`. This one must not, because such a manifest may have been
+    /// written for an earlier release, and its steps must keep their dependencies.
     fn is_one_time_procedure(&self) -> bool {
         let mut steps = self.manifest.protocol.phases.iter().flat_map(|phase| phase.steps.iter().flatten());
         self.manifest.instruments.iter().all(|instrument| instrument.probe_interval.is_none())

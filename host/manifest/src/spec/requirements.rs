@@ -260,9 +260,8 @@ impl Derived {
         let starts_name = |after: &str| {
             after.trim_start().starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
         };
-        let is_called =
-            |name: &str| self.expression.split(name).skip(1).any(|after| after.trim_start().starts_with('('));
+
         self.expression.split('.').skip(1).any(starts_name)
-            || WaveformFigure::ALL.iter().any(|figure| is_called(figure.name()))
+            || WaveformFigure::ALL.iter().any(|figure| figure.is_called_in(&self.expression))
     }
 }

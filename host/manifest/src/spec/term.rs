@@ -26,6 +26,11 @@ impl WaveformFigure {
         Self::ALL.into_iter().find(|figure| figure.name() == name)
     }
 
+    /// Returns whether a formula calls the function of this figure.
+    pub fn is_called_in(self, expression: &str) -> bool {
+        expression.split(self.name()).skip(1).any(|after| after.trim_start().starts_with('('))
+    }
+
     /// Returns the name of the function in a formula.
     pub fn name(self) -> &'static str {
         match self {

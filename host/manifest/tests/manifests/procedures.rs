@@ -50,6 +50,8 @@ fn a_sweep_repeats_its_steps_and_each_reading_needs_its_own_setting() {
         ("off", None, vec![]),
     ];
     assert_eq!(steps, expected);
+    let repeats: Vec<_> = plan.steps.iter().map(|step| step.repeats).collect();
+    assert_eq!(repeats, [None, None, Some(0), Some(1), Some(0), Some(1), None]);
     assert_eq!(parameters(&plan, 2), json!({ "commands": ["T 2.5"] }));
     assert!(plan.steps[6].is_cleanup && plan.holds_devices() && !plan.resumes() && plan.needs_format_10());
 }
@@ -88,6 +90,18 @@ fn an_input_is_checked_against_the_plugin_once_it_has_a_value() {
     assert_eq!(messages(text, &[]), "the input `slot` has no value\n");
     assert!(messages(text, &[("slot", "-1")]).contains("the plugin `thermal` refuses it"));
     assert_eq!(plan(text, &[("slot", "3")]).instruments["thermal"].parameters["channel"], 3);
+}
+
+#[test]
+fn a_sweep_whose_parameters_would_fill_the_memory_is_refused() {
+    let commands = vec!["\"T {{t}}\""; 5000].join(", ");
+    let sweep =
+        SWEEP.replace("values: [1, 2.5, 1]", "from: 1, to: 1000, step: 1").replace("\"T {{t}}\"", &commands);
+    let found = messages(&with_phases(&sweep), &[]);
+    assert!(
+        found.contains("the parameters of the steps would take") && found.lines().count() == 1,
+        "{found}"
+    );
 }
 
 #[test]

@@ -69,6 +69,10 @@ fn words(cause: &Cause, audience: Audience) -> Words {
         Cause::DriverChanged => Words::fact("the host stopped, or the cluster's leader changed"),
         Cause::StoppedWhileListening => Words::fact("a host stopped while it listened"),
         Cause::InstrumentFailed => Words::fact("the instrument failed on them"),
+        Cause::SettingFailed { step } => Words::advised(
+            format!("the step {step} failed to set a device"),
+            "mend the cause, and submit the manifest again with `--replace`",
+        ),
         Cause::NoRoom => Words::advised(
             "this host has no room for all messages between two rounds",
             "shorten `probeInterval`, or name fewer topics",

@@ -54,12 +54,12 @@ fn all_causes() -> Vec<Cause> {
     }
 
     let mut causes = variants(
-        "unreadable_row failed reported driver_changed stopped_while_listening instrument_failed no_room queue_full burst \
+        "unreadable_row failed reported driver_changed stopped_while_listening instrument_failed setting_failed no_room queue_full burst \
          kept_by_broker expired sentence",
         json!({
             "file": text("file"), "channel": { "code": "broker", "topic": excerpt("topic") },
             "place": { "line": 6, "item": 2 }, "reading": excerpt("reading"), "fault": { "code": "unclosed_list" },
-            "message": text("error"), "max_queued": 1000, "expiry": 60_000_000_000_u64, "text": text("sentence"),
+            "message": text("error"), "step": text("step"), "max_queued": 1000, "expiry": 60_000_000_000_u64, "text": text("sentence"),
         }),
     );
     for fault in faults {

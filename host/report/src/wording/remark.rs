@@ -2,7 +2,7 @@
 
 use inquisitor_findings::finding::{Editor, Finding, RecordEnd, Remark};
 use inquisitor_findings::format::{counted, counted_as, elapsed, plain};
-use inquisitor_findings::loss::LostData;
+use inquisitor_findings::loss::{Cause, LostData};
 use inquisitor_values::{Parameter, Setting};
 
 use super::reader::Reader;
@@ -21,7 +21,9 @@ pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -
             "the clock of {instrument} is {} ahead; its readings count at their arrival for alarms, and at their own times for the verdict",
             elapsed(*ahead)
         ),
-        Remark::DataLost { instrument, latest, has_earlier } => {
+        Remark::DataLost { instrument, latest, .. } if matches!(latest.cause, Cause::SettingFailed { .. }) => format!(
+ "the readings of {instrument} from {} to {} confirm nothing: {}", reader.time(latest.from), reader.time(latest.until), lost::cause(latest, reader)),
+ Remark::DataLost { instrument, latest, has_earlier } => {
             let verb = if latest.is_recoverable { "has not read" } else { "lost" };
             let data = lost::data(&LostData::from(latest), reader);
             let earlier = if *has_earlier { ", after earlier losses" } else { "" };

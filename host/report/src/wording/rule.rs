@@ -4,8 +4,11 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::coverage;
-use inquisitor_findings::finding::{ACTIVATION_ENERGY, Combination, PairedBy, Permitted, RequirementFinding};
+use inquisitor_findings::finding::{
+    ACTIVATION_ENERGY, Combination, PairedBy, Permitted, RequirementFinding, rise_time,
+};
 use inquisitor_findings::format::{elapsed_in_full, plain, significant, with_unit};
+use inquisitor_manifest::spec::WaveformFigure;
 use inquisitor_values::TimeSpan;
 
 use super::answer::{limits, names};
@@ -85,7 +88,8 @@ fn paired(finding: &RequirementFinding, paired_by: PairedBy, scale: &Scale) -> V
             "{} = {expression} is calculated for each {place}. Its uncertainty is propagated from the inputs, which are taken as \
              independent unless their calibrations share a reference.",
             finding.quantity
-        ));
+ ));
+        steps.extend(waveform_figures(expression));
     }
     steps.push(guard_band(finding, scale));
     steps.push(format!(
@@ -99,6 +103,44 @@ fn paired(finding: &RequirementFinding, paired_by: PairedBy, scale: &Scale) -> V
             .to_owned(),
     );
     steps
+}
+
+/// Describes how each figure of a waveform that a formula uses is calculated.
+fn waveform_figures(expression: &str) -> Vec<String> {
+    let mut steps = Vec::new();
+    if WaveformFigure::PeakToPeak.is_called_in(expression) {
+        steps.push(
+            "The peak-to-peak value is the greatest sample minus the least one. Its u is the sum of their u."
+                .to_owned(),
+        );
+    }
+    if WaveformFigure::Rms.is_called_in(expression) {
+        steps.push("The RMS includes the mean of the samples. Its u is the RMS of their u.".to_owned());
+    }
+    if WaveformFigure::RiseTime.is_called_in(expression) {
+        steps.extend(rise_time_method());
+    }
+    steps
+}
+
+fn rise_time_method() -> [String; 2] {
+    let percent = |share: f64| significant(100.0 * share, 2);
+    let value = format!(
+        "The rise time is that of the first whole rising edge, from 10 % to 90 % of the way from base to top. The range of the \
+         samples is divided into {} bins. Base and top are the mean of the fullest bin of each half, if that bin holds more than \
+         2 samples and at least 1 in {} of its half. Otherwise they are the extremes. The edge reaches to within {} % of base \
+         and top. If it crosses a level several times, the middle of the first and the last crossing counts.",
+        rise_time::BINS,
+        rise_time::FLAT,
+        percent(rise_time::SETTLED)
+    );
+    let uncertainty = format!(
+        "The u of each crossing combines the sample interval / √12 with the samples' u and noise, divided by the slope. The \
+         noise is 1.048 × the median difference of neighbouring samples. The slope is the flatter one over {} % of the amplitude \
+         above or below the level.",
+        percent(rise_time::NUDGE)
+    );
+    [value, uncertainty]
 }
 
 fn guard_band(finding: &RequirementFinding, scale: &Scale) -> String {

@@ -139,4 +139,23 @@ fn a_requirement_on_a_figure_of_a_waveform_shows_the_waveform() {
     });
     let html = case.text(ArtifactKind::ComplianceReport, ArtifactFormat::Html);
     assert!(html.contains("<title>Voltage in V</title>") && html.contains(">+0.0002 s<"), "{html}");
+    assert!(html.contains("The RMS includes the mean") && !html.contains("rise time"), "{html}");
+}
+
+#[test]
+fn the_rule_states_the_constants_of_a_rise_time() {
+    let case = waveform_with(1000, |plan| {
+        plan.derived = vec![Derived {
+            quantity: "edge".into(),
+            unit: "s".into(),
+            expression: "rise_time(voltage)".into(),
+        }];
+        plan.requirements[0].quantity = "edge".into();
+        plan.requirements[0].unit = Some("s".into());
+        plan.requirements[0].of = None;
+    });
+    let text = case.text(ArtifactKind::ComplianceReport, ArtifactFormat::Markdown);
+    for constant in ["100 bins", "1 in 20", "within 2", "over 3"] {
+        assert!(text.contains(constant), "{constant}: {text}");
+    }
 }

@@ -202,7 +202,10 @@ pub async fn details<T: Send + 'static>(
 async fn held_device(app: &App, id: &InquiryId) -> Result<Option<HeldDevice>> {
     let Some(inquiry) = app.conductor.inquiry(id).await? else { return Ok(None) };
     let holder = inquisitor_engine::device_holder(app.conductor.as_ref(), &inquiry).await?;
-    Ok(holder.map(|holder| HeldDevice { device: holder.device, inquiry: holder.inquiry.map(String::from) }))
+    Ok(holder.map(|holder| HeldDevice {
+        device: holder.device.to_string(),
+        inquiry: holder.inquiry.map(String::from),
+    }))
 }
 
 /// Returns the final finding of an inquiry, or its current interim finding while the inquiry is running.

@@ -54,6 +54,9 @@ impl Procedure {
         has_commands: bool,
         observation: Option<Observation>,
     ) -> &mut Self {
+        let phase = self.point.map_or("other".to_owned(), |point| self.plan.points[point].phase.clone());
+        let is_same = |step: &PlannedStep| step.phase == phase && step.name.starts_with(&format!("{name}["));
+        let repeats = self.plan.steps.iter().position(is_same);
         let name = self.point.map_or(name.to_owned(), |point| format!("{name}[{}]", point + 1));
         let mut parameters = Parameters::new();
         if has_commands {
@@ -61,7 +64,8 @@ impl Procedure {
         }
         self.plan.steps.push(PlannedStep {
             name: name.clone(),
-            phase: self.point.map_or("other".to_owned(), |point| self.plan.points[point].phase.clone()),
+            phase,
+            repeats,
             action: Action::Observe { instrument: id.to_owned(), parameters, counts },
             after: Vec::from_iter(self.plan.steps.len().checked_sub(1)),
             point: self.point,
