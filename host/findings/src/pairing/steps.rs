@@ -53,7 +53,6 @@ impl Steps {
         let failed: BTreeSet<&str> = failures.iter().map(|failure| failure.step.as_str()).collect();
         let mut failed_settings = BTreeSet::new();
         let mut counting: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-
         let mut origin = Vec::with_capacity(plan.steps.len());
         for (position, step) in plan.steps.iter().enumerate() {
             origin.push(step.repeats.unwrap_or(position));

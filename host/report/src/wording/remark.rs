@@ -22,8 +22,12 @@ pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -
             elapsed(*ahead)
         ),
         Remark::DataLost { instrument, latest, .. } if matches!(latest.cause, Cause::SettingFailed { .. }) => format!(
- "the readings of {instrument} from {} to {} confirm nothing: {}", reader.time(latest.from), reader.time(latest.until), lost::cause(latest, reader)),
- Remark::DataLost { instrument, latest, has_earlier } => {
+            "the readings of {instrument} from {} to {} confirm nothing: {}",
+            reader.time(latest.from),
+            reader.time(latest.until),
+            lost::cause(latest, reader)
+        ),
+        Remark::DataLost { instrument, latest, has_earlier } => {
             let verb = if latest.is_recoverable { "has not read" } else { "lost" };
             let data = lost::data(&LostData::from(latest), reader);
             let earlier = if *has_earlier { ", after earlier losses" } else { "" };
