@@ -8,19 +8,22 @@
 //!
 //! With three or more instruments, the median follows the majority. Two instruments are equally far from the
 //! centre: if they disagree, there is no way to tell which one is wrong, so both are excluded for that
-//! moment. A single instrument has nothing to be compared with, so its readings are kept. A manifest that
+//! moment, unless a slower instrument can decide. Its value at that time is interpolated, and it is only a vote.
+//! A single instrument has nothing to be compared with, so its readings are kept. A manifest that
 //! needs more instruments sets `max_faulty`.
 //!
 //! The margin of an excluded value is its distance from the centre of that iteration minus the allowed
 //! distance, in the axiom's unit.
 
 use inquisitor_manifest::spec::Center;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::comparable::comparable;
 use super::judged::Judged;
 use crate::arithmetic;
-use crate::groups::{Moments, by_instrument, mean_value};
+use crate::groups::{Group, Moments, by_instrument, mean_time, mean_value};
 use crate::table::{Row, Table};
+use crate::trace::INTERVALS_SEEN;
 
 /// The settings of an agreement axiom: how close the instruments must be to their centre.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -45,6 +48,8 @@ pub(super) fn judge(
         return;
     }
     let moments = Moments::of(table, &groups);
+    let max_gaps: Vec<Option<TimeSpan>> =
+        groups.iter().map(|group| Some(group.interval(table)? * INTERVALS_SEEN)).collect();
     let mut parts: Vec<&[Row]> = Vec::new();
     let mut values: Vec<f64> = Vec::new();
     for moment in moments.iter() {
@@ -52,12 +57,39 @@ pub(super) fn judge(
         parts.extend(by_instrument(table, moment));
         values.clear();
         values.extend(parts.iter().map(|rows| converter.value(mean_value(table, rows))));
-        for (i, margin) in disagreeing(&values, demand) {
+        let mut excluded = disagreeing(&values, demand);
+        if excluded.len() == parts.len() {
+            let time = mean_time(table, moment);
+            for (group, max_gap) in groups.iter().zip(&max_gaps) {
+                if parts.iter().all(|rows| table.instrument(rows[0]) != group.instrument) {
+                    let vote = max_gap.and_then(|max_gap| value_at(table, group, time, max_gap));
+                    values.extend(vote.map(|value| converter.value(value)));
+                }
+            }
+            excluded = disagreeing(&values, demand);
+            excluded.retain(|(i, _)| *i < parts.len());
+        }
+        for (i, margin) in excluded {
             for row in parts[i] {
                 judged.exclude(*row, rule, Some(margin));
             }
         }
     }
+}
+
+/// Returns an instrument's value at a time between its readings. After its last reading, that reading holds. Returns
+/// `None` in a gap that is longer than `max_gap`.
+fn value_at(table: &Table<'_>, group: &Group, time: Timestamp, max_gap: TimeSpan) -> Option<f64> {
+    let reading = |row: &Row| (table.time[*row as usize], table.value[*row as usize]);
+    let (before, after) = group.rows.split_at(group.rows.partition_point(|row| reading(row).0 <= time));
+    let (from, first) = reading(before.last()?);
+    let (until, second) = after.first().map_or((time, first), reading);
+    let length = until.since(from);
+    if length > max_gap {
+        return None;
+    }
+    let share = time.since(from).as_secs_f64() / length.max(TimeSpan::NANOSECOND).as_secs_f64();
+    Some(first + share * (second - first))
 }
 
 /// Returns the position and margin of each value that does not agree with the others. `values` has one value

@@ -9,7 +9,9 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Derived, Method, Requirement, Subject};
 use inquisitor_values::TimeSpan;
 
-use crate::common::{START, cold_chain, noise, of_series, plan, storage, subject_reasons, temperatures, why};
+use crate::common::{
+    START, agreement, cold_chain, noise, of_series, plan, storage, subject_reasons, temperatures, why,
+};
 
 const MINUTE: TimeSpan = TimeSpan::MINUTE;
 
@@ -171,4 +173,13 @@ fn a_formula_over_a_record_is_the_mean_of_its_results() {
     assert!((result.value - 500.0 * on_for).abs() < 0.5, "{result:?}");
     // One reading in ten is 500 W, so the expected uncertainty is √(0.1 · 0.9) · 500 / √1000.
     assert!((4.0..8.0).contains(&result.standard_uncertainty), "{result:?}");
+}
+
+#[test]
+fn a_slower_instrument_decides_which_of_two_faster_ones_is_wrong() {
+    let observed = [logger("a", 0, 1, |_| 5.0), logger("b", 0, 3, |_| 5.0), logger("c", 0, 1, |_| 7.0)];
+    let finding =
+        consensus(&observed, 1, |plan| plan.falsification.axioms = vec![agreement("temperature", 0.5)]);
+    let excluded: Vec<usize> = finding.instruments.iter().map(|one| one.excluded).collect();
+    assert_eq!(excluded, [0, 0, 721]);
 }
