@@ -37,14 +37,17 @@ impl Engine {
         executor: Arc<LocalExecutor>,
         artifact_root: Option<PathBuf>,
     ) -> Self {
-        Self::around(Concluder::new(journal, executor, artifact_root, Clock::Wall))
+        Self::around(Concluder::new(journal, executor, artifact_root, Clock::new(Timestamp::now)))
     }
 
-    /// Creates an engine for simulations. Its schedule follows Tokio's clock, which a test can pause. The
-    /// simulated time starts at `now`.
-    pub fn simulated(journal: Arc<dyn Journal>, executor: Arc<LocalExecutor>, now: Timestamp) -> Self {
-        let clock = Clock::Timer { epoch: now, start: tokio::time::Instant::now() };
-        Self::around(Concluder::new(journal, executor, None, clock))
+    /// Creates an engine for simulations. Its timers follow Tokio's clock, which a test can pause. `calendar`
+    /// replaces the system clock.
+    pub fn simulated(
+        journal: Arc<dyn Journal>,
+        executor: Arc<LocalExecutor>,
+        calendar: impl Fn() -> Timestamp + Send + Sync + 'static,
+    ) -> Self {
+        Self::around(Concluder::new(journal, executor, None, Clock::new(calendar)))
     }
 
     fn around(concluder: Concluder) -> Self {

@@ -27,7 +27,8 @@ pub(crate) fn engine_of(
 ) -> (Arc<MemoryJournal>, Engine) {
     let executor =
         LocalExecutor::new(journal.clone(), runtime, Arc::new(catalogue), ExecutorConfig::new("test"));
-    (journal.clone(), Engine::simulated(journal, Arc::new(executor), EPOCH))
+    let start = tokio::time::Instant::now();
+    (journal.clone(), Engine::simulated(journal, Arc::new(executor), move || EPOCH + start.elapsed().into()))
 }
 
 /// The id of the inquiry in tests that have only one.

@@ -104,6 +104,7 @@ pub(crate) async fn record(
         },
         subscription: None,
         memory: None,
+        judge: None,
         data_written: None,
         files: Vec::new(),
         losses: Vec::new(),

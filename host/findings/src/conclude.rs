@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Axiom, Term};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::Timestamp;
 
 use crate::analysis;
-use crate::arrival;
+
 use crate::axioms::{self, Judged};
 use crate::belief;
 use crate::believing::believe;
@@ -30,7 +30,7 @@ use crate::quantity_units;
 use crate::reading::{Observed, SAMPLE_INTERVAL, StepFailure};
 use crate::reasons::{self, ReasonInput};
 use crate::remarks;
-use crate::requirements::{self, Answers, Carryover, Clock, Evidence};
+use crate::requirements::{self, Answers, Carryover, Clock, Courses, Evidence};
 use crate::revisions::Combined;
 use crate::table::{MAX_READINGS, Table};
 use crate::trace::traces;
@@ -56,7 +56,7 @@ pub fn conclude_running(
     clock: Clock,
     carryover: &Carryover,
 ) -> (Draft, Carryover) {
-    running(plan, observed, failures, clock, carryover, &NEVER)
+    draw(plan, observed, failures, Some(clock), carryover, None, &NEVER)
 }
 
 /// Computes a finding and the next carryover. Returns `None` if `stop` was set before the finding was
@@ -72,10 +72,7 @@ pub fn conclude_unless(
     clock: Option<Clock>,
     carryover: &Carryover,
 ) -> Option<(Draft, Carryover)> {
-    let drawn = match clock {
-        Some(clock) => running(plan, observed, failures, clock, carryover, stop),
-        None => draw(plan, observed, failures, None, carryover, None, stop),
-    };
+    let drawn = draw(plan, observed, failures, clock, carryover, None, stop);
     // If `stop` was set, some axioms were not applied, so the finding is invalid and is discarded.
     (!stop.load(Ordering::Relaxed)).then_some(drawn)
 }
@@ -98,7 +95,10 @@ pub fn conclude_period(
     let mut judged = Vec::new();
     let mut relay = carryover.clone();
     for part in question.parts() {
-        let Advanced { requirements, next, .. } = advance(stop, &part, with_lead_in, None, &relay);
+        let (Answers { findings: requirements, .. }, next) =
+            with_evidence(&part, with_lead_in, &[], None, &relay, stop, |evidence, _| {
+                requirements::judge(evidence, &relay)
+            });
         relay.take_part(&question.plan, &requirements[0], &next);
         judged.splice(0..0, requirements);
     }
@@ -107,66 +107,34 @@ pub fn conclude_period(
     (!stop.load(Ordering::Relaxed)).then_some(finding)
 }
 
-/// The part of a finding that describes the current state of the requirements and instruments.
-pub struct Advanced {
+/// The requirements of a watch, judged on its latest rounds.
+pub(crate) struct Followed {
     /// As in [`Finding::requirements`].
-    pub requirements: Vec<RequirementFinding>,
+    pub(crate) requirements: Vec<RequirementFinding>,
+    /// The values of each requirement.
+    pub(crate) courses: Vec<Courses>,
     /// As in [`Finding::silent`].
-    pub silent: Vec<Silence>,
-    /// The carryover for the next call, with the alarms that open and close.
-    pub next: Carryover,
+    pub(crate) silent: Vec<Silence>,
+    /// The carryover for the next call.
+    pub(crate) next: Carryover,
 }
 
-/// Judges only the requirements, without computing estimates, tests or the belief. `observed` needs to
-/// contain only the readings that `carryover` does not cover, plus the readings that axioms compare them
-/// with. The result must not be used if `stop` was set.
-pub fn advance(
+/// Judges only the requirements, for the judge of a watch. `observed` needs to contain only the readings that
+/// `carryover` does not cover, and those that axioms compare them with. The result must not be used if `stop` was set.
+pub(crate) fn follow(
     stop: &AtomicBool,
     plan: &Plan,
     observed: &[Observed],
-    clock: Option<Clock>,
-    carryover: &Carryover,
-) -> Advanced {
-    with_evidence(plan, observed, &[], clock, carryover, stop, |evidence, _| {
-        let (Answers { findings: requirements, .. }, next) = requirements::judge(evidence, carryover);
-        let silent = clock.map(|clock| silent(plan, evidence.table, clock, carryover)).unwrap_or_default();
-        Advanced { requirements, silent, next }
-    })
-}
-
-/// Computes the finding of a running inquiry. While an instrument's clock runs ahead, a second pass computes
-/// the alarms and states. That pass uses the arrival times of the instrument's readings as their timestamps.
-fn running(
-    plan: &Plan,
-    observed: &[Observed],
-    failures: &[StepFailure],
+    earliest_unseen: Timestamp,
     clock: Clock,
     carryover: &Carryover,
-    stop: &AtomicBool,
-) -> (Draft, Carryover) {
-    let (mut draft, mut next) = draw(plan, observed, failures, Some(clock), carryover, None, stop);
-    let mut earlier = next.at_arrival.take();
-    let redated = arrival::redated(plan, observed, clock.now, &mut next.clocks_ahead);
-    if clock.has_ended || (redated.is_none() && next.clocks_ahead.is_empty()) {
-        return (draft, next);
-    }
-    let earlier = earlier.get_or_insert_with(|| Box::new(carryover.clone()));
-    (earlier.watch, earlier.losses) = (carryover.watch.clone(), carryover.losses.clone());
-    let mut arrived = advance(stop, plan, redated.as_deref().unwrap_or(observed), Some(clock), earlier);
-    for (own, other) in draft.0.requirements.iter_mut().zip(arrived.requirements) {
-        for (own, other) in own.subjects.iter_mut().zip(other.subjects) {
-            (own.present, own.latest, own.latest_time) = (other.present, other.latest, other.latest_time);
-        }
-    }
-    for summary in &mut draft.0.instruments {
-        summary.clock_ahead = next.clocks_ahead.get(&summary.instrument).copied();
-    }
-    let remark =
-        |(id, ahead): (&String, &TimeSpan)| Remark::ClockAhead { instrument: id.clone(), ahead: *ahead };
-    draft.prepend_remarks(next.clocks_ahead.iter().map(remark).collect());
-    next.transitions = std::mem::take(&mut arrived.next.transitions);
-    next.at_arrival = Some(Box::new(arrived.next));
-    (draft, next)
+) -> Followed {
+    with_evidence(plan, observed, &[], Some(clock), carryover, stop, |evidence, _| {
+        let watching = Evidence { earliest_unseen: Some(earliest_unseen), ..*evidence };
+        let (Answers { findings: requirements, courses, .. }, next) =
+            requirements::judge(&watching, carryover);
+        Followed { requirements, courses, silent: silent(plan, evidence.table, clock, carryover), next }
+    })
 }
 
 /// A stop flag that is never set, for callers that never cancel the computation of a finding.
@@ -230,6 +198,7 @@ fn with_evidence<T>(
         clock,
         failures: &failures,
         losses: &losses,
+        earliest_unseen: None,
         stop,
     };
     take(&evidence, exclusions)
@@ -251,7 +220,7 @@ fn whole(
         || (estimate_all(plan, estimator, units, judged, Meaning::Record), summaries(table, judged, units)),
         || requirements::judge(evidence, carryover),
     );
-    let Answers { findings: requirements, remarks: of_requirements, checks } = answers;
+    let Answers { findings: requirements, remarks: of_requirements, checks, .. } = answers;
     undetermined.retain(|one| !pairing.is_swept(&one.quantity));
     undetermined.extend(missing(plan, table, failures));
     // Tests, formulas and the belief need estimates over the whole record of each quantity.

@@ -22,7 +22,8 @@
 //! | [`arbitration`] | combines instruments; one file for each method, each a pure function |
 //! | [`requirements`] | decides whether a quantity stayed within its limits all the time |
 //! | [`alarm`] | alarms, acknowledgements and pauses |
-//! | [`revisions`], `arrival` | a record with edits of its manifest; readings from a clock that is ahead |
+//! | [`watching`] | the judge of a watch: present states, and which alarms open and close |
+//! | [`revisions`] | a record with edits of its manifest |
 //! | `instruments` | the latest readings and the silence of each instrument |
 //! | [`loss`] | data that existed and were not read |
 //! | [`belief`] | the probability of a state over time |
@@ -46,7 +47,7 @@ pub mod alarm;
 pub mod analysis;
 pub mod arbitration;
 pub mod arithmetic;
-mod arrival;
+
 pub mod axioms;
 pub mod belief;
 mod believing;
@@ -87,17 +88,18 @@ pub mod series;
 mod table;
 mod trace;
 pub mod units;
+pub mod watching;
 mod witnesses;
 
-pub use arrival::CLOCK_TOLERANCE;
 pub use axioms::language::check_expression;
 pub use calibration::{Correction, of_quantity as calibration_of};
-pub use conclude::{Advanced, advance, conclude, conclude_period, conclude_running, conclude_unless};
+pub use conclude::{conclude, conclude_period, conclude_running, conclude_unless};
 pub use derived::check_formula;
 pub use draft::Draft;
 pub use pairing::{PairedSeries, Pairs, pairs};
-pub use reading::StepFailure;
+pub use reading::{CLOCK_TOLERANCE, StepFailure};
 pub use requirements::{Carryover, Clock, ERROR_CODES, lead_in};
+
 pub use table::{MAX_MAGNITUDE, MAX_READINGS};
 pub use trace::INTERVALS_SEEN;
 pub use units::{check_conversion, check_unit};

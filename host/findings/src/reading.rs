@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Subject;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// Whether a value is ±9.9E37, which meters send for an input beyond their range (SCPI-1999, volume 1,
@@ -178,6 +178,9 @@ impl Observed {
         readings.iter().map(|one| one.time.unwrap_or(self.time)).chain(untimed).chain(timed)
     }
 }
+
+/// How far a clock may be off and still count as correct.
+pub const CLOCK_TOLERANCE: TimeSpan = TimeSpan::from_secs(5);
 
 /// A step that ended without the readings that the finding would have used, or without setting its device.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

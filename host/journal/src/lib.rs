@@ -7,6 +7,7 @@
 //! Start with [`Journal`] and [`Command`]. [`execution`] describes how an attempt reaches the executor that runs it.
 
 mod call;
+pub mod clock_steps;
 mod command;
 pub mod events;
 pub mod execution;

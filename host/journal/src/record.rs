@@ -2,11 +2,11 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use inquisitor_findings::Carryover;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::legacy::steps::is_of_unreadable_row;
 use inquisitor_findings::loss::{Loss, Part, SkipReason};
 use inquisitor_findings::reading::Observation;
+use inquisitor_findings::{Carryover, watching};
 use inquisitor_values::{Digest, Failure, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -39,6 +39,10 @@ pub struct StepRecord {
     /// only some records, but often enough that the history always contains the latest summary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory: Option<Box<Carryover>>,
+    /// The summary of the judge that decides states and alarms. It is stored whenever `memory` is, and also after an
+    /// alarm has opened or closed. Earlier releases ignore it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub judge: Option<Box<watching::Summary>>,
     /// The time at which the readings' source file was written. No reading in the file can have been taken
     /// later. `None` if the readings are not from a file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -70,6 +74,7 @@ impl StepRecord {
             subscription: None,
             denials: Vec::new(),
             memory: None,
+            judge: None,
             data_written: None,
             files: Vec::new(),
             losses: Vec::new(),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, stream};
+use inquisitor_journal::clock_steps::ClockSteps;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_manifest::show_duration as duration;
@@ -37,12 +38,8 @@ const SERIES: TimeSpan = TimeSpan::from_days(400);
 
 /// Detects jumps of the system clock.
 #[derive(Default)]
-struct ClockWatch(Option<Clock>);
-
-#[derive(Clone, Copy)]
-struct Clock {
-    time: Timestamp,
-    at: Instant,
+struct ClockWatch {
+    steps: ClockSteps,
     was_set: Option<Instant>,
 }
 
@@ -50,20 +47,16 @@ impl ClockWatch {
     /// Returns whether the system clock has made no large jump recently. `time` is the system time, and `at`
     /// is the monotonic clock at the same moment.
     fn is_trusted(&mut self, time: Timestamp, at: Instant) -> bool {
-        let Clock { time: before, at: then, mut was_set } =
-            self.0.unwrap_or(Clock { time, at, was_set: None });
-        let passed = TimeSpan::from(at.duration_since(then));
-        let set_by = (before + passed).abs_diff(time);
+        let set_by = self.steps.expected(time, at).abs_diff(time);
         if set_by > SET_BY {
             let seconds = set_by.as_secs();
             tracing::warn!(
                 seconds,
                 "the clock of this host was set; for an hour nothing is removed for its age"
             );
-            was_set = Some(at);
+            self.was_set = Some(at);
         }
-        self.0 = Some(Clock { time, at, was_set });
-        was_set.is_none_or(|set| at.duration_since(set) > DISTRUST)
+        self.was_set.is_none_or(|set| at.duration_since(set) > DISTRUST)
     }
 }
 

@@ -118,10 +118,11 @@ impl TenantFacts {
 }
 
 /// Encodes a record as JSON. Unlike [`to_json`], this does not parse the JSON again if the record has no
-/// summary (`memory`) and no files. The only floating-point numbers in such a record are its readings, and
+/// summary (`memory` or `judge`) and no files. The only floating-point numbers in such a record are its readings, and
 /// [`RecordFacts::of`] checks that those are finite.
 pub(crate) fn record_json(record: &StepRecord) -> Result<Bytes> {
     if record.memory.is_none()
+        && record.judge.is_none()
         && record.files.is_empty()
         && let Ok(json) = serde_json::to_vec(record)
     {

@@ -108,7 +108,7 @@ impl Concluder {
                 history
             }
             HistoryLocation::Drawing(_) | HistoryLocation::Stored => {
-                Box::new(read_history(self.journal.as_ref(), &inquiry, is_continuous).await?)
+                Box::new(read_history(self.journal.as_ref(), &inquiry, is_continuous, &self.clock).await?)
             }
         };
         let behind = behind(self.journal.as_ref(), self.executor.sources(), &inquiry, true).await?;
@@ -118,7 +118,8 @@ impl Concluder {
             false => None,
         };
         let pauses = log.as_ref().map(|log| log.pauses.clone()).unwrap_or_default();
-        let occasion = Occasion { now: self.clock.now(), has_ended: true, behind, watch: None, pauses };
+        let occasion =
+            Occasion { now: self.clock.now(), has_ended: true, behind, pauses, ..Occasion::default() };
         // Write the reports of a watch into a subfolder that is named after the inquiry. The inquiry that
         // takes over after an edit has the same destinations, and must not overwrite these reports.
         let subfolder = log.as_ref().map(|_| inquiry.id.as_str());
@@ -176,7 +177,7 @@ impl Concluder {
             finding: Box::new(finding),
             artifacts,
             inline,
-            at: Timestamp::now(),
+            at: self.clock.now(),
         };
         match commit(self.journal.as_ref(), "concluding the inquiry", command).await {
             Err(EngineError::Journal(JournalError::Invalid(message))) => {
@@ -223,7 +224,7 @@ impl Concluder {
         commit(
             self.journal.as_ref(),
             "closing rounds",
-            Command::CloseRounds { inquiry: id.to_owned(), at: Timestamp::now() },
+            Command::CloseRounds { inquiry: id.to_owned(), at: self.clock.now() },
         )
         .await
         .map(drop)

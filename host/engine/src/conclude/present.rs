@@ -69,7 +69,7 @@ impl Presents {
         stored: Timestamp,
     ) -> Result<Option<Present>, EngineError> {
         let journal = concluder.journal.as_ref();
-        if !journal.keeps_series() || concluder.clock.now() < stored + FRESH {
+        if !journal.keeps_series() || concluder.clock.now().abs_diff(stored) < FRESH {
             return Ok(None);
         }
         let mut followed = self.entry(id).lock_owned().await;
@@ -88,7 +88,7 @@ impl Presents {
             None => {
                 let mut inquiry = load(journal, id).await?;
                 let room = memory.wait(Some(&tenant), readings_memory(&inquiry) >> 20).await;
-                let history = read_history(journal, &inquiry, true).await?;
+                let history = read_history(journal, &inquiry, true, &concluder.clock).await?;
                 (inquiry.steps, inquiry.interim) = Default::default();
                 (room, Arc::new(inquiry), Box::new(history))
             }
@@ -106,7 +106,7 @@ impl Presents {
         let own = inquiry.clone();
         let draw = move |stop: &AtomicBool| {
             let _held = (slot, room);
-            let finding = history.conclude(&own.plan, Occasion { now: at, ..occasion }, stop);
+            let finding = history.conclude(&own.plan, Occasion { now: at, instant: None, ..occasion }, stop);
             (history, finding.and_then(|finding| serde_json::to_vec(&finding).ok()))
         };
         let (history, json) = concluder.draw(draw, std::future::pending()).await?;

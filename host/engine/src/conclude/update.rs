@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use inquisitor_findings::alarm::{Transition, Watch};
-use inquisitor_findings::finding::{SubjectState, Verdict};
+use inquisitor_findings::alarm::Transition;
+use inquisitor_findings::finding::{Decision, Finding, State, SubjectState, Verdict};
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Inquiry, JournalError};
 use inquisitor_manifest::plan::Plan;
@@ -16,13 +16,10 @@ use tokio_util::sync::CancellationToken;
 use super::concluder::Concluder;
 use crate::commit::{commit, load};
 use crate::error::EngineError;
-use crate::history::load::{behind, read_history, readings_memory};
-use crate::history::{History, Occasion, Outlook};
+use crate::history::load::{behind, read_history, read_watch, readings_memory};
+use crate::history::{History, Occasion};
 use crate::signals::Stop;
 
-/// How long after its end a pause is still taken into account. This matters only for readings that were taken
-/// during the pause and arrive even later than this.
-const PAUSES_MATTER: TimeSpan = TimeSpan::from_days(31);
 /// How long to wait before an unchanged finding is stored again. The wait is the plan's longest interval
 /// multiplied by the first field, clamped between the second field and the third.
 const STORE_AGAIN: (u64, TimeSpan, TimeSpan) = (60, TimeSpan::MINUTE, TimeSpan::from_mins(10));
@@ -44,7 +41,26 @@ pub(crate) struct Updated {
     /// The time of the finding.
     pub(crate) at: Timestamp,
     pub(crate) states: Vec<SubjectState>,
-    outlook: Outlook,
+    key: ChangeKey,
+}
+
+/// The parts of a finding that are compared to detect a change.
+#[derive(PartialEq, Eq)]
+struct ChangeKey {
+    verdict: Verdict,
+    subjects: Vec<(Decision, Option<State>)>,
+    silent: Vec<String>,
+}
+
+impl ChangeKey {
+    fn of(finding: &Finding) -> Self {
+        let subjects = finding.requirements.iter().flat_map(|asked| &asked.subjects);
+        Self {
+            verdict: finding.verdict,
+            subjects: subjects.map(|one| (one.decision, one.present.map(|present| present.state))).collect(),
+            silent: finding.silent.iter().map(|one| one.instrument.clone()).collect(),
+        }
+    }
 }
 
 impl Concluder {
@@ -67,12 +83,12 @@ impl Concluder {
         // If the last finding was stored recently, an unchanged finding need not be stored again. This
         // shortcut requires a data format that supports series. With an older format, the cluster may have
         // members of older releases, which can show only stored findings.
-        let recent = last.filter(|last| journal.keeps_series() && Timestamp::now().abs_diff(last.at) < fresh);
+        let recent = last.filter(|last| journal.keeps_series() && self.clock.now().abs_diff(last.at) < fresh);
         // Check which steps still have unread rows before waiting for a slot and memory. A step may catch up
         // during the wait, and this history would lack the round that read those rows.
         let behind = behind(journal, self.executor.sources(), inquiry, false).await?;
-        if let Some(own) =
-            history.take_if(|own| recent.is_some() && behind.is_empty() && own.has_lookout(self.clock.now()))
+        if let Some(own) = history
+            .take_if(|own| recent.is_some() && behind.is_empty() && own.has_valid_finding(self.clock.now()))
         {
             match self.look(inquiry, plan.clone(), own).await? {
                 (own, true) => return unchanged(Some(own)),
@@ -101,7 +117,9 @@ impl Concluder {
         };
         let mut history = match history {
             Some(history) => history,
-            None => Box::new(read_history(journal, stored.as_ref().unwrap_or(inquiry), true).await?),
+            None => {
+                Box::new(read_history(journal, stored.as_ref().unwrap_or(inquiry), true, &self.clock).await?)
+            }
         };
         let occasion = self.occasion(inquiry, behind).await?;
         let draw = move |stop: &AtomicBool| {
@@ -112,19 +130,20 @@ impl Concluder {
             (history, finding)
         };
         let (mut history, finding) = self.draw(draw, stop.cancelled()).await?;
-        let Some(finding) = finding else { return unchanged(Some(history)) };
+
         // Commit the alarm transitions before the history's summary can be stored. A host that resumes the
         // inquiry replays only the readings after the summary, so it would not find these transitions again.
         self.commit_alarms(&inquiry.id, std::mem::take(&mut history.transitions)).await?;
-        let outlook = Outlook::of(&finding.requirements, &finding.silent);
-        if recent.is_some_and(|last| last.verdict == finding.verdict && last.outlook == outlook) {
+        let Some(finding) = finding else { return unchanged(Some(history)) };
+        let key = ChangeKey::of(&finding);
+        if recent.is_some_and(|last| last.key == key) {
             return unchanged(Some(history));
         }
         let updated = Updated {
             verdict: finding.verdict,
-            at: Timestamp::now(),
+            at: self.clock.now(),
             states: finding.states().collect(),
-            outlook,
+            key,
         };
         let command =
             Command::Update { inquiry: inquiry.id.clone(), finding: Box::new(finding), at: updated.at };
@@ -135,7 +154,7 @@ impl Concluder {
         }
     }
 
-    /// Checks the latest rounds without computing a full finding. Returns the history, and whether those
+    /// Lets the judge see the latest rounds, without computing a finding. Returns the history, and whether those
     /// rounds leave the finding unchanged.
     async fn look(
         &self,
@@ -143,11 +162,10 @@ impl Concluder {
         plan: Arc<Plan>,
         mut history: Box<History>,
     ) -> Result<(Box<History>, bool), EngineError> {
-        let now = self.clock.now();
-        let watch = self.watch(inquiry).await?;
-        let is_quick = history.is_quick_to_look_at(&plan);
+        let occasion = self.occasion(inquiry, Vec::new()).await?;
+        let is_quick = history.is_quick_to_judge(&plan);
         let look = move |stop: &AtomicBool| {
-            let is_unchanged = history.is_unchanged(&plan, now, watch, stop);
+            let is_unchanged = history.is_unchanged(&plan, &occasion, stop);
             (history, is_unchanged)
         };
         let (mut history, is_unchanged) = if is_quick {
@@ -166,16 +184,19 @@ impl Concluder {
         inquiry: &Inquiry,
         behind: Vec<usize>,
     ) -> Result<Occasion, EngineError> {
-        let watch = self.watch(inquiry).await?;
+        let watch = read_watch(self.journal.as_ref(), inquiry, self.clock.now()).await?;
         let pauses = watch.as_ref().map(|watch| watch.pauses.clone()).unwrap_or_default();
-        Ok(Occasion { now: self.clock.now(), has_ended: false, behind, watch, pauses })
-    }
-
-    async fn watch(&self, inquiry: &Inquiry) -> Result<Option<Watch>, EngineError> {
-        if inquiry.plan.monitoring.is_none() {
-            return Ok(None);
-        }
-        Ok(Some(self.journal.lineages()?.watch(&inquiry.id, self.clock.now() - PAUSES_MATTER).await?))
+        let instant = Some(tokio::time::Instant::now());
+        let now = self.clock.now();
+        Ok(Occasion {
+            now,
+            instant,
+            last_step: self.clock.last_step(),
+            has_ended: false,
+            behind,
+            watch,
+            pauses,
+        })
     }
 
     /// Commits alarm transitions. Transitions of one topic are committed in order, and different topics are

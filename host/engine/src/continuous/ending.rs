@@ -162,7 +162,7 @@ async fn read_last_rows(
     if plan.pushed_source().is_some() {
         // Cancel the inquiry, so that the journal refuses further rows. This is needed even if the inquiry
         // ends because its time is over.
-        let end = Command::Cancel { inquiry: run.inquiry.id.clone(), at: Timestamp::now() };
+        let end = Command::Cancel { inquiry: run.inquiry.id.clone(), at: run.clock.now() };
         commit(run.journal, "refusing further rows", end).await?;
     }
     // Reload the progress from the journal, because rounds that were in flight may have been leased or

@@ -144,7 +144,7 @@ impl<'a> Updates<'a> {
         // delay, even if this update was slow.
         let looks = history
             .as_ref()
-            .is_some_and(|history| run.journal.keeps_series() && history.has_lookout(run.clock.now()));
+            .is_some_and(|history| run.journal.keeps_series() && history.has_valid_finding(run.clock.now()));
         self.next = self.begun
             + MIN_UPDATE.max(self.begun.elapsed().saturating_mul(if looks {
                 LOOK_SHARE
@@ -159,9 +159,7 @@ impl<'a> Updates<'a> {
         }
         let meanwhile = std::mem::replace(&mut progress.history, HistoryLocation::Stored);
         let Some(mut history) = history else { return Ok(None) };
-        if let Some(memory) = history.news() {
-            run.remember(memory);
-        }
+        run.summaries.lock().add(history.news());
         if let HistoryLocation::Drawing(meanwhile) = meanwhile {
             history.catch_up(meanwhile);
             progress.history =

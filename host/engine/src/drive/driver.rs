@@ -178,14 +178,14 @@ impl Driver {
             pool: &self.pool,
             holds: &self.holds,
             log_lines: &self.log_lines,
-            clock: *clock,
+            clock,
             inquiry: &inquiry,
             observer: observer.clone(),
             continuous,
             holds_devices,
             signals: signals.clone(),
             calls,
-            memory: Mutex::default(),
+            summaries: Mutex::default(),
             suspects: Suspects::new(&inquiry),
             failed_settings,
             leases: Default::default(),
@@ -343,7 +343,7 @@ impl Driver {
             }
             reason => reason,
         };
-        let command = Command::Abort { inquiry: id.to_owned(), reason, at: Timestamp::now() };
+        let command = Command::Abort { inquiry: id.to_owned(), reason, at: self.concluder.clock.now() };
         commit(self.journal(), "ending the inquiry", command).await.map(|_| ())
     }
 }

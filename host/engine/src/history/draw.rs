@@ -1,25 +1,32 @@
-//! Computes findings from a history, and advances the history's summary of older rounds. Computing a finding
-//! may take seconds, so do not do it on an async thread.
+//! Computes findings from a history, and advances the history's summaries. Computing a finding may take seconds,
+//! so do not do it on an async thread.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_findings::alarm::{Pause, Watch, mark_pauses};
-use inquisitor_findings::finding::Finding;
+use inquisitor_findings::alarm::{Pause, Transition, Watch, mark_pauses};
+use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_findings::reading::Observed;
+use inquisitor_findings::watching::{Conditions, Outcome, Round, Status, Summary};
 use inquisitor_findings::{Carryover, Clock, conclude_running, conclude_unless};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::word;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TimeSpan, Timestamp};
+use tokio::time::Instant;
 
-use super::History;
-use super::lookout::Lookout;
+use super::{History, LastFinding};
 use crate::basis::{JudgedRound, RoundsBasis};
+use crate::clock::ClockStep;
 
 /// The time and circumstances for which a finding is computed.
 #[derive(Default)]
 pub(crate) struct Occasion {
     /// The current time.
     pub(crate) now: Timestamp,
+    /// The same moment on the clock that is never set. Only the driver of a running inquiry gives it.
+    pub(crate) instant: Option<Instant>,
+    /// The last time that this host's clock was set.
+    pub(crate) last_step: Option<ClockStep>,
     /// Whether this is the inquiry's final finding.
     pub(crate) has_ended: bool,
     /// The positions of the steps that have not yet read all rows that reached the host. See
@@ -31,23 +38,94 @@ pub(crate) struct Occasion {
     pub(crate) pauses: Vec<Pause>,
 }
 
+impl Occasion {
+    /// Returns the time since the judge made `summary`, if the calendar does not tell it. `judged_at` is known if this
+    /// process made the summary.
+    fn elapsed_since(&self, summary: &Summary, judged_at: Option<Instant>) -> Option<TimeSpan> {
+        if let Some((now, then)) = self.instant.zip(judged_at) {
+            return Some(now.duration_since(then).into());
+        }
+        // The judge notices a step back by itself, but takes a step forward for time that has passed.
+        let step = self.last_step?;
+        let is_since_summary = summary.time() <= step.from && step.from < step.to;
+        if is_since_summary { Some(step.from.since(summary.time()) + self.now.since(step.to)) } else { None }
+    }
+}
+
+fn rounds_of<'h>(
+    observed: &'h VecDeque<Observed>,
+    calls: &VecDeque<(Timestamp, Timestamp)>,
+) -> Vec<Round<'h>> {
+    observed
+        .iter()
+        .zip(calls)
+        .map(|(observed, &(started, ended))| Round { observed, started, ended })
+        .collect()
+}
+
 impl History {
-    /// Computes the finding. Returns `None` if `stop` was set.
+    /// Computes the finding, and changes no summary. Returns `None` if `stop` was set.
     pub(crate) fn conclude(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<Finding> {
-        Some(self.draw(plan, occasion, stop)?.0)
+        self.note_unread(plan, &occasion.behind);
+        let mut status = None;
+        if let Some(since) = self.since.filter(|_| !occasion.has_ended) {
+            status = Some(self.ask_judge(plan, since, &occasion, stop)?.status);
+        }
+        Some(self.draw(plan, occasion, status.as_ref(), stop)?.0)
+    }
+
+    fn note_unread(&mut self, plan: &Plan, behind: &[usize]) {
+        self.note_unjudged(plan, behind);
+        self.memory.recoverable = self.recoverable();
+    }
+
+    fn ask_judge(
+        &mut self,
+        plan: &Plan,
+        since: Timestamp,
+        occasion: &Occasion,
+        stop: &AtomicBool,
+    ) -> Option<Outcome> {
+        let summary = self.judge.get_or_insert_with(|| Summary::new(since, &self.memory));
+        let elapsed = occasion.elapsed_since(summary, self.judged_at);
+        let conditions =
+            Conditions { now: occasion.now, elapsed, watch: occasion.watch.as_ref(), unread: &self.memory };
+        summary.advance(plan, &rounds_of(&self.observed, &self.calls), conditions, stop)
+    }
+
+    /// Lets the judge see the new rounds, and returns the present states. The alarm transitions are added to
+    /// `self.transitions`. Returns `None` if `stop` was set.
+    fn advance_judge(&mut self, plan: &Plan, occasion: &Occasion, stop: &AtomicBool) -> Option<Status> {
+        self.note_unread(plan, &occasion.behind);
+        let Outcome { summary, status, transitions, was_clock_set } =
+            self.ask_judge(plan, self.since?, occasion, stop)?;
+
+        // The next driver could not work out either event from the rounds alone.
+        let opens_or_closes = transitions.iter().any(|one| !matches!(one, Transition::GoOn(..)));
+        self.has_judge_news |= was_clock_set || opens_or_closes;
+        self.judge = Some(summary);
+        self.judged_at = occasion.instant;
+        self.transitions.extend(transitions);
+        Some(status)
     }
 
     /// Computes the finding, together with a new summary that the caller may adopt in place of the current
-    /// one.
-    fn draw(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<(Finding, Carryover)> {
-        let Occasion { now, has_ended, behind, watch, pauses } = occasion;
-        self.note_unjudged(plan, &behind);
+    /// one. `status` has the present states of a running inquiry.
+    fn draw(
+        &mut self,
+        plan: &Plan,
+        occasion: Occasion,
+        status: Option<&Status>,
+        stop: &AtomicBool,
+    ) -> Option<(Finding, Carryover)> {
+        let Occasion { now, has_ended, pauses, .. } = occasion;
         let failures = self.failures(plan);
-        self.memory.recoverable = self.recoverable();
-        self.memory.watch = watch;
         let clock = self.since.map(|since| Clock { since, now, has_ended });
-        let (draft, next) =
+        let (mut draft, next) =
             conclude_unless(stop, plan, self.observed.make_contiguous(), &failures, clock, &self.memory)?;
+        if let Some(status) = status {
+            status.show_in(&mut draft);
+        }
         let mut finding = word(draft);
         mark_pauses(&mut finding, &pauses);
         self.basis = clock.filter(|_| has_ended).map(|clock| {
@@ -59,13 +137,14 @@ impl History {
         Some((finding, next))
     }
 
-    /// Like [`Self::conclude`], but for the driver of a continuous inquiry. It also stores the alarm
-    /// transitions in `self.transitions`, and replaces the summary of forgotten rounds when that is due.
+    /// Like [`Self::conclude`], but for the driver of a continuous inquiry. It also advances the judge, and
+    /// replaces the summary of forgotten rounds when that is due. Even if it returns `None`, the caller must commit
+    /// `self.transitions`.
     pub(crate) fn update(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<Finding> {
         let now = occasion.now;
         let since = self.since?;
-        let (finding, mut next) = self.draw(plan, occasion, stop)?;
-        self.transitions = std::mem::take(&mut next.transitions);
+        let status = self.advance_judge(plan, &occasion, stop)?;
+        let (finding, next) = self.draw(plan, occasion, Some(&status), stop)?;
         // Replace the summary when the new one reaches further by more than a third of the time span of the
         // kept rounds. If steps have different intervals, the shortest span of any step is used.
         //
@@ -84,59 +163,71 @@ impl History {
         // not a good reference, because its time jumps to the present when a silent instrument comes back.
         let more = signed(next.settled().unwrap_or(since), self.memory.settled().unwrap_or(since));
         let is_judged = !plan.requirements.is_empty() || plan.belief.is_some();
-        if is_judged && more > third {
-            self.memory = next.clone();
+        let is_due = more > third || self.has_old_summary();
+        if is_due {
+            self.rounds_since_summary.clear();
+        }
+        if is_judged && is_due {
+            self.memory = next;
             self.is_news = true;
         }
-        let until_due = if more > third { third } else { third - more };
-        let due = Timestamp::from_nanos(now.as_nanos().saturating_add(until_due));
-        self.lookout = Lookout::new(plan, &finding, next, self.observed.make_contiguous(), due);
+
+        // The judge follows only requirements, and only the data that were read.
+        let has_answer = !plan.requirements.is_empty() || finding.verdict == Verdict::Measured;
+        let has_read_all = self.memory.behind.is_empty() && self.memory.recoverable.is_empty();
+        self.last_finding = None;
+        if plan.belief.is_none() && has_answer && has_read_all {
+            let until_due = if is_due { third } else { third - more };
+            let until = Timestamp::from_nanos(now.as_nanos().saturating_add(until_due));
+            self.last_finding = Some(LastFinding { status, until, memory_since: 0 });
+        }
         Some(finding)
     }
 
-    /// Returns whether the history has a [`Lookout`] that is still valid at `now`. Without a lookout,
-    /// [`Self::is_unchanged`] cannot give a useful answer.
-    pub(crate) fn has_lookout(&self, now: Timestamp) -> bool {
-        self.lookout.as_ref().is_some_and(|lookout| now < lookout.until)
+    /// Returns whether the last finding stays valid at `now`, unless the judge sees a change.
+    pub(crate) fn has_valid_finding(&self, now: Timestamp) -> bool {
+        self.last_finding.as_ref().is_some_and(|last| now < last.until)
     }
 
     /// Returns whether calling [`Self::is_unchanged`] directly is faster than moving the call to another
     /// thread.
-    pub(crate) fn is_quick_to_look_at(&self, plan: &Plan) -> bool {
-        const FEW: usize = 256;
+    pub(crate) fn is_quick_to_judge(&self, plan: &Plan) -> bool {
+        /// The memory of a few thousand readings. The judge usually reads only the latest few hundred of them.
+        const FEW: usize = 2 << 20;
         let has_formulas = !plan.derived.is_empty()
             || plan.falsification.axioms.iter().any(|axiom| axiom.quantity().is_none());
-        let work = |lookout: &Lookout| {
-            (lookout.readings() + plan.steps.len())
-                * (plan.requirements.len() + plan.falsification.axioms.len()).max(1)
-        };
-        !has_formulas && self.lookout.as_ref().is_some_and(|lookout| work(lookout) <= FEW)
+
+        let rules = (plan.requirements.len() + plan.falsification.axioms.len()).max(1);
+        !has_formulas && self.memory_of_readings.saturating_mul(rules) <= FEW
     }
 
-    /// Returns whether the rounds since the last finding leave all decisions, states and alarms unchanged.
-    /// Only the latest rounds are examined.
-    pub(crate) fn is_unchanged(
-        &mut self,
-        plan: &Plan,
-        now: Timestamp,
-        watch: Option<Watch>,
-        stop: &AtomicBool,
-    ) -> bool {
-        let clock = Clock { since: self.since.unwrap_or(now), now, has_ended: false };
-        match self.lookout.as_mut().and_then(|lookout| lookout.advance(plan, clock, watch, stop)) {
-            Some(transitions) => self.transitions = transitions,
-            None => self.lookout = None,
-        }
-        self.lookout.is_some()
+    /// Advances the judge, and returns whether the decisions and the states are those of the last finding. The
+    /// caller must commit `self.transitions`.
+    pub(crate) fn is_unchanged(&mut self, plan: &Plan, occasion: &Occasion, stop: &AtomicBool) -> bool {
+        let status = self.advance_judge(plan, occasion, stop);
+        self.last_finding.take_if(|last| status.is_none_or(|status| !status.shows_the_same_as(&last.status)));
+        self.last_finding.is_some()
     }
 
-    /// Returns the initial summary for a successor inquiry that took over at the time `at`.
-    pub(super) fn hand_over(mut self, before: &Plan, after: &Plan, at: Timestamp) -> Carryover {
+    /// Returns the initial summaries for a successor inquiry that took over at the time `at`.
+    pub(super) fn hand_over(
+        mut self,
+        (before, after): (&Plan, &Plan),
+        at: Timestamp,
+        occasion: &Occasion,
+    ) -> (Carryover, Summary) {
+        let since = self.since.unwrap_or(at);
+
+        let judge = self.judge.unwrap_or_else(|| Summary::new(since, &self.memory));
+        let elapsed = occasion.elapsed_since(&judge, None);
+        let conditions =
+            Conditions { now: occasion.now, elapsed, watch: occasion.watch.as_ref(), unread: &self.memory };
+        let judge =
+            judge.handed_over((before, after), at, &rounds_of(&self.observed, &self.calls), conditions);
         // Set the clock ahead by the plan's settling time, so that the summary covers all readings up to the
         // takeover.
-        let clock = Clock { since: self.since.unwrap_or(at), now: at + before.settling(), has_ended: false };
-        conclude_running(before, self.observed.make_contiguous(), &[], clock, &self.memory)
-            .1
-            .handed_over(before, after)
+        let clock = Clock { since, now: at + before.settling(), has_ended: false };
+        let (_, memory) = conclude_running(before, self.observed.make_contiguous(), &[], clock, &self.memory);
+        (memory.handed_over(before, after), judge)
     }
 }

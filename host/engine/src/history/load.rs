@@ -3,6 +3,7 @@
 
 use futures::future::BoxFuture;
 use inquisitor_codec::decode_readings;
+use inquisitor_findings::alarm::Watch;
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observation, Observed};
 use inquisitor_journal::{Inquiry, Journal, StepRecord, StepResult};
@@ -11,10 +12,11 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Shares;
 use inquisitor_sources::Sources;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::losses::Reported;
-use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts, only_sets};
+use super::{Added, History, HistoryLocation, MAX_HELD, Occasion, Round, counts, only_sets};
+use crate::clock::Clock;
 use crate::error::EngineError;
 
 /// Returns whether the round failed because of the rows that it received. See [`Round::broken_at`].
@@ -99,16 +101,33 @@ pub(crate) async fn behind(
     Ok(behind)
 }
 
+/// How long after its end a pause is still taken into account. This matters only for readings that were taken
+/// during the pause and arrive even later than this.
+const PAUSES_MATTER: TimeSpan = TimeSpan::from_days(31);
+
+/// Reads the alarms and pauses of an inquiry. Returns `None` if it has no alarms.
+pub(crate) async fn read_watch(
+    journal: &dyn Journal,
+    inquiry: &Inquiry,
+    now: Timestamp,
+) -> Result<Option<Watch>, EngineError> {
+    if inquiry.plan.monitoring.is_none() {
+        return Ok(None);
+    }
+    Ok(Some(journal.lineages()?.watch(&inquiry.id, now - PAUSES_MATTER).await?))
+}
+
 /// Reads the history of an inquiry from the journal. An inquiry that has no summary of its own yet continues
 /// from its predecessor's summary.
 pub(crate) async fn read_history(
     journal: &dyn Journal,
     inquiry: &Inquiry,
     is_continuous: bool,
+    clock: &Clock,
 ) -> Result<History, EngineError> {
     let mut history = read_rounds(journal, inquiry, is_continuous).await?;
     if is_continuous && journal.keeps_series() {
-        inherit(journal, inquiry, &mut history, MAX_QUICK_EDITS).await?;
+        inherit(journal, inquiry, &mut history, MAX_QUICK_EDITS, clock).await?;
     }
     Ok(history)
 }
@@ -122,6 +141,7 @@ fn inherit<'a>(
     inquiry: &'a Inquiry,
     history: &'a mut History,
     depth: usize,
+    clock: &'a Clock,
 ) -> BoxFuture<'a, Result<(), EngineError>> {
     Box::pin(async move {
         if depth > 0
@@ -130,11 +150,18 @@ fn inherit<'a>(
             && let Some(predecessor) = journal.inquiry(&takeover.predecessor).await?
         {
             let mut earlier = read_rounds(journal, &predecessor, true).await?;
-            inherit(journal, &predecessor, &mut earlier, depth - 1).await?;
+            inherit(journal, &predecessor, &mut earlier, depth - 1, clock).await?;
             let plan = inquiry.plan.clone();
             let at = inquiry.submitted;
-            let summary = spawn_blocking(move || earlier.hand_over(&predecessor.plan, &plan, at)).await;
-            history.remember(&summary.map_err(|error| EngineError::Defect { message: error.to_string() })?);
+            let watch = read_watch(journal, &predecessor, clock.now()).await?;
+            let occasion =
+                Occasion { now: clock.now(), last_step: clock.last_step(), watch, ..Occasion::default() };
+            let summaries =
+                spawn_blocking(move || earlier.hand_over((&predecessor.plan, &plan), at, &occasion));
+            let (memory, judge) =
+                summaries.await.map_err(|error| EngineError::Defect { message: error.to_string() })?;
+            history.remember(&memory);
+            history.judge.get_or_insert(judge);
             history.is_news = true;
         }
         Ok(())
@@ -152,7 +179,7 @@ pub(crate) async fn catch_up(
             journal.lineages()?.rounds(&inquiry.id, position, history.next_round(position)).await?.as_slice()
         {
             for (number, record) in rounds {
-                record.memory.iter().for_each(|memory| history.remember(memory));
+                history.adopt_summaries(record);
                 history.push(round(journal, &inquiry.plan, position, *number, record).await?);
             }
         }
@@ -192,9 +219,7 @@ pub(crate) async fn add_rounds(
         let last = state.record.iter().map(|record| (state.round, record));
         let next = history.next_round(position);
         for (number, record) in earlier.chain(last).filter(|(number, _)| *number >= next) {
-            if let Some(memory) = &record.memory {
-                history.remember(memory);
-            }
+            history.adopt_summaries(record);
             history.push(round(journal, &inquiry.plan, position, number, record).await?);
         }
     }
@@ -252,6 +277,7 @@ pub(crate) fn round_of(
         number,
         outcome,
         broken_at: failed_on_rows(plan, step, record).then_some(record.started),
+        ended: record.ended,
         reported: reported(plan, step, record, number),
     }
 }

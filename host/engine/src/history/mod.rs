@@ -2,9 +2,10 @@
 
 mod draw;
 pub(crate) mod load;
-mod lookout;
+
 mod losses;
 mod reread;
+mod summaries;
 #[cfg(test)]
 mod tests;
 
@@ -14,7 +15,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use inquisitor_findings::alarm::Transition;
 use inquisitor_findings::loss::Losses;
 use inquisitor_findings::reading::Observed;
-use inquisitor_findings::{Carryover, StepFailure};
+use inquisitor_findings::{Carryover, StepFailure, watching};
 use inquisitor_journal::StepRecord;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
@@ -23,10 +24,10 @@ use inquisitor_values::Timestamp;
 
 use losses::{Reported, StepLosses};
 use reread::{Beginning, is_read_again};
+use tokio::time::Instant;
 
 pub(crate) use self::draw::Occasion;
-use self::lookout::Lookout;
-pub(crate) use self::lookout::Outlook;
+pub(crate) use self::summaries::Summaries;
 use crate::basis::RoundsBasis;
 
 /// The maximum memory, in bytes, of the readings that a finding is computed from. This is about a million
@@ -47,6 +48,8 @@ pub(crate) struct Round {
     /// The start time of the round if the round is broken, or else `None`. A round is broken if it failed on
     /// rows that had reached the host, and a retry would fail on the same rows.
     broken_at: Option<Timestamp>,
+    /// When the round's call ended.
+    ended: Timestamp,
     reported: Reported,
 }
 
@@ -71,13 +74,23 @@ pub(crate) struct History {
     rounds: VecDeque<(usize, u32)>,
     /// The readings of each round. This is a separate list because the finding is computed from a slice.
     pub(crate) observed: VecDeque<Observed>,
+    /// The start and the end of the call that first gave each element of `observed`.
+    calls: VecDeque<(Timestamp, Timestamp)>,
     failed: Vec<(usize, u32, String)>,
     /// The message of each step that only sets a device, and that failed or was skipped.
     failed_settings: BTreeMap<usize, String>,
     /// For each step, the number of its last round plus one.
     next: BTreeMap<usize, u32>,
-    /// Evaluates the rounds since the last finding incrementally, until one of them requires a new finding.
-    lookout: Option<Lookout>,
+    /// The summary of the judge that decides states and alarms, or `None` before its first call.
+    judge: Option<watching::Summary>,
+    /// When this process last advanced the judge.
+    judged_at: Option<Instant>,
+    /// Whether `judge` must be stored with the next record.
+    has_judge_news: bool,
+    /// `None` if the next update must compute a finding.
+    last_finding: Option<LastFinding>,
+    /// For each step, the number of rounds since the summary was last replaced.
+    rounds_since_summary: BTreeMap<usize, usize>,
     /// For each step that had a broken round (see [`Round::broken_at`]): the time of its first broken round,
     /// and a fingerprint of the file from the round before.
     broken: BTreeMap<usize, (Timestamp, Beginning)>,
@@ -107,12 +120,22 @@ pub(crate) struct History {
     memory: Carryover,
     /// Whether `memory` has changes that the journal does not have yet.
     is_news: bool,
-    /// The alarm transitions (openings and closings) that the last finding produced.
+    /// The alarm transitions that the judge has decided, and that are not committed yet.
     pub(crate) transitions: Vec<Transition>,
     /// The inputs of a continuous inquiry's final finding, once that finding is computed.
     pub(crate) basis: Option<RoundsBasis>,
     /// The share of the host's memory that is reserved for the history between two findings.
     _share: Option<Share>,
+}
+
+/// The last finding of a continuous inquiry. It is computed again only when the judge's status differs, or when the
+/// history's summary must be replaced.
+struct LastFinding {
+    status: watching::Status,
+    /// When the summary must be replaced.
+    until: Timestamp,
+    /// The memory of the rounds since the finding, in bytes.
+    memory_since: usize,
 }
 
 impl History {
@@ -123,8 +146,13 @@ impl History {
         Self {
             rounds: VecDeque::new(),
             observed: VecDeque::new(),
+            calls: VecDeque::new(),
             next: BTreeMap::new(),
-            lookout: None,
+            judge: None,
+            judged_at: None,
+            has_judge_news: false,
+            last_finding: None,
+            rounds_since_summary: BTreeMap::new(),
             failed: Vec::new(),
             failed_settings: BTreeMap::new(),
             broken: BTreeMap::new(),
@@ -151,31 +179,68 @@ impl History {
         }
     }
 
-    /// Adopts `memory`, the summary from an earlier driver, if it covers more time than the current summary.
+    /// Adopts `memory`, the summary from an earlier driver, unless it covers less time than the current one.
     /// The losses of both summaries are merged in either case.
     fn remember(&mut self, memory: &Carryover) {
         let lost = &self.memory.lost | &memory.lost;
         let mut losses = std::mem::take(&mut self.memory.losses);
         losses.merge(&memory.losses);
-        if (memory.settled(), memory.has_courses()) > (self.memory.settled(), self.memory.has_courses()) {
+        if (memory.settled(), memory.has_courses()) >= (self.memory.settled(), self.memory.has_courses()) {
             self.memory = memory.clone();
         }
         (self.memory.lost, self.memory.losses) = (lost, losses);
     }
 
-    /// Returns the summary to store with the next record, or `None` if the journal already has the current
-    /// summary.
-    pub(crate) fn news(&mut self) -> Option<Box<Carryover>> {
-        std::mem::take(&mut self.is_news).then(|| Box::new(self.memory.clone()))
+    /// Adopts the summaries in a record, if they are later than those of the history.
+    fn adopt_summaries(&mut self, record: &StepRecord) {
+        if let Some(memory) = &record.memory {
+            self.remember(memory);
+            self.rounds_since_summary.clear();
+        }
+        if let Some(stored) = record.judge.as_deref()
+            && self.judge.as_ref().is_none_or(|own| stored.is_later_than(own))
+        {
+            self.judge = Some(stored.clone());
+            self.judged_at = None;
+        }
+    }
+
+    /// Returns whether a step has had so many rounds that the record with the summaries will soon be dropped. Usually
+    /// the summaries are replaced before that, but they cover no more time after the clock was set back.
+    fn has_old_summary(&self) -> bool {
+        self.rounds_since_summary.values().any(|rounds| *rounds > self.depth / 2)
+    }
+
+    /// Returns the summaries that the journal does not have yet.
+    pub(crate) fn news(&mut self) -> Summaries {
+        let mut news = Summaries::default();
+        if self.is_news {
+            news.of_verdict = Some(Box::new(self.memory.clone()));
+        }
+        if self.is_news || self.has_judge_news {
+            news.of_judge = self.judge.clone().map(Box::new);
+        }
+        self.is_news = false;
+        self.has_judge_news = false;
+        news
     }
 
     pub(crate) fn push(&mut self, round: Round) {
-        let Round { position, number, outcome, broken_at, reported } = round;
+        let Round { position, number, outcome, broken_at, ended, reported } = round;
+        let mut call = (reported.started, ended);
         self.next.insert(position, number.saturating_add(1));
         let observation = outcome.as_ref().ok().map(|observed| &observed.observation);
         let lost = self.losses.entry(position).or_default().next(&reported, observation, self.depth);
         self.is_news |= self.memory.losses.add_all(&reported.instrument, lost);
-        self.lookout.take_if(|_| self.is_news || broken_at.is_some() || !reported.losses.is_empty());
+        let rounds_since_summary = self.rounds_since_summary.entry(position).or_default();
+        *rounds_since_summary += 1;
+        if self.is_news
+            || broken_at.is_some()
+            || !reported.losses.is_empty()
+            || *rounds_since_summary > self.depth / 2
+        {
+            self.last_finding = None;
+        }
         let rereads = self.rereads.get(position) == Some(&true);
         let before = rereads.then(|| self.rounds.iter().rposition(|(step, _)| *step == position));
         let before = before.flatten().map(|index| &self.observed[index]);
@@ -207,13 +272,19 @@ impl History {
                     if let Some(kept) = self.kept.get_mut(&self.rounds[index].0) {
                         *kept -= 1;
                     }
+                    call = self.calls[index];
                     self.forget(index);
                 }
+                self.calls.push_back(call);
                 self.memory_of_readings += observed.observation.memory();
                 self.at_rest += observed.observation.memory_at_rest();
                 *self.times.entry(observed.time).or_default() += 1;
                 self.rounds.push_back((position, number));
-                self.lookout.take_if(|lookout| !lookout.takes(&observed));
+                // More readings could make the history drop rounds that its summary does not cover yet.
+                self.last_finding.take_if(|last| {
+                    last.memory_since += observed.observation.memory();
+                    last.memory_since > MAX_KEPT / 4
+                });
                 self.observed.push_back(observed);
             }
             Err(message) => self.failed.push((position, number, message)),
@@ -287,6 +358,7 @@ impl History {
         else {
             return;
         };
+        self.calls.remove(index);
         if !forgotten.observation.is_empty() {
             self.forgotten.insert(position, forgotten.time);
         }

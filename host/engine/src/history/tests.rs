@@ -22,7 +22,14 @@ fn round(position: usize, number: u32, time: Timestamp, readings: usize) -> Roun
     };
     let observation = Observation { readings: Vec::new(), series: vec![series] };
     let observed = Observed { instrument: "i".into(), step: "s".into(), time, observation };
-    Round { position, number, outcome: Ok(observed), broken_at: None, reported: Reported::default() }
+    Round {
+        position,
+        number,
+        outcome: Ok(observed),
+        broken_at: None,
+        ended: Timestamp::EPOCH,
+        reported: Reported::default(),
+    }
 }
 
 /// Replaces the round's values with numbers that count up from `first`.
@@ -33,7 +40,14 @@ fn counting(mut round: Round, first: u32) -> Round {
 }
 
 fn failed(position: usize, number: u32) -> Round {
-    Round { position, number, outcome: Err("gone".into()), broken_at: None, reported: Reported::default() }
+    Round {
+        position,
+        number,
+        outcome: Err("gone".into()),
+        broken_at: None,
+        ended: Timestamp::EPOCH,
+        reported: Reported::default(),
+    }
 }
 
 #[test]
@@ -111,11 +125,11 @@ fn pushed_rows_that_are_forgotten_before_the_summary_has_them_are_lost_for_every
     history.push(round(step, 0, Timestamp::from_nanos(1), MAX_KEPT / READING));
     history.push(round(step, 1, Timestamp::from_nanos(2), 1));
     history.note_unjudged(&plan, &[]);
-    assert_eq!(history.news(), None, "other data are read again");
+    assert_eq!(history.news().of_verdict, None, "other data are read again");
     plan.substrate = Some(Substrate::Push { parameters: Default::default() });
     history.note_unjudged(&plan, &[]);
     let mut later = History::new(&plan, None);
-    later.remember(&history.news().unwrap());
+    later.remember(&history.news().of_verdict.unwrap());
     assert_eq!(later.memory.lost.len(), 1);
 }
 

@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use inquisitor_findings::finding::Remark;
+
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_journal::{Inquiry, Status};
 use inquisitor_values::{TimeSpan, Timestamp};
+use tokio::time::Instant;
 
 use super::close::{close, deliver};
 use super::draw::max_readings;
@@ -17,6 +19,9 @@ use crate::series::{Archiver, Revisions, SeriesReader};
 /// The longest time that the keeper sleeps. The limit is needed because the system clock may be adjusted
 /// while a timer runs.
 const MAX_SLEEP: Duration = Duration::from_secs(300);
+/// How long the host's clock must have run without a step before a period closes. A closed period never changes, so
+/// a clock that is wrong for a moment must not close it.
+const AFTER_CLOCK_STEP: Duration = Duration::from_secs(600);
 /// The delay before a retry after a period could not be closed or delivered.
 const RETRY: Duration = Duration::from_secs(60);
 /// The delay before checking again whether a predecessor has archived its last rounds.
@@ -38,12 +43,16 @@ impl Keeper<'_> {
         }
         // After a restart, wait before closing a period, so that the instruments can first read the data that
         // have accumulated.
-        let earliest = self.concluder.clock.now() + self.inquiry.plan.longest_interval() * 2;
+        let mut earliest = Instant::now() + Duration::from(self.inquiry.plan.longest_interval() * 2);
 
         loop {
+            let now = self.concluder.clock.now();
+            if let Some(step) = self.concluder.clock.last_step() {
+                earliest = earliest.max(step.noticed + AFTER_CLOCK_STEP);
+            }
             // Errors are only logged, because a report that cannot be written must not stop the rounds and
             // their alarms.
-            let closed = self.close_next(earliest).await;
+            let closed = self.close_next(now, earliest).await;
             let delivered = deliver(self.concluder, &self.inquiry.id).await;
             match closed.and_then(|wait| if wait.is_zero() { Ok(wait) } else { delivered.map(|()| wait) }) {
                 Ok(wait) => drop(tokio::time::timeout(wait, self.archiver.has_grown.notified()).await),
@@ -55,8 +64,9 @@ impl Keeper<'_> {
         }
     }
 
-    /// Closes the next period if it is due, and returns how long to wait before checking again.
-    async fn close_next(&self, earliest: Timestamp) -> Result<Duration, EngineError> {
+    /// Closes the next period if it is due, and returns how long to wait before checking again. No period
+    /// closes before `earliest`.
+    async fn close_next(&self, now: Timestamp, earliest: Instant) -> Result<Duration, EngineError> {
         let store = self.concluder.journal.lineages()?;
         let id = &self.inquiry.id;
         let (link, lineage) = store.lineage(id).await?;
@@ -65,7 +75,6 @@ impl Keeper<'_> {
         else {
             return Ok(MAX_SLEEP);
         };
-        let now = self.concluder.clock.now();
         let settling = span.revisions.newest.plan.settling();
         let settled = now - settling;
         let most = max_readings(self.concluder);
@@ -74,7 +83,7 @@ impl Keeper<'_> {
             span = span.ending_at(settled);
             remark = Some(Remark::PeriodFull { max_readings: most });
         }
-        let due = (span.until + settling).max(earliest);
+        let due = (span.until + settling).max(now + earliest.duration_since(Instant::now()).into());
         if now < due {
             return Ok(Duration::from(due.abs_diff(now)).min(MAX_SLEEP));
         }

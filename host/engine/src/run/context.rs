@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_executor::LocalExecutor;
-use inquisitor_findings::Carryover;
+
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_values::InquiryId;
@@ -16,6 +16,7 @@ use super::leases::Leases;
 use super::log_lines::LogLines;
 use super::settings::FailedSettings;
 use crate::clock::Clock;
+use crate::history::Summaries;
 use crate::placement::{Home, Pool, Suspects};
 use crate::signals::Signals;
 
@@ -25,7 +26,7 @@ pub(crate) struct Run<'a> {
     pub(crate) pool: &'a Arc<Pool>,
     pub(crate) holds: &'a Holds,
     pub(crate) log_lines: &'a LogLines,
-    pub(crate) clock: Clock,
+    pub(crate) clock: &'a Clock,
     /// The inquiry as it was when the drive began. The histories of its steps are removed, except for the
     /// last completed round of each step that listens for messages.
     pub(crate) inquiry: &'a Inquiry,
@@ -37,8 +38,8 @@ pub(crate) struct Run<'a> {
     pub(crate) signals: Signals,
     /// Cancels the calls that are in progress.
     pub(crate) calls: CancellationToken,
-    /// A summary of the rounds that the history has dropped. It is stored with the next final record.
-    pub(crate) memory: Mutex<Option<Box<Carryover>>>,
+    /// The summaries that are stored with the next final record.
+    pub(crate) summaries: Mutex<Summaries>,
     pub(crate) leases: Leases,
     pub(crate) suspects: Suspects,
     pub(crate) failed_settings: FailedSettings,
@@ -58,11 +59,6 @@ pub(crate) struct Inherited {
 impl Run<'_> {
     pub(crate) fn emit(&self, event: Event) {
         self.observer.event(&self.inquiry.id, event);
-    }
-
-    /// Saves a summary of dropped rounds, to be stored with the next final record.
-    pub(crate) fn remember(&self, memory: Box<Carryover>) {
-        *self.memory.lock() = Some(memory);
     }
 
     /// The name of a step's session at its broker, if an earlier inquiry began that session.

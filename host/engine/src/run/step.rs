@@ -149,7 +149,7 @@ impl Run<'_> {
                     };
                     // Every round needs a record. The driver still holds the lease, so it writes the record
                     // itself.
-                    let at = Timestamp::now();
+                    let at = self.clock.now();
                     StepRecord::without_call(StepResult::Failed(failure), at, at)
                 }
             };
@@ -250,7 +250,7 @@ impl Run<'_> {
         let crashes = self.suspects.get(position).crashes;
         let outcome = match (&slot.refusal, &slot.elsewhere) {
             (Some(failure), _) => {
-                let at = Timestamp::now();
+                let at = self.clock.now();
                 Ok(StepRecord::without_call(StepResult::Failed(failure.clone()), at, at))
             }
             (None, None) => {
@@ -345,7 +345,7 @@ impl Run<'_> {
         let suspected = self.suspects.get(position).executor.map(|(executor, _)| executor);
         let executor = suspected.unwrap_or_else(|| self.executor.name().to_owned());
         let token = self.lease(position, round, number, executor).await?;
-        let at = Timestamp::now();
+        let at = self.clock.now();
         let record = StepRecord::without_call(result, at, at);
         self.record(position, round, token, record.clone(), true).await?;
         self.recorded(position, round, number, record).await
@@ -385,7 +385,7 @@ impl Run<'_> {
             round,
             attempt,
             executor,
-            at: Timestamp::now(),
+            at: self.clock.now(),
         };
         match commit(self.journal, "leasing a step", command).await? {
             Applied::Leased(token) => {
@@ -414,11 +414,11 @@ impl Run<'_> {
         commit(self.journal, "recording a step", command).await.map(|_| ())
     }
 
-    /// Attaches the pending summary of dropped rounds to a final record. Only steps whose readings enter the
-    /// finding get the summary, because a history is read from those steps only.
+    /// Attaches the pending summaries to a final record. Only steps whose readings enter the
+    /// finding get them, because a history is read from those steps only.
     fn with_summary(&self, position: usize, mut record: StepRecord) -> Box<StepRecord> {
         if counts(&self.inquiry.plan.steps[position]) {
-            record.memory = self.memory.lock().take();
+            self.summaries.lock().move_to(&mut record);
         }
         Box::new(record)
     }

@@ -84,10 +84,11 @@ async fn growth_of_a_day(real: &Handle) -> [u64; 3] {
 
     let runtime = Runtime::new(RuntimeConfig::new(folder.path().join("cache"))).unwrap();
     let config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new("a") };
+    let start = tokio::time::Instant::now();
     let engine = Engine::simulated(
         journal.clone(),
         Arc::new(LocalExecutor::new(journal.clone(), runtime, Arc::default(), config)),
-        START,
+        move || START + start.elapsed().into(),
     );
     engine.pool().offer("sensors", Arc::new(Sensors), Offer { slots: 100, busy: 0 });
     let measure = async {

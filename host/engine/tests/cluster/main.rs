@@ -15,3 +15,4 @@ mod seasons;
 mod steps;
 #[path = "../../../conductor/tests/conductor/support/mod.rs"]
 mod support;
+mod worlds;

@@ -171,7 +171,8 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
         let journal = Arc::new(bridge(&cluster, &name));
         let config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new(&name) };
         let executor = LocalExecutor::new(journal.clone(), runtime.clone(), Arc::default(), config);
-        let engine = Engine::simulated(journal.clone(), Arc::new(executor), START + start.elapsed().into());
+        let engine =
+            Engine::simulated(journal.clone(), Arc::new(executor), move || START + start.elapsed().into());
         engine.pool().offer("loggers", Arc::new(Loggers(plan.clone(), seed)), Offer { slots: 100, busy: 0 });
         let hours = start.elapsed().as_secs() / 3600;
         let edit = seed.map(|seed| hours + 2 + drawn(seed, hours as i64, 24) as u64);

@@ -18,6 +18,13 @@ pub enum Remark {
         /// How far the instrument's clock is ahead, in nanoseconds.
         ahead: TimeSpan,
     },
+    /// Values of a subject arrive, but they are too old to show the present.
+    StaleReadings {
+        /// The id of the instrument, `consensus`, or the name of a derived quantity.
+        subject: String,
+        /// How old the values get before the next ones arrive, in nanoseconds.
+        age: TimeSpan,
+    },
     /// An instrument lost data, or has not yet read some of its data.
     DataLost {
         /// Id of the instrument.

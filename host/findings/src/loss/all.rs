@@ -164,6 +164,16 @@ impl Losses {
         self.0.retain(|id, _| keeps(id));
     }
 
+    /// Returns the losses with their times converted by `convert`.
+    pub(crate) fn with_times(&self, convert: impl Fn(Timestamp) -> Timestamp) -> Self {
+        let mut converted = self.clone();
+        for Span { loss, .. } in converted.0.values_mut().flatten() {
+            loss.from = convert(loss.from);
+            loss.until = convert(loss.until);
+        }
+        converted
+    }
+
     /// Whether there is no loss.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()

@@ -9,7 +9,10 @@ use serde::{Deserialize, Serialize};
 
 use super::limits::Limits;
 use super::tally::Tally;
-use crate::alarm::{Transition, Watch};
+
+use super::episode::Episode;
+use super::sample::Sample;
+use super::side::Side;
 use crate::axioms::Judged;
 use crate::belief::Departures;
 use crate::dissent::Dissenters;
@@ -77,11 +80,7 @@ pub struct Carryover {
     /// For each instrument whose clock is ahead of the host's clock, the difference between the clocks.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub clocks_ahead: BTreeMap<String, TimeSpan>,
-    /// A second carryover that exists only while an instrument's clock is ahead. It uses the arrival times of
-    /// that instrument's readings as their timestamps. Alarms and the subjects' current states are computed
-    /// from this second carryover.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) at_arrival: Option<Box<Self>>,
+
     /// The time ranges in which each requirement applied to each instrument. Needed only if the manifest was
     /// edited during the time that is judged.
     #[serde(skip)]
@@ -93,13 +92,6 @@ pub struct Carryover {
     /// for each finding.
     #[serde(skip)]
     pub behind: BTreeSet<String>,
-    /// The state of the alarms, if the inquiry has alarms. Set anew for each finding.
-    #[serde(skip)]
-    pub watch: Option<Watch>,
-    /// The alarms that open or close with a finding. Set only in the carryover that is returned with that
-    /// finding.
-    #[serde(skip)]
-    pub transitions: Vec<Transition>,
 }
 
 impl Carryover {
@@ -113,9 +105,22 @@ impl Carryover {
         !self.courses.is_empty()
     }
 
-    /// Whether the clock of an instrument is ahead of the host's.
-    pub fn has_wrong_clock(&self) -> bool {
-        self.at_arrival.is_some()
+    /// Returns the last value in the summary of a subject, and for each limit the excursion that was in progress then.
+    pub(crate) fn end_of_course(
+        &self,
+        requirement: &str,
+        subject: &str,
+    ) -> Option<(Sample, Vec<Option<Episode>>)> {
+        let tally = self.courses.get(requirement)?.get(subject)?;
+        Some((tally.last?, tally.sides.iter().map(Side::episode).collect()))
+    }
+
+    /// Takes the losses of `other`, with their times converted by `convert`.
+    pub(crate) fn take_unread(&mut self, other: &Self, convert: impl Fn(Timestamp) -> Timestamp) {
+        self.lost.clone_from(&other.lost);
+        self.behind.clone_from(&other.behind);
+        self.losses = other.losses.with_times(&convert);
+        self.recoverable = other.recoverable.with_times(&convert);
     }
 
     /// Returns the carryover for the inquiry that takes over after an edit. `before` is the old plan, and
@@ -129,7 +134,7 @@ impl Carryover {
         next.clocks_ahead.retain(|id, _| reads_alike(before, after, id));
         next.witnesses.clone_from(&self.witnesses);
         next.witnesses.values_mut().for_each(|ids| ids.retain(|id| reads_alike(before, after, id)));
-        next.at_arrival = self.at_arrival.as_ref().map(|own| Box::new(own.handed_over(before, after)));
+
         for asked in &after.requirements {
             let courses = next.courses.entry(asked.id.clone()).or_default();
             let old = before

@@ -159,6 +159,8 @@ impl<'a> Cursor<'_, '_, 'a> {
                 *self.last.insert(next)
             }
             _ if !self.sees(period) => return None,
+            // A first reading says nothing about a much earlier time, such as that of a clock that was reset.
+            (None, Some(next)) if next.time.since(time) > self.record.max_gap => return None,
             (Some(last), Some(next)) => {
                 let share =
                     last.time.abs_diff(time).as_secs_f64() / last.time.abs_diff(next.time).as_secs_f64();

@@ -9,18 +9,18 @@ use super::limits::{Limits, SideLimits};
 use super::sample::Sample;
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(super) struct Episode {
+pub(crate) struct Episode {
     /// When the values first crossed the limit.
-    pub(super) since: Timestamp,
+    pub(crate) since: Timestamp,
     /// The value that was farthest beyond the limit.
-    pub(super) peak: f64,
+    pub(crate) peak: f64,
 }
 
 impl Episode {
     /// Returns the episode that is in progress after `sample`, if any. `before` is the episode that was in
     /// progress before it. `previous` is the preceding sample, and is set only if values can be interpolated
     /// between the two samples.
-    pub(super) fn after(
+    pub(crate) fn after(
         before: Option<Self>,
         limits: &Limits,
         side: &SideLimits,

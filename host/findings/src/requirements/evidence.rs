@@ -28,6 +28,9 @@ pub(crate) struct Evidence<'t, 'a> {
     pub(crate) failures: &'t [StepFailure],
     /// All losses, including those that may still be recovered.
     pub(crate) losses: &'t Losses,
+    /// Set if the judge of a watch asks, which needs every value whatever its time. This is the earliest time of a
+    /// reading that the judge has not seen before.
+    pub(crate) earliest_unseen: Option<Timestamp>,
     pub(crate) stop: &'t AtomicBool,
 }
 

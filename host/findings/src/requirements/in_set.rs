@@ -146,7 +146,7 @@ impl<'r, 't, 'a> SetJudge<'r, 't, 'a> {
             lead: None,
             is_joined: false,
             holds: false,
-            recent: None,
+            watched: None,
         }
     }
 

@@ -13,61 +13,61 @@ use crate::finding::Permitted;
 use crate::units::{Converter, UnitError};
 
 #[derive(Debug)]
-pub(super) struct Limits {
-    pub(super) min: Option<f64>,
-    pub(super) max: Option<f64>,
-    pub(super) max_mkt: Option<f64>,
+pub(crate) struct Limits {
+    pub(crate) min: Option<f64>,
+    pub(crate) max: Option<f64>,
+    pub(crate) max_mkt: Option<f64>,
     /// The range of values that raise no warning.
-    pub(super) calm: RangeInclusive<f64>,
+    pub(crate) calm: RangeInclusive<f64>,
     /// The limits of the upper and the lower side. A side without a limit has no entry.
-    pub(super) sides: Vec<SideLimits>,
+    pub(crate) sides: Vec<SideLimits>,
     /// The allowances, in the manifest's order.
-    pub(super) allowances: Vec<Permitted>,
-    pub(super) kinetic: Vec<KineticLimit>,
+    pub(crate) allowances: Vec<Permitted>,
+    pub(crate) kinetic: Vec<KineticLimit>,
     /// Converts from the quantity's unit to kelvin. `None` if the quantity is not a temperature.
     kelvin: Option<Converter>,
     /// The accepted risk of a wrong decision, which determines the guard band. `None` if the decision rule is
     /// simple acceptance.
-    pub(super) risk: Option<f64>,
+    pub(crate) risk: Option<f64>,
     /// The width of the guard band, as a multiple of the standard uncertainty.
-    pub(super) guard: f64,
+    pub(crate) guard: f64,
     /// How far a value must be back within a limit to close an alarm, if the requirement sets this.
-    pub(super) hysteresis: Option<f64>,
+    pub(crate) hysteresis: Option<f64>,
 }
 
 /// The limits on the upper or the lower side. On the lower side all values are negated, so that a larger
 /// value is always worse.
 #[derive(Debug)]
-pub(super) struct SideLimits {
-    pub(super) is_upper: bool,
+pub(crate) struct SideLimits {
+    pub(crate) is_upper: bool,
     /// Largest value that conforms.
-    pub(super) limit: f64,
+    pub(crate) limit: f64,
     /// Largest value that an allowance covers. It may be infinite.
-    pub(super) ceiling: f64,
+    pub(crate) ceiling: f64,
     /// The limit as the requirement states it: not negated, and without the margin for rounding errors.
-    pub(super) stated_limit: f64,
+    pub(crate) stated_limit: f64,
     /// The ceiling as the requirement states it: not negated, and without the margin for rounding errors.
-    pub(super) stated_ceiling: f64,
+    pub(crate) stated_ceiling: f64,
     /// The allowances that limit a duration, sorted by threshold, with the one nearest to the limit first.
-    pub(super) spells: Vec<SpellLimit>,
+    pub(crate) spells: Vec<SpellLimit>,
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct SpellLimit {
+pub(crate) struct SpellLimit {
     /// Position in [`Limits::allowances`].
-    pub(super) allowance: usize,
+    pub(crate) allowance: usize,
     /// The threshold. Time spent beyond it counts against the allowance.
-    pub(super) beyond: f64,
+    pub(crate) beyond: f64,
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct KineticLimit {
+pub(crate) struct KineticLimit {
     /// The largest permitted mean of [`Limits::activity`].
-    pub(super) max: f64,
+    pub(crate) max: f64,
     /// The largest permitted mean kinetic temperature, as the allowance states it.
-    pub(super) stated_max: f64,
+    pub(crate) stated_max: f64,
     /// The length of the window.
-    pub(super) window: TimeSpan,
+    pub(crate) window: TimeSpan,
 }
 
 /// ΔH/R in kelvin, for [`ACTIVATION_ENERGY`](crate::finding::ACTIVATION_ENERGY).
@@ -79,7 +79,7 @@ impl Limits {
     /// # Errors
     /// When the requirement's unit does not convert to that of the quantity, or the requirement needs a
     /// temperature and the quantity is not one.
-    pub(super) fn new(asked: &Requirement, unit: &str, is_derived: bool) -> Result<Self, UnitError> {
+    pub(crate) fn new(asked: &Requirement, unit: &str, is_derived: bool) -> Result<Self, UnitError> {
         let convert = Converter::between(asked.unit.as_deref().unwrap_or(unit), unit)?;
         let value = |limit: Option<f64>| limit.map(|limit| convert.value(limit));
         // Some scales, such as pH, decrease as the quantity increases. Converting them swaps the upper and
@@ -138,18 +138,18 @@ impl Limits {
     }
 
     /// The guard band of a sample.
-    pub(super) fn band(&self, sample: &Sample) -> f64 {
+    pub(crate) fn band(&self, sample: &Sample) -> f64 {
         self.guard * sample.uncertainty
     }
 
     /// Returns the side whose limit `value` exceeds, or `None` if the value is within the limits.
-    pub(super) fn beyond(&self, value: f64) -> Option<&SideLimits> {
+    pub(crate) fn beyond(&self, value: f64) -> Option<&SideLimits> {
         self.sides.iter().find(|side| side.turned(value) > side.limit)
     }
 
     /// Returns how long an excursion to `value` may last. This is the `per_excursion` of the allowance that
     /// covers the value and whose range ends nearest to the limit.
-    pub(super) fn permitted_time(&self, side: &SideLimits, value: f64) -> TimeSpan {
+    pub(crate) fn permitted_time(&self, side: &SideLimits, value: f64) -> TimeSpan {
         let begun = || side.spells.iter().filter(|spell| spell.beyond < side.turned(value));
         let level =
             begun().map(|spell| spell.beyond).reduce(f64::max).filter(|_| side.turned(value) <= side.ceiling);
@@ -160,18 +160,18 @@ impl Limits {
     }
 
     /// Whether a sample is far enough within a limit to close an alarm.
-    pub(super) fn is_back(&self, side: &SideLimits, sample: &Sample) -> bool {
+    pub(crate) fn is_back(&self, side: &SideLimits, sample: &Sample) -> bool {
         side.turned(sample.value) - side.limit + self.hysteresis.unwrap_or_else(|| self.band(sample)) <= 0.0
     }
 
     /// Whether a sample is inside the limits by at least its guard band.
-    pub(super) fn is_inside(&self, sample: &Sample) -> bool {
+    pub(crate) fn is_inside(&self, sample: &Sample) -> bool {
         self.sides.iter().all(|side| side.turned(sample.value) + self.band(sample) <= side.limit)
     }
 
     /// Returns whether a sample and a value are on opposite sides of a limit, with the sample more than twice
     /// its uncertainty away from that limit.
-    pub(super) fn separates(&self, sample: &Sample, value: f64) -> bool {
+    pub(crate) fn separates(&self, sample: &Sample, value: f64) -> bool {
         self.sides.iter().any(|side| {
             let own = side.turned(sample.value);
             let margin = 2.0 * sample.uncertainty;
@@ -185,7 +185,7 @@ impl Limits {
 
     /// Returns exp(−ΔH/RT), which is proportional to the rate of degradation. Returns zero if the quantity is
     /// not a temperature.
-    pub(super) fn activity(&self, value: f64) -> f64 {
+    pub(crate) fn activity(&self, value: f64) -> f64 {
         let kelvin = self.kelvin.as_ref().map_or(0.0, |kelvin| kelvin.value(value));
         if kelvin > 0.0 { libm::exp(-ACTIVATION / kelvin) } else { 0.0 }
     }
@@ -203,14 +203,14 @@ pub fn lead_in(plan: &Plan) -> TimeSpan {
 }
 
 /// The mean kinetic temperature for a mean of [`Limits::activity`], in the given unit.
-pub(super) fn kinetic_temperature(activity: f64, unit: &str) -> Option<f64> {
+pub(crate) fn kinetic_temperature(activity: f64, unit: &str) -> Option<f64> {
     let kelvin = Some(-ACTIVATION / libm::log(activity)).filter(|kelvin| *kelvin > 0.0)?;
     Some(Converter::between("K", unit).ok()?.value(kelvin)).filter(|value| value.is_finite())
 }
 
 impl SideLimits {
     /// Returns whichever of the two values lies farther out on this side.
-    pub(super) fn worse(&self, a: f64, b: f64) -> f64 {
+    pub(crate) fn worse(&self, a: f64, b: f64) -> f64 {
         if self.is_upper { a.max(b) } else { a.min(b) }
     }
 
@@ -249,13 +249,13 @@ impl SideLimits {
         }
     }
 
-    pub(super) fn turned(&self, value: f64) -> f64 {
+    pub(crate) fn turned(&self, value: f64) -> f64 {
         if self.is_upper { value } else { -value }
     }
 
     /// Returns how far a sample lies beyond the ceiling, in multiples of the sample's uncertainty. The result
     /// is positive or negative infinity if the sample has no uncertainty.
-    pub(super) fn excess(&self, sample: &Sample) -> f64 {
+    pub(crate) fn excess(&self, sample: &Sample) -> f64 {
         match self.turned(sample.value) - self.ceiling {
             distance if sample.uncertainty > 0.0 => distance / sample.uncertainty,
             distance if distance > 0.0 => f64::INFINITY,

@@ -11,7 +11,7 @@
 //! | `lost` | which losses count against a requirement |
 //! | `tally`, `side`, `sums`, `kinetic` | summarize a course in bounded memory |
 //! | `decision` | the rule |
-//! | `alarms`, `episode` | which alarms open and close |
+//! | `courses`, `episode` | the values and the excursions that the [judge of a watch](crate::watching) needs |
 //! | `figures`, `reasons`, `advice`, `remarks` | put the result into the finding |
 //! | `carryover`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
@@ -20,9 +20,10 @@
 //! Before that time, no axiom can exclude a reading any more. Later readings are judged anew each time.
 
 mod advice;
-mod alarms;
+
 mod carryover;
 mod combined;
+mod courses;
 mod decision;
 mod episode;
 mod evidence;
@@ -50,21 +51,22 @@ use inquisitor_manifest::spec::{Method, Requirement, Subject, Term};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 pub(crate) use self::advice::max_loss_for;
-use self::alarms::Alarms;
 pub use self::carryover::{Carryover, Clock};
 pub(crate) use self::combined::{Part, calculate};
+pub(crate) use self::courses::{Courses, SubjectCourse};
 use self::decision::Cause;
+pub(crate) use self::episode::Episode;
 pub(crate) use self::evidence::Evidence;
-use self::limits::Limits;
 pub use self::limits::lead_in;
+pub(crate) use self::limits::{Limits, SideLimits};
 use self::paired::Paired;
 use self::reasons::SubjectReasons;
 pub(crate) use self::record::Value;
 use self::record::{Kind, Record};
 pub use self::remarks::ERROR_CODES;
+pub(crate) use self::sample::Sample;
 use self::subject::{Judge, Judged};
-use self::tally::{Period, Recent, Tally};
-use crate::alarm::Transition;
+use self::tally::{Period, Tally};
 use crate::arbitration;
 use crate::derived::formula::Formula;
 use crate::finding::{
@@ -87,6 +89,8 @@ pub(crate) struct Answers {
     pub(crate) remarks: Vec<Remark>,
     /// The decisions at the points of a sweep, each with the index of its point.
     pub(crate) checks: Vec<(usize, PointCheck)>,
+    /// The values of each requirement. They are empty unless the judge of a watch asks.
+    pub(crate) courses: Vec<Courses>,
 }
 
 /// Judges every requirement. Also returns the carryover for the next finding of a running inquiry.
@@ -95,32 +99,25 @@ pub(crate) fn judge(evidence: &Evidence<'_, '_>, carryover: &Carryover) -> (Answ
     let mut findings = Vec::new();
     let mut remarks = Vec::new();
     let mut checks = Vec::new();
+    let mut all_courses = Vec::new();
     for (position, asked) in evidence.plan.requirements.iter().enumerate() {
         let courses = next.courses.entry(asked.id.clone()).or_default();
-        let (mut finding, mut own_remarks) = evidence.requirement(
-            position,
-            carryover,
-            next.settled,
-            courses,
-            &mut next.transitions,
-            &mut checks,
-        );
+        let mut values = Courses::default();
+        let (mut finding, mut own_remarks) =
+            evidence.requirement(position, carryover, next.settled, courses, &mut values, &mut checks);
+        all_courses.push(values);
         let is_running = evidence.clock.is_some_and(|clock| !clock.has_ended);
         let never_read = Present { state: State::NoData, since: finding.from };
         for subject in &mut finding.subjects {
             subject.present = is_running.then(|| subject.present.unwrap_or(never_read));
         }
-        if let Some(watch) = &carryover.watch {
-            alarms::hold_states(asked, &mut finding, watch);
-        }
+
         own_remarks.retain(|own| !remarks.iter().any(|known| remarks::is_same(known, own)));
         remarks.extend(own_remarks);
         findings.push(finding);
     }
-    if let Some((watch, clock)) = carryover.watch.as_ref().zip(evidence.clock) {
-        next.transitions.extend(alarms::unwatched(evidence.plan, &findings, watch, clock.now));
-    }
-    (Answers { findings, remarks, checks }, next)
+
+    (Answers { findings, remarks, checks, courses: all_courses }, next)
 }
 
 /// A measured quantity that a requirement uses, with its instruments and their records.
@@ -143,14 +140,14 @@ impl<'t, 'a> Input<'t, 'a> {
 
 impl<'t, 'a: 't> Evidence<'t, 'a> {
     /// Returns the finding of the requirement at `position` in the plan, and remarks on its records. Adds the
-    /// requirement's alarm transitions to `transitions`, and its decisions at points to `checks`.
+    /// subjects' values to `values`, and the decisions at points to `checks`.
     fn requirement(
         &self,
         position: usize,
         carryover: &'t Carryover,
         settled: Option<Timestamp>,
         courses: &mut BTreeMap<String, Tally>,
-        transitions: &mut Vec<Transition>,
+        values: &mut Courses,
         checks: &mut Vec<(usize, PointCheck)>,
     ) -> (RequirementFinding, Vec<Remark>) {
         let asked = &self.plan.requirements[position];
@@ -206,7 +203,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             Err(cause) => {
                 finding.unit = finding.written_unit.take().unwrap_or(finding.unit);
                 finding.subjects.push(unanswered(CONSENSUS, SubjectReason::WrongUnit { cause }));
-                transitions.extend(self.alarms(asked, carryover, &finding, &[], None));
+
                 return (finding, Vec::new());
             }
         };
@@ -315,29 +312,9 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         let records: Vec<&Record<'_, '_>> =
             subjects.iter().flat_map(|judged| judged.records.iter().copied()).collect();
         let remarks = remarks::of(self, position, &finding, &records, period);
-        transitions.extend(self.alarms(asked, carryover, &finding, &subjects, Some(&limits)));
+        values.subjects = subjects.iter_mut().filter_map(|judged| judged.values.take()).collect();
+        values.limits = Some(limits);
         (finding, remarks)
-    }
-
-    /// The alarms that open and close. A subject that could not be judged counts as silent.
-    fn alarms(
-        &self,
-        asked: &Requirement,
-        carryover: &Carryover,
-        finding: &RequirementFinding,
-        judged: &[Judged<'_, '_, '_>],
-        limits: Option<&Limits>,
-    ) -> Vec<Transition> {
-        let Some(watch) = &carryover.watch else { return Vec::new() };
-        let alarms = Alarms { plan: self.plan, asked, finding, watch };
-        let silent = Recent::default();
-        let courses = judged.iter().filter_map(|one| one.recent.as_ref()).chain(std::iter::repeat(&silent));
-        finding
-            .subjects
-            .iter()
-            .zip(courses)
-            .flat_map(|(one, recent)| alarms.of(&one.subject, recent, limits))
-            .collect()
     }
 
     fn input(&self, asked: &'t Requirement, carryover: &'t Carryover, term: Term<'t>) -> Input<'t, 'a> {

@@ -30,7 +30,7 @@ impl Quiet {
         next: Points<'p>,
     ) -> Points<'p> {
         let (limits, tally, mut previous) = (tallies.limits, &mut tallies.all, last.sample());
-        let is_quiet = tallies.recent.is_none()
+        let is_quiet = tallies.watched.is_none()
             && tallies.period.settled.or(tallies.period.known_until).is_none()
             && !tallies.holds
             && next.is_strict()

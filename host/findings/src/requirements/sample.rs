@@ -6,32 +6,32 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(super) struct Sample {
+pub(crate) struct Sample {
     /// The time of the reading.
-    pub(super) time: Timestamp,
-    pub(super) value: f64,
+    pub(crate) time: Timestamp,
+    pub(crate) value: f64,
     /// Standard uncertainty; zero if none is stated.
-    pub(super) uncertainty: f64,
+    pub(crate) uncertainty: f64,
 }
 
 impl Sample {
     /// Returns the time at which a straight line crosses zero. The line has the value `own` at this sample
     /// and `other` at `next`.
-    pub(super) fn time_of_zero(self, own: f64, next: Self, other: f64) -> Timestamp {
+    pub(crate) fn time_of_zero(self, own: f64, next: Self, other: f64) -> Timestamp {
         let share = (own / (own - other)).clamp(0.0, 1.0);
         self.time + part(self.time.abs_diff(next.time), share)
     }
 }
 
 /// The indices of the three variants of the values: better, as measured, and worse.
-pub(super) const BETTER: usize = 0;
-pub(super) const MEASURED: usize = 1;
-pub(super) const WORSE: usize = 2;
+pub(crate) const BETTER: usize = 0;
+pub(crate) const MEASURED: usize = 1;
+pub(crate) const WORSE: usize = 2;
 /// The number of guard bands by which each of the three variants of the values is shifted.
-pub(super) const SHIFTS: [f64; 3] = [-1.0, 0.0, 1.0];
+pub(crate) const SHIFTS: [f64; 3] = [-1.0, 0.0, 1.0];
 
 /// Returns the fraction `share` of the duration `length`.
-pub(super) fn part(length: TimeSpan, share: f64) -> TimeSpan {
+pub(crate) fn part(length: TimeSpan, share: f64) -> TimeSpan {
     // The casts are safe, because `share` lies between 0 and 1.
     #[allow(clippy::cast_precision_loss, clippy::cast_possible_truncation, clippy::cast_sign_loss)]
     let part = TimeSpan::from_nanos((length.as_nanos_f64() * share).round() as u64);

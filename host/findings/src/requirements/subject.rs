@@ -7,6 +7,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::carryover::Carryover;
 use super::combined::{self, Group};
+use super::courses::SubjectCourse;
 use super::decision::{self, Cause, decide};
 use super::evidence::Evidence;
 use super::limits::{Limits, lead_in};
@@ -14,14 +15,14 @@ use super::lost::{self, Member};
 use super::quiet::Quiet;
 use super::record::{Excluded, Kind, Record};
 use super::sample::Sample;
-use super::tally::{Period, Recent, Tallies, Tally};
+use super::tally::{Period, Tallies, Tally};
 use super::untimely::Judging;
-use crate::arrival::CLOCK_TOLERANCE;
 use crate::course::Thinning;
 use crate::derived::formula::Formula;
 use crate::dissent::{self, Dissent};
 use crate::finding::{Combination, Decision, SilentInput, Spot, Unjudged};
 use crate::loss::Span;
+use crate::reading::CLOCK_TOLERANCE;
 use crate::reading::is_overload;
 use crate::revisions::id_of;
 
@@ -42,7 +43,8 @@ pub(super) struct Judged<'r, 't, 'a> {
     pub(super) name: String,
     pub(super) period: Period,
     pub(super) tally: Tally,
-    pub(super) recent: Option<Recent>,
+    /// The values, if the judge of a watch asks for them.
+    pub(super) values: Option<SubjectCourse>,
     pub(super) causes: Vec<Cause>,
     pub(super) records: Vec<&'r Record<'t, 'a>>,
     /// The first excluded reading beyond the limits that may be a real value. If there is none, the first
@@ -63,7 +65,7 @@ impl<'t> Judged<'_, 't, '_> {
             name: String::new(),
             period,
             tally,
-            recent: None,
+            values: None,
             causes,
             records: Vec::new(),
             excluded: None,
@@ -300,7 +302,12 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             .max()
             .or(self.asked.max_gap)
             .unwrap_or(TimeSpan::ZERO);
-        let Evidence { plan, clock, .. } = *self.evidence;
+        let Evidence { plan, clock, earliest_unseen, .. } = *self.evidence;
+        if let Some(unseen) = earliest_unseen {
+            // The state follows a late reading too, as long as the summary has no later one.
+            period.known_until =
+                self.carryover.settled.min(Some(earlier.until.max(unseen - TimeSpan::NANOSECOND)));
+        }
         let has_lead_in = clock.is_none() && self.asked.from.is_some();
         let mut tallies = Tallies {
             limits: self.limits,
@@ -311,10 +318,14 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             lead: None,
             holds: false,
             is_joined: plan.calendar().is_some(),
-            recent: self.carryover.watch.as_ref().map(|_| Recent::after(&earlier, max_gap)),
+            watched: None,
             kept: earlier.clone(),
             all: earlier,
         };
+        if earliest_unseen.is_some() {
+            tallies.watched = Some(Vec::new());
+            tallies.lead_from = Timestamp::MIN;
+        }
         if let Some(before) = stint.and(self.courses.get(id_of(name))) {
             tallies.go_on_after_edit(before);
         }
@@ -424,13 +435,15 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let is_edited = self.carryover.stints.contains_key(&self.asked.id);
         let used = is_edited.then(|| tallies.all.handed_over(self.limits, self.limits, false));
         tallies.end();
-        let Tallies { period, kept, all: tally, recent, .. } = tallies;
+        let Tallies { period, kept, all: tally, watched, max_gap, .. } = tallies;
+        let instruments = || records.iter().map(|record| record.id.to_owned()).collect();
+        let values = watched.map(|samples| SubjectCourse { samples, max_gap, instruments: instruments() });
         self.courses.extend(used.unwrap_or(Some(kept)).map(|kept| (id_of(name).to_owned(), kept)));
         let of_period = excluded.iter().filter(|one| (period.from..=period.until).contains(&one.time));
         let causes = decision::causes(self.limits, &tally);
         Judged {
             name: name.to_owned(),
-            recent,
+            values,
             records,
             excluded: of_period.min_by_key(|one| (!one.may_be_true, one.time)).copied(),
             ..Judged::without_records(period, tally, causes)

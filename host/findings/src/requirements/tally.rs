@@ -56,27 +56,8 @@ pub(super) struct Tallies<'l> {
     pub(super) is_joined: bool,
     /// Whether each sample stays valid until the next one, because the sensor reports only changes.
     pub(super) holds: bool,
-    /// The samples for alarms, if the inquiry has alarms.
-    pub(super) recent: Option<Recent>,
-}
-
-/// The samples that come after the last sample of a summary. Alarms are computed from them. They include
-/// samples that arrived too late to enter the summary.
-#[derive(Debug, Default)]
-pub(super) struct Recent {
-    /// The last sample of the summary.
-    pub(super) before: Option<Sample>,
-    /// For each limit, the excursion ([`Episode`]) that was in progress at the sample `before`, if any.
-    pub(super) episodes: Vec<Option<Episode>>,
-    pub(super) samples: Vec<Sample>,
-    pub(super) max_gap: TimeSpan,
-}
-
-impl Recent {
-    pub(super) fn after(summary: &Tally, max_gap: TimeSpan) -> Self {
-        let episodes = summary.sides.iter().map(Side::episode).collect();
-        Self { before: summary.last, episodes, samples: Vec::new(), max_gap }
-    }
+    /// All samples, if the judge of a watch asks for them.
+    pub(super) watched: Option<Vec<Sample>>,
 }
 
 /// The data that are added to a summary for one point in time.
@@ -122,6 +103,12 @@ impl Tallies<'_> {
     ) {
         let moment =
             Moment { sample, several, states_accuracy, follows_held: self.holds, max_gap: self.max_gap };
+        if let Some(watched) = &mut self.watched {
+            watched.extend(moment.readings());
+            if sample.time < self.period.from {
+                return;
+            }
+        }
         let lead_last = self.lead.as_ref().and_then(|lead| lead.last).filter(|_| self.is_joined);
         let is_far = lead_last.is_some_and(|last| last.time.abs_diff(sample.time) > self.max_gap);
         let limits = self.limits;
@@ -141,11 +128,6 @@ impl Tallies<'_> {
             last
         });
         self.at(sample.time, |tally| add(tally, before));
-        if let Some(recent) = &mut self.recent
-            && recent.before.is_none_or(|before| before.time < sample.time)
-        {
-            recent.samples.extend(moment.readings());
-        }
     }
 
     /// Starts the part of a record that follows an edit of the manifest. `before` is the state that

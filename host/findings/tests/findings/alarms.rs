@@ -1,13 +1,16 @@
 //! When alarms open and close.
 
+use std::sync::atomic::AtomicBool;
+
 use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, NoData};
 use inquisitor_findings::alarm::{Incident, Pause, Progress, Signature, Standing, Topic, Transition, Watch};
 use inquisitor_findings::finding::{Remark, State, SubjectReason, Verdict};
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observed, Series};
+use inquisitor_findings::watching::{Conditions, Round, Summary};
 use inquisitor_findings::{Carryover, Clock, Draft, conclude_running};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::{AlarmRule, Allowance, Requirement};
+use inquisitor_manifest::spec::{AlarmRule, Allowance, Axiom, Requirement};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::common::{MINUTE, START, fridge, of_series, plan, record, temperatures};
@@ -18,7 +21,11 @@ const HISTORY: usize = 20;
 struct Fridge {
     plan: Plan,
     memory: Carryover,
-    kept: Vec<Observed>,
+    judge: Summary,
+    /// The rounds, each with the time of its call.
+    kept: Vec<(Timestamp, Observed)>,
+    /// The date that the logger's file always shows, if it is not kept up to date.
+    file_date: Option<Timestamp>,
     watch: Watch,
     /// For each alarm: its cause, the minute at which it was raised, and the minute at which it closed.
     alarms: Vec<(AlarmCause, i64, Option<i64>)>,
@@ -35,7 +42,9 @@ impl Fridge {
         Self {
             plan,
             memory: Carryover::default(),
+            judge: Summary::new(START, &Carryover::default()),
             kept: Vec::new(),
+            file_date: None,
             watch: Watch::default(),
             alarms: Vec::new(),
             incidents: Vec::new(),
@@ -51,23 +60,36 @@ impl Fridge {
         let (times, values): (_, Vec<f64>) =
             readings.iter().map(|(minute, value)| (START + *minute * MINUTE, *value)).unzip();
         if !values.is_empty() {
-            self.kept.push(Observed {
-                time: now,
-                ..of_series("a", Series { times, ..temperatures(&values, 0.1) })
-            });
+            let observed = of_series("a", Series { times, ..temperatures(&values, 0.1) });
+            self.kept.push((now, Observed { time: self.file_date.unwrap_or(now), ..observed }));
         }
-        self.kept.retain(|round| round.time > now - HISTORY as u64 * MINUTE);
-        self.memory.watch = Some(self.watch.clone());
-        let (finding, next) = conclude_running(
+        self.kept.retain(|(called, _)| *called > now - HISTORY as u64 * MINUTE);
+        let conditions = Conditions { now, elapsed: None, watch: Some(&self.watch), unread: &self.memory };
+        let judged =
+            self.judge.advance(&self.plan, &self.rounds(), conditions, &AtomicBool::new(false)).unwrap();
+        let (mut finding, next) = conclude_running(
             &self.plan,
-            &self.kept,
+            &self.observed(),
             &[],
             Clock { since: self.since, now, has_ended: false },
             &self.memory,
         );
+        judged.status.show_in(&mut finding);
         self.finding = Some(finding);
-        next.transitions.iter().for_each(|transition| self.apply(transition));
+        self.judge = serde_json::from_str(&serde_json::to_string(&judged.summary).unwrap()).unwrap();
+        judged.transitions.iter().for_each(|transition| self.apply(transition));
         self.memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
+    }
+
+    fn rounds(&self) -> Vec<Round<'_>> {
+        self.kept
+            .iter()
+            .map(|(called, observed)| Round { observed, started: *called, ended: *called })
+            .collect()
+    }
+
+    fn observed(&self) -> Vec<Observed> {
+        self.kept.iter().map(|(_, observed)| observed.clone()).collect()
     }
 
     fn apply(&mut self, transition: &Transition) {
@@ -96,12 +118,27 @@ impl Fridge {
         }
     }
 
+    /// Lets the watch begin at this minute, so that readings can be dated before it.
+    fn beginning_at(mut self, minute: u64) -> Self {
+        self.since = START + minute * MINUTE;
+        self.judge = Summary::new(self.since, &Carryover::default());
+        self
+    }
+
+    fn state(&self) -> (State, Option<f64>) {
+        let subject = self.finding.as_ref().unwrap().states().next().unwrap();
+        (subject.present.state, subject.value)
+    }
+
     /// Replaces the requirement just before `minute`, and then continues with one of `values` each minute.
     fn edited(mut self, minute: u64, asked: Requirement, values: &[f64]) -> Self {
         let after = Plan { requirements: vec![asked], ..self.plan.clone() };
         let at = START + minute * MINUTE - TimeSpan::NANOSECOND;
         let clock = Clock { since: self.since, now: at + self.plan.settling(), has_ended: false };
-        self.memory = conclude_running(&self.plan, &self.kept, &[], clock, &self.memory)
+        let conditions =
+            Conditions { now: at, elapsed: None, watch: Some(&self.watch), unread: &self.memory };
+        self.judge = self.judge.handed_over((&self.plan, &after), at, &self.rounds(), conditions);
+        self.memory = conclude_running(&self.plan, &self.observed(), &[], clock, &self.memory)
             .1
             .handed_over(&self.plan, &after);
         (self.plan, self.since, self.kept) = (after, at, Vec::new());
@@ -285,7 +322,7 @@ fn a_reading_from_the_future_counts_at_its_arrival() {
         );
         (50..90).for_each(|minute| fridge.round(minute, &[(minute, 5.0)]));
         assert_eq!(fridge.alarms, [(Above, 40, Some(50))], "{ahead}");
-        assert!(!fridge.memory.has_wrong_clock());
+        assert!(fridge.finding.unwrap().instruments[0].clock_ahead.is_none());
     }
 }
 
@@ -327,4 +364,98 @@ fn a_gap_in_an_excursion_neither_calms_its_state_nor_limits_its_length() {
         panic!("{subject:?}")
     };
     assert_eq!(lasted, TimeSpan::from_mins(19));
+}
+
+#[test]
+fn a_clock_that_was_reset_hides_no_excursion_and_ends_none() {
+    let mut fridge = Fridge::new(Requirement { max_gap: Some(30 * MINUTE), ..fridge() }).beginning_at(1000);
+    (1000..1003).for_each(|minute| fridge.round(minute, &[(minute, 5.0)]));
+    (1003..1006).for_each(|minute| fridge.round(minute, &[(minute - 1003, 20.0)]));
+    assert_eq!(fridge.state(), (State::Alarm, Some(20.0)));
+    (1006..1040).for_each(|minute| fridge.round(minute, &[(minute - 1003, 5.0)]));
+    assert_eq!(fridge.alarms, [(Above, 1003, None), (NoData, 1032, None)]);
+    let remarks = &fridge.finding.as_ref().unwrap().remarks_details;
+    assert_eq!(remarks[0], Remark::StaleReadings { subject: "a".into(), age: 1003 * MINUTE });
+    fridge.round(1040, &[(1040, 5.0)]);
+    assert!(fridge.alarms.iter().all(|(.., until)| until.is_some()) && fridge.state().0 == State::Ok);
+}
+
+#[test]
+fn a_clock_that_is_set_back_into_an_earlier_excursion_restarts_no_delay() {
+    let mut fridge = Fridge::new(delayed(15)).reads(&record(80, &[(61, 10, 20.0)]));
+    for minute in 80..97 {
+        fridge.round(minute, &[(minute - 20, 21.0)]);
+        assert_ne!(fridge.state().0, State::Ok, "{minute}");
+    }
+    assert_eq!(fridge.alarms, [(NoData, 94, None), (Above, 75, None)]);
+}
+
+#[test]
+fn a_first_backlog_raises_no_alarm_unless_such_dates_keep_arriving_as_the_newest() {
+    let alarms = |has_current_rows: bool| {
+        let mut fridge = Fridge::new(delayed(2)).beginning_at(1000);
+        for minute in 1000..1010 {
+            let rows = [(minute - 1000, 20.0), (minute, 5.0)];
+            fridge.round(minute, &rows[..1 + usize::from(has_current_rows)]);
+        }
+        Vec::from_iter(fridge.alarms.iter().map(|(cause, ..)| *cause))
+    };
+    assert_eq!((alarms(true), alarms(false)), (vec![], vec![NoData, Above]));
+}
+
+#[test]
+fn an_excursion_in_a_late_buffer_is_told_once_as_one_that_has_ended() {
+    let mut fridge = Fridge::new(delayed(10)).reads(&record(100, &[(20, 40, f64::NAN)]));
+    let buffer: Vec<(u64, f64)> = (0..).zip(record(60, &[(30, 15, 11.0)])).skip(20).collect();
+    for minute in 100..103 {
+        fridge.round(minute, &[&buffer[..], &[(minute, 5.0)]].concat());
+    }
+    assert_eq!(fridge.alarms, [(NoData, 29, Some(60)), (Above, 40, Some(45))]);
+}
+
+#[test]
+fn readings_that_are_always_late_open_one_alarm_of_each_kind() {
+    let mut fridge = Fridge::new(Requirement { max_gap: Some(3 * MINUTE), ..delayed(30) }).beginning_at(0);
+    for minute in 40..140 {
+        fridge.round(minute, &[(minute - 40, if minute < 60 { 5.0 } else { 12.0 })]);
+    }
+    assert_eq!(fridge.alarms, [(NoData, 30, None), (Above, 50, None)]);
+    let remarks = &fridge.finding.as_ref().unwrap().remarks_details;
+    assert_eq!(remarks[0], Remark::StaleReadings { subject: "a".into(), age: 41 * MINUTE });
+}
+
+#[test]
+fn a_reading_ends_no_alarm_if_a_later_one_is_beyond_the_limit() {
+    let mut fridge = Fridge::new(fridge()).reads(&[12.0; 5]);
+    fridge.round(6, &[(5, 5.0), (6, 12.0)]);
+    assert_eq!(fridge.alarms, [(Above, 0, None)]);
+}
+
+#[test]
+fn the_date_of_a_file_does_not_make_its_rows_look_ahead() {
+    let fridge = Fridge { file_date: Some(START - 10 * MINUTE), ..Fridge::new(fridge()) };
+    assert_eq!(fridge.reads(&record(30, &[(10, 5, 20.0)])).alarms, [(Above, 10, Some(15))]);
+}
+
+#[test]
+fn an_excluded_spike_stays_excluded_when_its_neighbours_are_forgotten() {
+    let mut fridge = Fridge::new(Requirement { max_gap: Some(100 * MINUTE), ..fridge() });
+    fridge.plan.falsification.axioms =
+        vec![Axiom::Rate { quantity: "temperature".into(), unit: None, max_rate: 1.0, per: MINUTE }];
+    let fridge = fridge.reads(&record(25, &[(5, 1, 85.0), (6, 19, f64::NAN)]));
+    assert_eq!((fridge.state(), fridge.alarms), ((State::Ok, Some(5.0)), vec![]));
+}
+
+#[test]
+fn an_edit_that_moves_the_period_into_the_future_raises_no_alarm_before_it() {
+    let later = Requirement { from: Some(START + 30 * MINUTE), ..fridge() };
+    let fridge = Fridge::new(fridge()).reads(&[5.0; 10]).edited(10, later, &[20.0; 25]);
+    assert_eq!(fridge.alarms, [(Above, 30, None)]);
+}
+
+#[test]
+fn a_dead_sensor_is_silent_although_its_server_repeats_a_row_that_is_dated_ahead() {
+    let mut fridge = Fridge::new(Requirement { max_gap: Some(30 * MINUTE), ..fridge() });
+    (0..60).for_each(|minute| fridge.round(minute, &[(120, 5.0)]));
+    assert_eq!(fridge.alarms, [(NoData, 30, None)]);
 }

@@ -3,7 +3,7 @@
 use inquisitor_findings::finding::{Editor, Finding, RecordEnd, Remark};
 use inquisitor_findings::format::{counted, counted_as, elapsed, plain};
 use inquisitor_findings::loss::{Cause, LostData};
-use inquisitor_values::{Parameter, Setting};
+use inquisitor_values::{Parameter, Setting, TimeSpan};
 
 use super::reader::Reader;
 use super::scale::Scale;
@@ -21,6 +21,7 @@ pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -
             "the clock of {instrument} is {} ahead; its readings count at their arrival for alarms, and at their own times for the verdict",
             elapsed(*ahead)
         ),
+        Remark::StaleReadings { subject, age } => stale_readings(subject, *age, reader),
         Remark::DataLost { instrument, latest, .. } if matches!(latest.cause, Cause::SettingFailed { .. }) => format!(
             "the readings of {instrument} from {} to {} confirm nothing: {}",
             reader.time(latest.from),
@@ -158,4 +159,16 @@ fn list_of(changes: &[String], reader: Reader<'_>) -> String {
     } else {
         changes.join("; ")
     }
+}
+
+fn stale_readings(subject: &str, age: TimeSpan, reader: Reader<'_>) -> String {
+    let fact =
+        format!("the readings of {subject} are up to {} old, so they cannot show the present", elapsed(age));
+    // No logger waits this long with its rows, so a longer `max_gap` would only hide a wrong clock.
+    if age > TimeSpan::from_days(31) {
+        return format!("{fact}; set its clock");
+    }
+    let setting =
+        reader.setting(&Setting::MaxGap { length: (age + TimeSpan::SECOND).round_up(TimeSpan::MINUTE) });
+    format!("{fact}; check its clock, or write {setting} if it sends late")
 }

@@ -88,7 +88,7 @@ fn paired(finding: &RequirementFinding, paired_by: PairedBy, scale: &Scale) -> V
             "{} = {expression} is calculated for each {place}. Its uncertainty is propagated from the inputs, which are taken as \
              independent unless their calibrations share a reference.",
             finding.quantity
- ));
+        ));
         steps.extend(waveform_figures(expression));
     }
     steps.push(guard_band(finding, scale));

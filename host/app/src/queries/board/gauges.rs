@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
-use inquisitor_findings::finding::{Finding, RequirementFinding, Spot, State, SubjectFinding};
+use inquisitor_findings::finding::{Finding, Remark, RequirementFinding, Spot, State, SubjectFinding};
 use inquisitor_findings::format;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::units::Converter;
@@ -129,6 +129,13 @@ fn watched(
     }
     if let Some(ahead) = own.filter_map(|one| one.clock_ahead).max() {
         notes.push(format!("Clock is {} ahead", format::elapsed(ahead)));
+    }
+    for remark in &finding.remarks_details {
+        if let Remark::StaleReadings { subject: stale, age } = remark
+            && *stale == subject.subject
+        {
+            notes.push(format!("Readings are {} old; check the clock", format::elapsed(*age)));
+        }
     }
     let combined = estimate.map(|estimate| {
         let moments = estimate.course.iter().map(|moment| Spot { time: moment.time, value: moment.value });

@@ -300,6 +300,7 @@ pub fn with_result(result: StepResult) -> StepRecord {
         started: Timestamp::from_nanos(2_500_000_000),
         ended: Timestamp::from_nanos(3_000_000_000),
         memory: None,
+        judge: None,
         data_written: None,
         files: Vec::new(),
         losses: Vec::new(),

@@ -1,0 +1,81 @@
+//! A seeded hunt for missed alarms, false alarms and wrong states.
+//!
+//! A seed makes up a world: a fridge that is warm at times, its sender, the clocks, and what happens to the host. The
+//! real engine and a real conductor watch that world in simulated time. An oracle then checks what they showed.
+//!
+//! `INQUISITOR_SEEDS=100..200` chooses other seeds. A failure prints the story of its world.
+
+mod host;
+mod oracle;
+mod world;
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use inquisitor_journal::AttemptStore as _;
+use inquisitor_runtime::{Runtime, RuntimeConfig};
+use inquisitor_values::DataFormat;
+
+use self::world::World;
+use crate::bridge::Bridge;
+use crate::support::open;
+
+/// The number of worlds that share one conductor, and so its commits.
+const TOGETHER: usize = 25;
+
+/// Returns the story of each world in which the engine broke a rule.
+fn breaches(seeds: &[u64], sandbox: &Runtime) -> Vec<String> {
+    let folder = tempfile::tempdir().unwrap();
+    let real = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+    let member = Arc::new(real.block_on(open(folder.path())));
+    let journal = Arc::new(Bridge { real: real.handle().clone(), member });
+    let paused =
+        tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
+    let worlds: Vec<Arc<World>> = seeds.iter().map(|seed| Arc::new(World::new(*seed))).collect();
+    let observed = paused.block_on(async {
+        journal.use_format(DataFormat::V9).await.unwrap();
+        let start = tokio::time::Instant::now();
+        let runs = worlds
+            .iter()
+            .map(|world| tokio::spawn(host::watch(world.clone(), journal.clone(), sandbox.clone(), start)));
+        futures::future::try_join_all(runs).await.unwrap()
+    });
+    let mut stories = Vec::new();
+    for (world, observed) in worlds.iter().zip(&observed) {
+        if let Err(breach) = oracle::check(world, observed) {
+            stories.push(format!("{breach}\n{world}{observed}"));
+        }
+    }
+    stories
+}
+
+fn hunt(usual_seeds: Range<u64>) {
+    let seeds: Vec<u64> = match std::env::var("INQUISITOR_SEEDS") {
+        Ok(range) => {
+            let (first, end) = range.split_once("..").unwrap();
+            (first.parse().unwrap()..end.parse().unwrap()).collect()
+        }
+        Err(_) => usual_seeds.collect(),
+    };
+    let cache = tempfile::tempdir().unwrap();
+    let sandbox = Runtime::new(RuntimeConfig::new(cache.path())).unwrap();
+    let stories: Vec<String> = seeds.chunks(TOGETHER).flat_map(|seeds| breaches(seeds, &sandbox)).collect();
+    assert!(
+        stories.is_empty(),
+        "{} of {} worlds failed\n\n{}",
+        stories.len(),
+        seeds.len(),
+        stories.join("\n")
+    );
+}
+
+#[test]
+fn no_world_hides_an_excursion_or_a_silence() {
+    hunt(0..75);
+}
+
+#[test]
+#[ignore = "slow: simulates a thousand worlds"]
+fn no_world_of_a_thousand_hides_an_excursion_or_a_silence() {
+    hunt(75..1075);
+}

@@ -1,0 +1,221 @@
+//! The world of one seed. All times are true seconds since the watch began.
+
+use std::fmt;
+use std::ops::Range;
+
+pub(super) const MINUTE: i64 = 60;
+const HOUR: i64 = 60 * MINUTE;
+/// Nothing happens in the last half hour, so that every alarm can end.
+pub(super) const END: i64 = 180 * MINUTE;
+const QUIET: i64 = END - 30 * MINUTE;
+pub(super) const MAX_GAP: i64 = 5 * MINUTE;
+/// The calendar time at which the watch begins, two hours before midnight in UTC.
+pub(super) const START: i64 = 1_800_050_400;
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum SenderFault {
+    /// The sender takes no readings.
+    Dead,
+    /// The sender keeps its rows, and sends them afterwards in requests of this many rows, one request a minute.
+    Buffers { rows: usize, order: Order },
+    /// Each request is sent again this many seconds later.
+    Repeats { after: i64 },
+    /// Each request swaps places with its neighbour.
+    Reorders,
+    /// The sender's clock is off by this many seconds.
+    Clock { offset: i64 },
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Order {
+    /// The buffer is sent in one request, before the next reading.
+    AtOnce,
+    /// New readings go on while the buffer is sent.
+    OldestFirst,
+    NewestFirst,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Event {
+    Edit,
+    Restart { seconds: i64 },
+    Crash { seconds: i64 },
+}
+
+/// A row as the sender has dated it.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) struct Row {
+    pub(super) taken: i64,
+    pub(super) date: i64,
+    pub(super) value: f64,
+}
+
+#[derive(Debug)]
+pub(super) struct World {
+    pub(super) seed: u64,
+    /// Whether the host polls the fridge. Otherwise a sender pushes a row each minute.
+    pub(super) is_polled: bool,
+    pub(super) has_periods: bool,
+    /// The alarm's delay, which may be zero.
+    pub(super) delay: i64,
+    pub(super) warm: Vec<Range<i64>>,
+    pub(super) faults: Vec<(Range<i64>, SenderFault)>,
+    /// The times in which the host's clock is off, and by how many seconds.
+    pub(super) wrong_clock: Vec<(Range<i64>, i64)>,
+    pub(super) events: Vec<(i64, Event)>,
+    pub(super) pause: Option<Range<i64>>,
+}
+
+struct Dice(u64);
+
+impl Dice {
+    fn below(&mut self, end: i64) -> i64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ self.0 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        ((mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb) >> 33) as i64 % end
+    }
+
+    fn one_of<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.below(choices.len() as i64) as usize]
+    }
+
+    /// Returns up to `most` separate times of at most `longest` minutes. Each begins `second` seconds after a minute.
+    fn times(&mut self, most: i64, longest: i64, second: i64) -> Vec<Range<i64>> {
+        let mut times = Vec::new();
+        let mut free = 10 * MINUTE + second;
+        for _ in 0..self.below(most + 1) {
+            let from = free + self.below(120 / most) * MINUTE;
+            let until = from + (1 + self.below(longest)) * MINUTE;
+            if until < QUIET {
+                times.push(from..until);
+            }
+            free = until + 2 * MINUTE;
+        }
+        times
+    }
+
+    fn sender_fault(&mut self) -> SenderFault {
+        match self.below(8) {
+            0 => SenderFault::Dead,
+            1 => SenderFault::Repeats { after: self.one_of(&[MINUTE, 20 * MINUTE]) },
+            2 => SenderFault::Reorders,
+            3..=5 => SenderFault::Buffers {
+                rows: self.one_of(&[4, 100]),
+                order: self.one_of(&[Order::AtOnce, Order::OldestFirst, Order::NewestFirst]),
+            },
+            _ => SenderFault::Clock {
+                offset: self.one_of(&[-850_000_000, -HOUR, -20 * MINUTE, HOUR, 10 * MINUTE]),
+            },
+        }
+    }
+}
+
+impl World {
+    pub(super) fn new(seed: u64) -> Self {
+        let mut dice = Dice(seed << 20);
+        let is_polled = dice.below(3) == 0;
+        let has_periods = dice.below(5) == 0;
+        let delay = dice.one_of(&[0, 0, 4 * MINUTE, 15 * MINUTE]);
+        let mut warm = dice.times(5, 40, 10);
+        if warm.is_empty() {
+            warm.push(50 * MINUTE + 10..90 * MINUTE + 10);
+        }
+        let mut faults = Vec::new();
+        for time in dice.times(3, 45, 10) {
+            faults.push((time, if is_polled { SenderFault::Dead } else { dice.sender_fault() }));
+        }
+        let mut wrong_clock = Vec::new();
+        if dice.below(2) == 0 {
+            // A clock that is ahead for ten minutes is taken to be right, and closes periods.
+            for time in dice.times(2, if has_periods { 8 } else { 50 }, 5) {
+                wrong_clock.push((time, dice.one_of(&[72 * HOUR, HOUR, 2 * MINUTE, -2 * MINUTE, -HOUR])));
+            }
+            if !has_periods
+                && dice.below(3) == 0
+                && let Some((first, _)) = wrong_clock.first_mut()
+            {
+                first.start = 0;
+            }
+        }
+        let mut events = Vec::new();
+        // Each event has a second of its own, so that none cuts off a round that an earlier one has moved to its second.
+        for (second, time) in (0..).step_by(3).zip(dice.times(3, 4, 20)) {
+            let seconds = time.end - time.start;
+            events.push((
+                time.start + second,
+                dice.one_of(&[Event::Edit, Event::Restart { seconds }, Event::Crash { seconds }]),
+            ));
+        }
+        let pause =
+            if wrong_clock.is_empty() && dice.below(3) == 0 { dice.times(1, 20, 0).pop() } else { None };
+        Self { seed, is_polled, has_periods, delay, warm, faults, wrong_clock, events, pause }
+    }
+
+    /// Returns the fridge's temperature. Its limits are 2 to 8 °C.
+    pub(super) fn temperature(&self, time: i64) -> f64 {
+        let base = if self.warm.iter().any(|warm| warm.contains(&time)) { 20.0 } else { 5.0 };
+        base + (time / MINUTE) as f64 / 1000.0
+    }
+
+    pub(super) fn fault_at(&self, time: i64) -> Option<&(Range<i64>, SenderFault)> {
+        self.faults.iter().find(|(during, _)| during.contains(&time))
+    }
+
+    /// Returns what the host's clock shows, in seconds since the Unix epoch.
+    pub(super) fn calendar(&self, time: i64) -> i64 {
+        let wrong = self.wrong_clock.iter().find(|(during, _)| during.contains(&time));
+        START + time + wrong.map_or(0, |(_, offset)| *offset)
+    }
+
+    /// Returns each row that the sender pushes, with the time at which it reaches the host, in that order.
+    pub(super) fn pushes(&self) -> Vec<(i64, Row)> {
+        let mut pushes = Vec::new();
+        for taken in (30..END).step_by(MINUTE as usize) {
+            let row = Row { taken, date: START + taken, value: self.temperature(taken) };
+            let Some((during, fault)) = self.fault_at(taken) else {
+                pushes.push((taken, row));
+                continue;
+            };
+            let earlier = (taken - during.start) / MINUTE;
+            let later = (during.end - taken) / MINUTE;
+            match *fault {
+                SenderFault::Dead => {}
+                SenderFault::Buffers { order: Order::AtOnce, .. } => pushes.push((during.end, row)),
+                SenderFault::Buffers { rows, order } => {
+                    let before_it = if order == Order::OldestFirst { earlier } else { later };
+                    pushes.push((during.end + (2 + before_it / rows as i64) * MINUTE, row));
+                }
+                SenderFault::Repeats { after } => pushes.extend([(taken, row), (taken + after, row)]),
+                SenderFault::Reorders => pushes.push((taken + (earlier % 2) * 2 * MINUTE, row)),
+                SenderFault::Clock { offset } => pushes.push((taken, Row { date: row.date + offset, ..row })),
+            }
+        }
+        pushes.sort_by_key(|(arrives, _)| *arrives);
+        pushes
+    }
+}
+
+/// Writes a time as minutes and seconds.
+pub(super) fn clock(time: i64) -> String {
+    format!("{}:{:02}", time / MINUTE, time % MINUTE)
+}
+
+impl fmt::Display for World {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let sender = if self.is_polled { "polled" } else { "pushed" };
+        let periods = if self.has_periods { ", with periods" } else { "" };
+        writeln!(formatter, "seed {}: {sender}, with a delay of {}{periods}", self.seed, clock(self.delay))?;
+        let during =
+            |time: &Range<i64>, what: String| (time.start, format!("{what} until {}", clock(time.end)));
+        let mut lines = Vec::new();
+        lines.extend(self.warm.iter().map(|time| during(time, "warm".to_owned())));
+        lines.extend(self.faults.iter().map(|(time, fault)| during(time, format!("{fault:?}"))));
+        for (time, offset) in &self.wrong_clock {
+            lines.push(during(time, format!("the host's clock is off by {offset} s")));
+        }
+        lines.extend(self.pause.iter().map(|time| during(time, "paused".to_owned())));
+        lines.extend(self.events.iter().map(|(time, event)| (*time, format!("{event:?}"))));
+        lines.sort();
+        lines.iter().try_for_each(|(time, what)| writeln!(formatter, "  {:>7} {what}", clock(*time)))
+    }
+}

@@ -1,0 +1,24 @@
+//! The values of a requirement's subjects, for the judge of a watch.
+
+use inquisitor_values::TimeSpan;
+
+use super::limits::Limits;
+use super::sample::Sample;
+
+/// The values of one requirement.
+#[derive(Default)]
+pub(crate) struct Courses {
+    /// `None` if the limits cannot be compared with the readings.
+    pub(crate) limits: Option<Limits>,
+    /// The subjects that were judged, in the order of the requirement's finding.
+    pub(crate) subjects: Vec<SubjectCourse>,
+}
+
+/// The values of one subject, after calibration and axioms.
+pub(crate) struct SubjectCourse {
+    /// All values in the order of their times, including those before the period and those that were judged before.
+    pub(crate) samples: Vec<Sample>,
+    pub(crate) max_gap: TimeSpan,
+    /// The instruments whose readings give the values.
+    pub(crate) instruments: Vec<String>,
+}

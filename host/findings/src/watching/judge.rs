@@ -1,0 +1,245 @@
+//! The judge's summary, and one call of the judge.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use inquisitor_manifest::plan::Plan;
+use inquisitor_values::{TimeSpan, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use super::rounds::{Cursors, Round, RoundsByStep};
+use super::status::Status;
+use super::subject::{Context, Subject};
+use super::timeline::{Skew, Timeline};
+use super::window::Window;
+use crate::alarm::{AlarmCause, Closing, Topic, Transition, Watch};
+use crate::conclude::{Followed, follow};
+use crate::finding::RequirementFinding;
+
+use crate::requirements::{Carryover, Clock};
+use crate::revisions::reads_alike;
+
+/// All that the judge remembers between its calls. It is stored with the records of the inquiry.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Summary {
+    timeline: Timeline,
+    cursors: Cursors,
+    /// The subjects' courses in the watch's time. They determine the states.
+    courses: Carryover,
+    /// By requirement, and then by subject.
+    subjects: BTreeMap<String, BTreeMap<String, Subject>>,
+}
+
+/// The inputs of one call of the judge, beside the rounds.
+#[derive(Clone, Copy)]
+pub struct Conditions<'a> {
+    /// The host's calendar.
+    pub now: Timestamp,
+    /// The time since the call that made the summary, by a clock that is never set. `None` if it is not
+    /// known, as after a restart.
+    pub elapsed: Option<TimeSpan>,
+    /// The alarms and pauses, or `None` if the inquiry has no alarms.
+    pub watch: Option<&'a Watch>,
+    /// The summary of the verdict. The judge reads only its losses.
+    pub unread: &'a Carryover,
+}
+
+/// The result of one call of the judge.
+pub struct Outcome {
+    /// The summary for the next call. It assumes that the transitions are committed.
+    pub summary: Summary,
+    /// The present states.
+    pub status: Status,
+    /// The changes of the alarms. Those of one topic are adjacent, and in their order.
+    pub transitions: Vec<Transition>,
+    /// Whether the host's clock was set since the last call.
+    pub was_clock_set: bool,
+}
+
+impl Summary {
+    /// Returns the summary of an inquiry that began at `since`. `carryover` is the summary of its verdict. It is
+    /// empty, unless an earlier release has driven the inquiry.
+    pub fn new(since: Timestamp, carryover: &Carryover) -> Self {
+        Self {
+            timeline: Timeline::new(since),
+            cursors: Cursors::default(),
+            courses: carryover.clone(),
+            subjects: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the calendar time at which the summary was made.
+    pub fn time(&self) -> Timestamp {
+        self.timeline.skew.to_calendar(self.timeline.now)
+    }
+
+    /// Returns whether this summary was made after `other`.
+    pub fn is_later_than(&self, other: &Self) -> bool {
+        self.timeline.now > other.timeline.now
+    }
+
+    /// Judges the rounds that are new since the summary was made. `rounds` is the inquiry's history, in which the
+    /// rounds of each step are in the order of their arrival. Returns `None` if `stop` was set.
+    pub fn advance(
+        &self,
+        plan: &Plan,
+        rounds: &[Round<'_>],
+        conditions: Conditions<'_>,
+        stop: &AtomicBool,
+    ) -> Option<Outcome> {
+        let outcome = self.judge(plan, rounds, conditions, TimeSpan::ZERO, stop);
+        if stop.load(Ordering::Relaxed) { None } else { Some(outcome) }
+    }
+
+    /// Returns the summary for the inquiry with the plan `after`, which takes over at the calendar time `at`.
+    #[must_use]
+    pub fn handed_over(
+        &self,
+        (before, after): (&Plan, &Plan),
+        at: Timestamp,
+        rounds: &[Round<'_>],
+        conditions: Conditions<'_>,
+    ) -> Self {
+        // The successor cannot read these rounds, so the courses must summarize all of them.
+        let mut next =
+            self.judge(before, rounds, conditions, before.settling(), &AtomicBool::new(false)).summary;
+        next.timeline = next.timeline.handed_over(at);
+        next.courses = next.courses.handed_over(before, after);
+        next.subjects.retain(|id, subjects| {
+            subjects
+                .retain(|name, _| !before.instruments.contains_key(name) || reads_alike(before, after, name));
+            let limits_in = |plan: &'_ Plan| {
+                let asked = plan.requirements.iter().find(|asked| asked.id == *id)?;
+                Some((asked.quantity.clone(), asked.unit.clone(), asked.min, asked.max, asked.from))
+            };
+            limits_in(before) == limits_in(after) && before.derived == after.derived
+        });
+        next
+    }
+
+    /// `settling` moves the end of the courses beyond the present.
+    fn judge(
+        &self,
+        plan: &Plan,
+        rounds: &[Round<'_>],
+        conditions: Conditions<'_>,
+        settling: TimeSpan,
+        stop: &AtomicBool,
+    ) -> Outcome {
+        let mut by_step = RoundsByStep::new();
+        for round in rounds {
+            by_step.entry(&round.observed.step).or_default().push(*round);
+        }
+        let mut next = self.clone();
+
+        let was_clock_set = next.timeline.advance(
+            conditions.now,
+            conditions.elapsed,
+            plan.longest_interval(),
+            &by_step,
+            &self.cursors,
+        );
+        let Timeline { since, now, skew, .. } = next.timeline;
+        let window = Window::new(plan, &by_step, &self.cursors, &next.timeline, self.courses.settled());
+        next.cursors.advance(&by_step);
+
+        let plan = in_own_time(plan, skew);
+        next.courses.take_unread(conditions.unread, |time| skew.to_own(time));
+        let clock = Clock { since, now: now + settling, has_ended: false };
+        let Followed { mut requirements, courses, mut silent, next: summarized } =
+            follow(stop, &plan, &window.rounds, window.earliest_unseen(), clock, &next.courses);
+        next.courses = summarized;
+        for (instrument, ahead) in &window.clocks {
+            match ahead {
+                Some(ahead) => next.courses.clocks_ahead.insert(instrument.clone(), *ahead),
+                None => next.courses.clocks_ahead.remove(instrument),
+            };
+        }
+
+        let no_alarms = Watch::default();
+        let watch = conditions.watch.unwrap_or(&no_alarms);
+        let mut transitions = Vec::new();
+        let mut stale = BTreeMap::new();
+        for ((asked, finding), course) in plan.requirements.iter().zip(&mut requirements).zip(&courses) {
+            let mut shown = std::mem::take(&mut finding.subjects);
+            let limits = course.limits.as_ref();
+            let context = Context {
+                plan: &plan,
+                asked,
+                finding,
+                limits,
+                watch,
+                window: &window,
+                settled: self.courses.settled(),
+                timeline: &next.timeline,
+            };
+            let subjects = next.subjects.entry(asked.id.clone()).or_default();
+            for (index, one) in shown.iter_mut().enumerate() {
+                let name = one.subject.clone();
+                let subject = subjects
+                    .entry(name.clone())
+                    .or_insert_with(|| Subject::after(&self.courses, &context, &name));
+                let judged = subject.judge(&context, &name, course.subjects.get(index));
+                judged.show_in(one, &context);
+                stale.extend(judged.age.map(|age| (name, age)));
+                transitions.extend(judged.transitions);
+            }
+            finding.subjects = shown;
+        }
+        let closing = Closing { until: conditions.now, value: None };
+        for topic in unwatched(&plan, &requirements, watch, now) {
+            transitions.push(Transition::Close(topic.clone(), closing));
+        }
+        if conditions.watch.is_none() {
+            transitions.clear();
+        }
+
+        for silence in &mut silent {
+            silence.since = silence.since.map(|since| skew.to_calendar(since));
+        }
+        let status = Status { requirements, silent, clocks_ahead: next.courses.clocks_ahead.clone(), stale };
+        Outcome { summary: next, status, transitions, was_clock_set }
+    }
+}
+
+/// Returns the plan with the periods of its requirements in the watch's time.
+fn in_own_time(plan: &Plan, skew: Skew) -> Cow<'_, Plan> {
+    let has_times = plan.requirements.iter().any(|asked| asked.from.or(asked.until).is_some());
+    if skew == Skew::default() || !has_times {
+        return Cow::Borrowed(plan);
+    }
+    let mut own = plan.clone();
+    for asked in &mut own.requirements {
+        asked.from = asked.from.map(|time| skew.to_own(time));
+        asked.until = asked.until.map(|time| skew.to_own(time));
+    }
+    Cow::Owned(own)
+}
+
+/// Returns the topics with an open alarm whose requirement, limit or subject no longer exists, or whose
+/// requirement's period has ended.
+fn unwatched<'w>(
+    plan: &Plan,
+    findings: &[RequirementFinding],
+    watch: &'w Watch,
+    now: Timestamp,
+) -> Vec<&'w Topic> {
+    let mut open: BTreeSet<&Topic> =
+        watch.standings.iter().filter(|(_, standing)| standing.is_open).map(|(topic, _)| topic).collect();
+    for (asked, finding) in plan.requirements.iter().zip(findings) {
+        open.retain(|topic| {
+            let has_limit = match topic.cause {
+                AlarmCause::Above => finding.max.is_some(),
+                AlarmCause::Below => finding.min.is_some(),
+                AlarmCause::NoData => true,
+            };
+            let is_watched = asked.id == topic.requirement
+                && has_limit
+                && asked.until.is_none_or(|until| until >= now)
+                && finding.subjects.iter().any(|subject| subject.subject == topic.subject);
+            !is_watched
+        });
+    }
+    open.into_iter().collect()
+}

@@ -1,0 +1,69 @@
+//! Lists, drops and dates anew the rows of an observation.
+
+use inquisitor_values::Timestamp;
+
+use crate::reading::{Observation, Observed, Reading, Series};
+
+/// The bits of a value. A value that is no number counts as zero.
+type ValueBits = u64;
+
+fn bits_of(reading: &Reading) -> ValueBits {
+    reading.value.as_f64().unwrap_or_default().to_bits()
+}
+
+/// Returns the quantity, the date and the value of each row that has a date of its own.
+pub(super) fn dated_rows(round: &Observed) -> impl Iterator<Item = (&str, Timestamp, ValueBits)> {
+    let Observation { readings, series } = &round.observation;
+    let single = readings.iter().filter_map(|one| Some((one.quantity.as_str(), one.time?, bits_of(one))));
+    let of_series = series.iter().flat_map(|one| {
+        one.times.iter().zip(&one.values).map(|(date, value)| (one.quantity.as_str(), *date, value.to_bits()))
+    });
+    single.chain(of_series)
+}
+
+/// Gives each dated row the date that `new_date` returns for it, and drops the row if that is `None`.
+pub(super) fn map_rows<'o>(
+    observation: &'o Observation,
+    new_date: impl Fn(&'o str, Timestamp, ValueBits) -> Option<Timestamp>,
+) -> Observation {
+    let mut mapped = Observation::default();
+    for reading in &observation.readings {
+        let time = reading.time.map(|date| new_date(&reading.quantity, date, bits_of(reading)));
+        if time != Some(None) {
+            mapped.readings.push(Reading { time: time.flatten(), ..reading.clone() });
+        }
+    }
+    for series in &observation.series {
+        if series.times.len() < series.values.len() {
+            mapped.series.push(series.clone());
+            continue;
+        }
+        let is_uncertain_by_row = series.uncertainties.len() > 1;
+        let mut kept = Series {
+            quantity: series.quantity.clone(),
+            unit: series.unit.clone(),
+            times: Vec::new(),
+            values: Vec::new(),
+            uncertainties: if is_uncertain_by_row { Vec::new() } else { series.uncertainties.clone() },
+            confidence: series.confidence,
+            attributes: series.attributes.clone(),
+        };
+        for (row, (date, value)) in series.times.iter().zip(&series.values).enumerate() {
+            let Some(time) = new_date(&series.quantity, *date, value.to_bits()) else { continue };
+            kept.times.push(time);
+            kept.values.push(*value);
+            if is_uncertain_by_row {
+                kept.uncertainties.extend(series.uncertainties.get(row));
+            }
+        }
+        if !kept.values.is_empty() {
+            mapped.series.push(kept);
+        }
+    }
+    mapped
+}
+
+/// Returns the round with other rows.
+pub(super) fn with_rows(round: &Observed, observation: Observation) -> Observed {
+    Observed { instrument: round.instrument.clone(), step: round.step.clone(), time: round.time, observation }
+}

@@ -1,0 +1,35 @@
+//! Opens and closes the alarm about a subject's silence.
+
+use inquisitor_values::TimeSpan;
+
+use super::news::News;
+use super::topic::TopicAlarms;
+
+/// `delay` is how long a silence may last. `is_watched` is false once the requirement's period has ended.
+pub(super) fn judge(news: &News, delay: TimeSpan, is_watched: bool, alarms: &mut TopicAlarms<'_>) {
+    let in_order = news.in_order();
+    if alarms.is_open() {
+        let mut unjudged = in_order.iter().filter(|sample| !alarms.was_judged(sample.time));
+        // The silence ended with the first value after its alarm was raised.
+        let first = unjudged.clone().find(|sample| alarms.is_later(sample.time));
+        if let Some(end) = first.or(unjudged.next_back())
+            && news.is_fresh()
+        {
+            alarms.close(*end);
+        }
+        return;
+    }
+    let mut previous = news.previous;
+    for next in in_order.iter().copied().map(Some).chain([None]) {
+        let since = previous.map_or(news.from, |previous| previous.time.max(news.from));
+        let due = alarms.due(since, delay);
+        let has_lasted = next.map_or(is_watched && due < news.now, |next| due < next.time);
+        if has_lasted && !alarms.was_judged(due) {
+            alarms.open(since, due, None, previous.map(|previous| previous.value));
+            if let Some(next) = next {
+                alarms.close(next);
+            }
+        }
+        previous = next;
+    }
+}
