@@ -5,6 +5,7 @@
 
 pub mod alarms;
 pub mod events;
+pub mod imports;
 pub mod inquiries;
 pub mod keys;
 pub mod ledger;

@@ -61,6 +61,10 @@ pub struct PeriodDetails {
     /// Its finding.
     #[schema(value_type = Object)]
     pub finding: Finding,
+    /// How many readings of a closed period's time arrived after it had closed. The period's finding does not have
+    /// them, but the finding of a range does.
+    #[serde(default)]
+    pub late_readings: u64,
 }
 
 /// The query parameters for listing periods.

@@ -91,4 +91,7 @@ pub struct Member {
     /// The newest data format that this member can read. Known only if the member that serves this request is
     /// connected to this member. The leader connects to all members.
     pub newest_format: Option<u16>,
+    /// How many milliseconds the member's clock is ahead of the leader's. It is negative if the clock is behind.
+    /// Only the leader knows this, and only about the other voters.
+    pub clock_offset_ms: Option<i64>,
 }

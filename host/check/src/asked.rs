@@ -62,7 +62,7 @@ impl<'o> Asked<'o> {
         let mut all = match (has_humidity, options.has_main_limits()) {
             (false, _) => vec![Self::main(options)?],
             (true, true) => vec![Self::main(options)?, humidity],
-            (true, false) if options.unit.is_some() || !options.column.is_empty() => {
+            (true, false) if options.unit.is_some() || !options.reading.column.is_empty() => {
                 bail!(
                     "{} and {} go with {} and {}; add those limits, or leave the option out",
                     options.name("unit"),
@@ -134,7 +134,7 @@ impl<'o> Asked<'o> {
             );
         }
         let allowances = options.limits.map(crate::named::NamedLimits::allowances).unwrap_or_default();
-        let columns = ("column", options.column.as_slice());
+        let columns = ("column", options.reading.column.as_slice());
         Ok(Self {
             quantity,
             unit,

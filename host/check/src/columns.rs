@@ -38,7 +38,7 @@ impl<'e> Columns<'e> {
         source: &'e dyn Source,
     ) -> Self {
         let ignored: Vec<&ColumnInfo> =
-            options.ignore_column.iter().flat_map(|name| called(all, name)).collect();
+            options.reading.ignore_column.iter().flat_map(|name| called(all, name)).collect();
         Self {
             all,
             used: all.iter().filter(|column| !ignored.contains(column)).collect(),

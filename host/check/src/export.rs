@@ -193,7 +193,7 @@ impl Export {
         is_alone: bool,
     ) -> Option<String> {
         let fits = |given: &&Each<crate::Unit>| asked.compare(Some(&given.value.code)) != Unit::Differs;
-        let fitting: Vec<_> = options.file_unit.iter().filter(fits).cloned().collect();
+        let fitting: Vec<_> = options.reading.file_unit.iter().filter(fits).cloned().collect();
         let given = Each::find(&fitting, &self.input.names())
             .filter(|given| record.unit.is_none() || given.name.is_some() || is_alone)?;
         let code = &given.value.code;

@@ -50,7 +50,9 @@ impl Input {
                 && Path::new(&other.name).with_extension("") == Path::new(&self.name).with_extension("")
         };
         match () {
-            () if options.skip.iter().any(|skipped| selects(skipped, &self.names())) => Some("skipped"),
+            () if options.reading.skip.iter().any(|skipped| selects(skipped, &self.names())) => {
+                Some("skipped")
+            }
             () if all.len() == 1 => None,
             () if NO_EXPORTS.contains(&ending.as_str())
                 || self.names()[1].eq_ignore_ascii_case("thumbs.db") =>

@@ -31,7 +31,7 @@ pub use self::files::{Input, is_report};
 pub use self::manifest::{Purpose, Written, write};
 pub use self::named::NamedLimits;
 use self::options::selects;
-pub use self::options::{Each, Loggers, Options, Unit};
+pub use self::options::{Each, Loggers, Options, Reading, Unit, accuracy};
 pub use self::question::{Choice, Question};
 
 /// The files of a check.
@@ -50,11 +50,11 @@ pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Resu
     let mistake = |text: String| vec![Question::new(text)];
     let asked = Asked::all(options).map_err(|error| mistake(error.to_string()))?;
     if let Some(unused) =
-        options.skip.iter().find(|name| !inputs.iter().any(|input| selects(name, &input.names())))
+        options.reading.skip.iter().find(|name| !inputs.iter().any(|input| selects(name, &input.names())))
     {
         return Err(mistake(format!("{} {unused} matches no file", options.name("skip"))));
     }
-    if options.sheet.windows(2).any(|pair| pair[0] != pair[1]) {
+    if options.reading.sheet.windows(2).any(|pair| pair[0] != pair[1]) {
         return Err(mistake(format!(
             "a check reads one sheet; give {} once, and check each sheet by itself",
             options.name("sheet")
@@ -103,7 +103,7 @@ pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Resu
             format!("{} of {} (it has none)", one.quantity.unwrap_or("readings"), export.shown)
         }));
     }
-    if !options.file_unit.is_empty() && !records().any(|record| record.has_given_unit) {
+    if !options.reading.file_unit.is_empty() && !records().any(|record| record.has_given_unit) {
         let why = "each file states its unit, or the unit is of another quantity; write NAME=UNIT to overrule one file";
         return Err(mistake(format!("{} changes nothing: {why}", options.name("file-unit"))));
     }
@@ -115,10 +115,10 @@ pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Resu
 fn check_names(exports: &[Export], options: &Options) -> Result<(), Question> {
     let Some(first) = exports.first() else { return Ok(()) };
     let columns = [
-        ("column", options.column.as_slice()),
+        ("column", options.reading.column.as_slice()),
         ("humidity-column", &options.humidity_column),
-        ("ignore-column", &options.ignore_column),
-        ("time-column", options.time_column.as_slice()),
+        ("ignore-column", &options.reading.ignore_column),
+        ("time-column", options.reading.time_column.as_slice()),
     ];
     for (option, name) in
         columns.into_iter().flat_map(|(option, names)| names.iter().map(move |name| (option, name)))
@@ -131,6 +131,7 @@ fn check_names(exports: &[Export], options: &Options) -> Result<(), Question> {
         }
     }
     if let Some(name) = options
+        .reading
         .time_column
         .as_ref()
         .filter(|_| exports.iter().all(|export| !export.given.contains_key("types")))
@@ -140,7 +141,7 @@ fn check_names(exports: &[Export], options: &Options) -> Result<(), Question> {
             options.name("time-column")
         ))));
     }
-    let mut files = options.file_unit.iter().filter_map(|given| given.name.as_ref());
+    let mut files = options.reading.file_unit.iter().filter_map(|given| given.name.as_ref());
     if let Some(unused) =
         files.find(|name| !exports.iter().any(|export| selects(name, &export.input.names())))
     {
@@ -149,7 +150,7 @@ fn check_names(exports: &[Export], options: &Options) -> Result<(), Question> {
             options.name("file-unit")
         )));
     }
-    if !options.sheet.is_empty() && !exports.iter().any(|export| export.given.contains_key("sheet")) {
+    if !options.reading.sheet.is_empty() && !exports.iter().any(|export| export.given.contains_key("sheet")) {
         return Err(Question::new(format!(
             "{} is for workbooks, and none of the files is one",
             options.name("sheet")

@@ -183,7 +183,7 @@ fn artifact(format: &str, options: &Options, exports: &[Export], not_read: &[Str
     let not_read = not_read.iter().take(MAX_NOT_READ).map(|one| as_name(one)).chain(more);
     let texts = [
         ("advice", Some(options.audience.name().to_owned())),
-        ("time_zone", options.time_zone.clone().filter(is_zone)),
+        ("time_zone", options.reading.time_zone.clone().filter(is_zone)),
         ("shipment", options.shipment.clone()),
         ("room", options.room.clone()),
         ("product", options.product.clone()),

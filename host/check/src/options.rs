@@ -11,7 +11,7 @@ use crate::named::NamedLimits;
 // The doc comments of the fields are the help text of `inquisitor check`. The type has no doc comment,
 // because clap would show it instead of the command's description.
 #[allow(missing_docs)]
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct Options {
     /// The lowest value that conforms.
     #[arg(long, allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER")]
@@ -128,6 +128,38 @@ pub struct Options {
     #[arg(long, requires = "consensus", value_name = "COUNT", help_heading = LOGGERS)]
     pub max_faulty: Option<u32>,
 
+    #[command(flatten)]
+    pub reading: Reading,
+
+    /// Who did the check. The report and the saved manifest name this author.
+    #[arg(long, value_parser = line::<120>, value_name = "NAME", help_heading = REPORT)]
+    pub author: Option<String>,
+
+    /// The shipment that was checked.
+    #[arg(long, value_parser = line::<120>, value_name = "TEXT", help_heading = REPORT)]
+    pub shipment: Option<String>,
+
+    /// The room, fridge or freezer that was checked.
+    #[arg(long, value_parser = line::<120>, value_name = "TEXT", help_heading = REPORT)]
+    pub room: Option<String>,
+
+    /// The product that the limits are for.
+    #[arg(long, value_parser = line::<120>, value_name = "TEXT", help_heading = REPORT)]
+    pub product: Option<String>,
+
+    /// A note for the first page of the report.
+    #[arg(long, value_parser = line::<1000>, value_name = "TEXT", help_heading = REPORT)]
+    pub note: Option<String>,
+
+    /// Whether the user typed the options or filled in the form. Messages and the report name the options accordingly.
+    #[arg(skip = Audience::Flags)]
+    pub audience: Audience,
+}
+
+// How to read the files. `inquisitor import` has these options too.
+#[allow(missing_docs)]
+#[derive(Debug, Clone, Default, Args)]
+pub struct Reading {
     /// A column to read: its name, its number from 1, or a pattern such as 'Probe *'. Repeatable.
     #[arg(long, value_name = "NAME", help_heading = READING)]
     pub column: Vec<String>,
@@ -176,30 +208,6 @@ pub struct Options {
     /// Any other parameter of a file source, such as `decimal=comma` or `skip_rows=3`. Repeatable.
     #[arg(long, value_parser = parameter, value_name = "NAME=VALUE", help_heading = READING)]
     pub read: Vec<(String, Value)>,
-
-    /// Who did the check. The report and the saved manifest name this author.
-    #[arg(long, value_parser = line::<120>, value_name = "NAME", help_heading = REPORT)]
-    pub author: Option<String>,
-
-    /// The shipment that was checked.
-    #[arg(long, value_parser = line::<120>, value_name = "TEXT", help_heading = REPORT)]
-    pub shipment: Option<String>,
-
-    /// The room, fridge or freezer that was checked.
-    #[arg(long, value_parser = line::<120>, value_name = "TEXT", help_heading = REPORT)]
-    pub room: Option<String>,
-
-    /// The product that the limits are for.
-    #[arg(long, value_parser = line::<120>, value_name = "TEXT", help_heading = REPORT)]
-    pub product: Option<String>,
-
-    /// A note for the first page of the report.
-    #[arg(long, value_parser = line::<1000>, value_name = "TEXT", help_heading = REPORT)]
-    pub note: Option<String>,
-
-    /// Whether the user typed the options or filled in the form. Messages and the report name the options accordingly.
-    #[arg(skip = Audience::Flags)]
-    pub audience: Audience,
 }
 
 impl Options {
@@ -274,6 +282,13 @@ pub struct Unit {
     pub(crate) is_humidity: bool,
 }
 
+impl Unit {
+    /// Returns the unit in which a quantity is measured. `code` is its UCUM code.
+    pub fn of(quantity: &str, code: &str) -> Self {
+        Self { code: code.to_owned(), is_humidity: code == "%" && quantity.contains("humidity") }
+    }
+}
+
 fn unit(text: &str) -> Result<Unit, String> {
     let code = inquisitor_substrate::ucum_of(text)
         .ok_or("write °C, C, °F, %RH, or a UCUM code such as kPa or mg")?;
@@ -306,7 +321,11 @@ fn finite(text: &str) -> Result<f64, String> {
     number.ok_or_else(|| "write a number with a decimal point and no unit, as 2.5".to_owned())
 }
 
-fn accuracy(text: &str) -> Result<f64, String> {
+/// Parses the ± value of a data sheet.
+///
+/// # Errors
+/// If the text is not a number of at least zero.
+pub fn accuracy(text: &str) -> Result<f64, String> {
     let accuracy = finite(text.trim_start_matches('±'))?;
     if accuracy < 0.0 { Err("write the ± without its sign, as 0.5".to_owned()) } else { Ok(accuracy) }
 }

@@ -35,7 +35,7 @@ pub(crate) fn moment(
     let Ok(local) = text.parse::<DateTime>() else {
         bail!("{option} {text}: write the time as 2026-03-02, '2026-03-02 08:00' or 2026-03-02T08:00+01:00");
     };
-    let zones: BTreeSet<&str> = match &args.time_zone {
+    let zones: BTreeSet<&str> = match &args.reading.time_zone {
         // Prefer the zone's name as reported for a file that was read in this zone, because that name is in
         // canonical form.
         Some(zone) => BTreeSet::from([exports.iter().find_map(zone_of).unwrap_or(zone)]),
@@ -44,7 +44,9 @@ pub(crate) fn moment(
     let [name] = zones.iter().collect::<Vec<_>>()[..] else {
         bail!("{option} {text}: the files are in different zones; add the offset, as {local}+01:00");
     };
-    if args.time_zone.is_none() && exports.iter().any(|export| export.description.zone == Zone::InEachTime) {
+    if args.reading.time_zone.is_none()
+        && exports.iter().any(|export| export.description.zone == Zone::InEachTime)
+    {
         notes.push(format!("{option} {text} has no offset, and is taken as UTC"));
     }
     let zone = DateTimeParser::new()

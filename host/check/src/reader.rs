@@ -36,33 +36,35 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
         .ok()
         .flatten()
         .map(|table| table.format);
-    let sheet = options.sheet.first().filter(|_| matches!(format, Some(Format::Workbook | Format::Pdf)));
-    let mut given = Parameters::from_iter(options.read.iter().cloned());
+    let sheet =
+        options.reading.sheet.first().filter(|_| matches!(format, Some(Format::Workbook | Format::Pdf)));
+    let mut given = Parameters::from_iter(options.reading.read.iter().cloned());
     for (name, value) in [
-        ("date_order", options.date_order.as_ref()),
-        ("timestamp_format", options.time_format.as_ref()),
+        ("date_order", options.reading.date_order.as_ref()),
+        ("timestamp_format", options.reading.time_format.as_ref()),
         ("sheet", sheet),
     ] {
         given.extend(value.map(|value| (name.to_owned(), value.as_str().into())));
     }
-    if !options.null_value.is_empty() {
-        given.insert("null_values".to_owned(), options.null_value.clone().into());
+    if !options.reading.null_value.is_empty() {
+        given.insert("null_values".to_owned(), options.reading.null_value.clone().into());
     }
-    let mut source = with_types(input, &mut given, options.time_column.as_slice(), "timestamp").await;
+    let mut source = with_types(input, &mut given, options.reading.time_column.as_slice(), "timestamp").await;
     // Reopen the file with the ignored columns declared as text, but only if one of them was detected as the
     // time column, or if the file failed to open. Otherwise the ignored columns keep their types, so that
     // their roles are detected correctly.
-    let is_ignored =
-        |name: &str| options.ignore_column.iter().any(|ignored| ignored.trim().eq_ignore_ascii_case(name));
+    let is_ignored = |name: &str| {
+        options.reading.ignore_column.iter().any(|ignored| ignored.trim().eq_ignore_ascii_case(name))
+    };
     let time =
         source.as_ref().map(|source| source.description().and_then(|description| description.time_column));
-    if !options.ignore_column.is_empty()
+    if !options.reading.ignore_column.is_empty()
         && time.ok().is_none_or(|time| time.as_deref().is_some_and(is_ignored))
     {
-        source = with_types(input, &mut given, &options.ignore_column, "text").await;
+        source = with_types(input, &mut given, &options.reading.ignore_column, "text").await;
     }
     let mut note = None;
-    if let Some(zone) = &options.time_zone {
+    if let Some(zone) = &options.reading.time_zone {
         let stated = source.as_ref().ok().and_then(|source| Some(source.description()?.zone));
         if let Some(Zone::Named { name, .. }) = &stated {
             note = Some(format!(

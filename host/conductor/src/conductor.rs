@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use inquisitor_journal::{
-    Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, LineageStore, Outline,
+    Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, Outline,
 };
 use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use parking_lot::Mutex;
@@ -319,7 +319,7 @@ fn open_disk(data_dir: &Path, node_name: &str) -> Result<Opened> {
     let layout = Layout::prepare(data_dir)?;
     rejoin::clear_if_marked(data_dir, &layout)?;
     // Open the log first. While the log is open, no other host can start on the directory.
-    let log_store = RaftLog::open(&layout.log)?;
+    let mut log_store = RaftLog::open(&layout.log)?;
     layout.upgrade(data_dir)?;
     let state = Arc::new(StateStore::open(&layout.state)?);
     // Sync the directory, because redb syncs the content of its files but not the directory entries of new
@@ -333,6 +333,7 @@ fn open_disk(data_dir: &Path, node_name: &str) -> Result<Opened> {
         tracing::warn!(error = chain(&error), "free space of the state could not be given back");
     }
     let machine = StateMachine::new(state.clone(), layout.snapshots.clone())?;
+    log_store.follow_format(machine.published().format.subscribe());
     let blobs = Blobs::open(layout.blobs.clone())?;
     Ok(Opened { log_store, state, machine, identity, blobs, files: layout })
 }
@@ -520,8 +521,9 @@ impl Journal for Conductor {
         Ok(self.read(move |store| read::behind(store, &inquiry)).await?)
     }
 
-    fn lineages(&self) -> Result<&dyn LineageStore, JournalError> {
-        Ok(self)
+    async fn steps_with_rows(&self, inquiry: &InquiryId) -> Result<BTreeSet<usize>, JournalError> {
+        let inquiry = inquiry.to_owned();
+        Ok(self.read(move |store| read::steps_with_rows(store, &inquiry)).await?)
     }
 }
 

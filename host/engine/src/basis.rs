@@ -19,6 +19,9 @@ pub struct RoundsBasis {
     pub(crate) failures: Vec<StepFailure>,
     pub(crate) clock: Clock,
     pub(crate) summary: Summary,
+    /// Whether a row that was sent again was left out. Earlier releases counted it each time.
+    #[serde(default)]
+    pub(crate) counts_repeats_once: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) pauses: Vec<Pause>,
 }

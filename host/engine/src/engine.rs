@@ -12,7 +12,7 @@ use inquisitor_policy::{Bounds, Origin};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::clock::Clock;
-use crate::conclude::{Concluder, Present, Presents, UnsavedNotices};
+use crate::conclude::{Concluder, Present, Presents};
 use crate::drive::{Drive, Driver};
 use crate::error::EngineError;
 use crate::files::{FileProblem, check_files};
@@ -63,11 +63,6 @@ impl Engine {
     /// The executor of this host.
     pub fn executor(&self) -> &Arc<LocalExecutor> {
         &self.driver.concluder.executor
-    }
-
-    /// Returns the verdict notices that the journal cannot store yet.
-    pub fn unsaved_notices(&self) -> Arc<UnsavedNotices> {
-        self.driver.unsaved.clone()
     }
 
     /// Returns the pool of executors on other hosts. While the pool is empty, every attempt runs on this

@@ -45,7 +45,7 @@ mod submit;
 #[cfg(test)]
 mod testing;
 
-pub use self::conclude::{Present, UnsavedNotices, outcomes};
+pub use self::conclude::{Present, outcomes};
 pub use self::drive::Drive;
 pub use self::engine::Engine;
 pub use self::error::EngineError;
@@ -53,5 +53,5 @@ pub use self::files::FileProblem;
 pub use self::history::load::outcome as observed_in;
 pub use self::periods::{DrawnPeriod, PeriodWithReport, Purpose, SeriesRange, observed_for};
 pub use self::run::{Holder, device_holder, next_attempt};
-pub use self::series::{Revisions, SeriesReader, read_chunk};
+pub use self::series::{ImportedChunk, Revisions, SERIES_FORMAT, SeriesReader, imported_chunk, read_chunk};
 pub use self::submit::{Submission, Submitted};

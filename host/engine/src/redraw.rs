@@ -8,7 +8,9 @@ use inquisitor_codec::archive::Archive;
 use inquisitor_findings::alarm::mark_pauses;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::{Observation, Observed};
+use inquisitor_findings::revisions::Combined;
 use inquisitor_findings::revisions::{Edits, Replaced};
+use inquisitor_findings::watching::without_repeats;
 use inquisitor_findings::{Carryover, conclude_unless};
 use inquisitor_journal::StepRecord;
 use inquisitor_manifest::plan::Plan;
@@ -131,6 +133,9 @@ pub fn rounds(
             (false, false) => return Err(RedrawError::LeftOut { step: step.name.clone(), round }),
         }
     }
+    if basis.counts_repeats_once {
+        judged = without_repeats(plan, &judged).into_owned();
+    }
     let draw = |memory: &Carryover| {
         Some(conclude_unless(&NEVER, plan, &judged, &basis.failures, Some(basis.clock), memory)?.0)
     };
@@ -153,7 +158,7 @@ pub fn period(
     basis: PeriodBasis,
 ) -> Option<Redrawn> {
     let span = basis.from..basis.until;
-    let question = judge::question(plan, replaced, &span);
+    let question = judge::question(Combined::of(plan, replaced), &span);
     let mut lead = Archive::default();
     for (period, readings) in basis.earlier.iter().zip(earlier) {
         lead.extend(judge::lead_in_of(&question.plan, &span, period.until, readings));

@@ -20,6 +20,8 @@ pub enum AlarmCause {
     Below,
     /// There are no usable readings.
     NoData,
+    /// An instrument's readings are far from those of the others. This variant needs data format 10.
+    Disagrees,
 }
 
 impl AlarmCause {
@@ -29,6 +31,7 @@ impl AlarmCause {
             Self::Above => "above",
             Self::Below => "below",
             Self::NoData => "no_data",
+            Self::Disagrees => "disagrees",
         }
     }
 }
@@ -53,7 +56,7 @@ pub struct Incident {
     pub quantity: String,
     /// UCUM code of the values.
     pub unit: String,
-    /// The limit that was crossed; `None` for a silence.
+    /// The limit that was crossed; `None` for a silence or a disagreement.
     pub limit: Option<f64>,
     /// The reading that raised the alarm, or the last one before a silence.
     pub value: Option<f64>,

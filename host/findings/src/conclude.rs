@@ -8,7 +8,6 @@ use inquisitor_manifest::spec::{Axiom, Term};
 use inquisitor_values::Timestamp;
 
 use crate::analysis;
-
 use crate::axioms::{self, Judged};
 use crate::belief;
 use crate::believing::believe;
@@ -24,7 +23,7 @@ use crate::finding::{
     Undetermined, Verdict,
 };
 use crate::groups::group;
-use crate::instruments::{silent, summaries};
+use crate::instruments::{leave_out_silent, silent, summaries};
 use crate::pairing::{self, Pairing};
 use crate::quantity_units;
 use crate::reading::{Observed, SAMPLE_INTERVAL, StepFailure};
@@ -137,6 +136,13 @@ pub(crate) fn follow(
     })
 }
 
+/// Returns the carryover after these readings, without computing a finding.
+pub fn summarize(plan: &Plan, observed: &[Observed], clock: Clock, carryover: &Carryover) -> Carryover {
+    with_evidence(plan, observed, &[], Some(clock), carryover, &NEVER, |evidence, _| {
+        requirements::judge(evidence, carryover).1
+    })
+}
+
 /// A stop flag that is never set, for callers that never cancel the computation of a finding.
 static NEVER: AtomicBool = AtomicBool::new(false);
 
@@ -215,17 +221,29 @@ fn whole(
     let is_grouped = !plan.analysis.statistical.is_empty() || !plan.derived.is_empty();
     let is_usable = |row| table.numeric[row as usize] && judged.survives(row);
     let groups = if is_grouped { group(table, is_usable) } else { Vec::new() };
+    let now = clock.and_then(|clock| if clock.has_ended { None } else { Some(clock.now) });
     let (((mut estimated, mut undetermined), instruments), (answers, mut next)) = both(
         table.len() >= MANY_READINGS,
-        || (estimate_all(plan, estimator, units, judged, Meaning::Record), summaries(table, judged, units)),
+        || {
+            (
+                estimate_all(plan, estimator, units, judged, Meaning::Record, now),
+                summaries(table, judged, units),
+            )
+        },
         || requirements::judge(evidence, carryover),
     );
     let Answers { findings: requirements, remarks: of_requirements, checks, .. } = answers;
     undetermined.retain(|one| !pairing.is_swept(&one.quantity));
     undetermined.extend(missing(plan, table, failures));
-    // Tests, formulas and the belief need estimates over the whole record of each quantity.
-    let whole = (!plan.requirements.is_empty() && (is_grouped || plan.belief.is_some()))
-        .then(|| estimate_all(plan, estimator, units, judged, Meaning::Constant).0);
+    // Tests, formulas and the belief need estimates over the whole record of each quantity. The belief follows each
+    // moment, so it also needs the instruments that have since gone silent.
+    let has_requirements = !plan.requirements.is_empty();
+    let mut whole = None;
+    if plan.belief.is_some() && (has_requirements || now.is_some()) {
+        whole = Some(estimate_all(plan, estimator, units, judged, Meaning::Constant, None).0);
+    } else if is_grouped && has_requirements {
+        whole = Some(estimate_all(plan, estimator, units, judged, Meaning::Constant, now).0);
+    }
     let since =
         carryover.has_forgotten(table).then(|| table.rows().map(|row| table.heard(row)).min()).flatten();
     estimated.iter_mut().for_each(|one| one.estimate.since = since);
@@ -246,6 +264,7 @@ fn whole(
     let is_believed = |quantity: &str| plan.belief.as_ref().is_some_and(|belief| belief.quantity == quantity);
     estimated.retain(|one| !pairing.is_swept(&one.estimate.quantity) || is_believed(&one.estimate.quantity));
     let mut remarks = remarks::losses(losses, &requirements);
+    remarks.extend(carryover.clock_steps.iter().map(|set| Remark::ClockSet { from: set.from, to: set.to }));
     remarks.extend(remarks::duplicates(table));
     remarks.extend(calibration::overdue(plan, table).into_iter().map(Remark::CalibrationOverdue));
     remarks.extend(of_requirements);
@@ -344,13 +363,15 @@ const MAX_MOMENTS: usize = 10 * MAX_COURSE;
 const MAX_WAVEFORM: usize = 500;
 
 /// Estimates all quantities. The estimate of a quantity that a requirement refers to gets the [`Meaning`]
-/// that is passed as `required`.
+/// that is passed as `required`. `now` is the present of a running inquiry, whose estimates leave out the instruments
+/// that have gone silent.
 fn estimate_all(
     plan: &Plan,
     estimator: &Estimator<'_, '_>,
     units: &[Option<&str>],
     judged: &Judged,
     required: Meaning,
+    now: Option<Timestamp>,
 ) -> (Vec<Estimated>, Vec<Undetermined>) {
     let table = estimator.table;
     let mut given = vec![(0_usize, false); table.quantities.len()];
@@ -373,6 +394,9 @@ fn estimate_all(
             continue;
         }
         let mut traces = traces(table, judged, quantity);
+        if let Some(now) = now {
+            leave_out_silent(plan, table, &mut traces, now);
+        }
         let meaning = if plan.is_required(name) { required } else { Meaning::Constant };
         if meaning == Meaning::Record {
             let asked = || plan.requirements.iter().filter(|asked| asked.quantity == *name);

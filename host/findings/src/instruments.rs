@@ -3,21 +3,22 @@
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::Timestamp;
 
 use crate::axioms::Judged;
 use crate::finding::{InstrumentSummary, LatestReading, Silence, Spot};
 use crate::requirements::{Carryover, Clock};
 use crate::table::Table;
-use crate::trace::INTERVALS_SEEN;
+use crate::trace::{INTERVALS_SEEN, Trace};
 
 /// Returns the instruments that are probed at a regular interval and have given no reading for more than
 /// [`INTERVALS_SEEN`] intervals.
 pub(crate) fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, carryover: &Carryover) -> Vec<Silence> {
-    let latest = table.latest();
+    let latest: BTreeMap<&str, _> = table.instruments.iter().copied().zip(table.latest()).collect();
     let mut silent = Vec::new();
     for (id, planned) in &plan.instruments {
         let Some(interval) = planned.probe_interval else { continue };
-        let heard = table.instruments.iter().position(|known| known == id).and_then(|rank| latest[rank]);
+        let heard = latest.get(id.as_str()).copied().flatten();
         // An instrument that duplicates another has no readings in the table, but it is not silent.
         if heard.is_none() && table.duplicates.keys().any(|(_, copy)| copy == id) {
             continue;
@@ -29,6 +30,21 @@ pub(crate) fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, carryover: &C
         }
     }
     silent
+}
+
+/// Removes the traces of the instruments that have missed [`INTERVALS_SEEN`] of their readings, unless all have. The
+/// old readings of such an instrument would pull an estimate away from the present.
+pub(crate) fn leave_out_silent(plan: &Plan, table: &Table<'_>, traces: &mut Vec<Trace<'_>>, now: Timestamp) {
+    let is_heard = |trace: &Trace<'_>| {
+        let planned = plan.instruments.get(table.instruments[trace.instrument as usize]);
+        let Some(interval) = planned.and_then(|planned| planned.probe_interval) else { return true };
+        // A sender may push less often than its instrument is observed.
+        let interval = trace.sampling_interval.map_or(interval, |own| own.max(interval));
+        now.since(trace.span.1) <= interval * INTERVALS_SEEN
+    };
+    if traces.iter().any(is_heard) {
+        traces.retain(is_heard);
+    }
 }
 
 pub(crate) fn summaries(

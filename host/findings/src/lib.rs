@@ -47,7 +47,6 @@ pub mod alarm;
 pub mod analysis;
 pub mod arbitration;
 pub mod arithmetic;
-
 pub mod axioms;
 pub mod belief;
 mod believing;
@@ -81,6 +80,7 @@ mod points;
 mod quantity_units;
 pub mod reading;
 mod reasons;
+mod refill;
 mod remarks;
 pub mod requirements;
 pub mod revisions;
@@ -93,13 +93,13 @@ mod witnesses;
 
 pub use axioms::language::check_expression;
 pub use calibration::{Correction, of_quantity as calibration_of};
-pub use conclude::{conclude, conclude_period, conclude_running, conclude_unless};
+pub use conclude::{conclude, conclude_period, conclude_running, conclude_unless, summarize};
 pub use derived::check_formula;
 pub use draft::Draft;
 pub use pairing::{PairedSeries, Pairs, pairs};
 pub use reading::{CLOCK_TOLERANCE, StepFailure};
-pub use requirements::{Carryover, Clock, ERROR_CODES, lead_in};
-
+pub use refill::Refill;
+pub use requirements::{Carryover, Clock, ClockSet, ERROR_CODES, lead_in};
 pub use table::{MAX_MAGNITUDE, MAX_READINGS};
 pub use trace::INTERVALS_SEEN;
 pub use units::{check_conversion, check_unit};

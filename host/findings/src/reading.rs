@@ -179,6 +179,9 @@ impl Observed {
     }
 }
 
+/// The name of the attribute that marks a reading as imported from an earlier system.
+pub const IMPORTED: &str = "inquisitor:imported";
+
 /// How far a clock may be off and still count as correct.
 pub const CLOCK_TOLERANCE: TimeSpan = TimeSpan::from_secs(5);
 

@@ -5,7 +5,7 @@
 //! calibration or interval changed is split in the same way. The second part starts with the allowance time
 //! that the first part has already used. Everything else continues across the edit.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
@@ -18,11 +18,19 @@ pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
 /// The text that starts the suffix of an edited requirement's or instrument's id. The id with this suffix
 /// names the version from before the edit.
 const EARLIER: &str = " (before edit ";
+/// The suffix of the id under which imported readings are judged.
+const IMPORTED: &str = " (imported)";
 
 /// Returns the manifest id of a requirement or an instrument, without the suffix that marks a part from an
 /// earlier revision.
 pub fn id_of(part: &str) -> &str {
+    let part = part.strip_suffix(IMPORTED).unwrap_or(part);
     part.split_once(EARLIER).map_or(part, |(id, _)| id)
+}
+
+/// Returns the name under which the imported readings of an instrument are judged and exported.
+pub fn imported(id: &str) -> String {
+    format!("{id}{IMPORTED}")
 }
 
 /// A plan that an edit replaced.
@@ -128,6 +136,46 @@ pub(crate) fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
 impl Combined {
     /// Merges the newest plan with the earlier plans in `replaced`, which are ordered oldest first.
     pub fn of(newest: &Plan, replaced: &[Replaced]) -> Self {
+        Self::merge(newest, replaced, |edit| format!("{EARLIER}{edit})"))
+    }
+
+    /// Like [`Self::of`], for a record that begins with imported readings of these instruments. The watch itself began
+    /// at `began`.
+    ///
+    /// The import counts as a revision before the first. That revision has no calibrations, accuracies or probe
+    /// intervals, because another system took the readings.
+    pub fn with_import(
+        newest: &Plan,
+        replaced: &[Replaced],
+        instruments: &BTreeSet<&str>,
+        began: Timestamp,
+    ) -> Self {
+        let mut plan = replaced.first().map_or(newest, |first| &first.plan).clone();
+        // An instrument that was added later takes its definition from the newest plan.
+        for id in instruments {
+            if let Some(added) = newest.instruments.get(*id).filter(|_| !plan.instruments.contains_key(*id)) {
+                plan.instruments.insert((*id).to_owned(), added.clone());
+                plan.steps
+                    .extend(newest.steps.iter().filter(|step| step.action.instrument() == Some(id)).cloned());
+                let own = |asked: &&Requirement| asked.instruments == [*id];
+                plan.requirements.extend(newest.requirements.iter().filter(own).cloned());
+            }
+        }
+        // An instrument without an import stays, so that the missing readings are seen.
+        for instrument in plan.instruments.values_mut() {
+            instrument.calibrations.clear();
+            instrument.parameters.remove("accuracy");
+            instrument.probe_interval = None;
+        }
+        let mut all = vec![Replaced { plan, until: began }];
+        all.extend_from_slice(replaced);
+        Self::merge(newest, &all, |edit| {
+            if edit == 1 { IMPORTED.to_owned() } else { format!("{EARLIER}{})", edit - 1) }
+        })
+    }
+
+    /// `suffix` gives the suffix of the ids from before an edit, whose number counts from 1.
+    fn merge(newest: &Plan, replaced: &[Replaced], suffix: impl Fn(usize) -> String) -> Self {
         let edits = Edits { replaced: replaced.to_vec(), stints: Stints::new() };
         let mut all = Self { plan: newest.clone(), renamed: Vec::new(), edits, rules: BTreeMap::new() };
         if replaced.is_empty() {
@@ -144,7 +192,7 @@ impl Combined {
             let end = |at: usize| replaced.get(at).map_or(Timestamp::MAX, |one| one.until);
             let time = at.checked_sub(1).map_or(Timestamp::MIN, end)..end(at);
             let label = |id: &str, is_taken: bool| {
-                if is_taken { format!("{id}{EARLIER}{})", at + 1) } else { id.to_owned() }
+                if is_taken { format!("{id}{}", suffix(at + 1)) } else { id.to_owned() }
             };
             for id in plan
                 .instruments

@@ -1,6 +1,6 @@
 //! Determines which instruments are expected to measure a quantity, even if they gave no reading.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::{Action, Plan};
 
@@ -37,7 +37,7 @@ pub(crate) fn measuring<'p>(
         gave_anything[instrument] = true;
         gave_it[instrument] |= Some(table.quantity[row as usize]) == number;
     }
-    let rank = |id: &str| table.instruments.iter().position(|known| *known == id);
+    let ranks: BTreeMap<&str, usize> = table.instruments.iter().copied().zip(0..).collect();
     let counting =
         plan.steps.iter().filter(|step| matches!(step.action, Action::Observe { counts: true, .. }));
     let observed: BTreeSet<&str> = counting.filter_map(|step| step.action.instrument()).collect();
@@ -47,7 +47,7 @@ pub(crate) fn measuring<'p>(
             observed.contains(id.as_str()) && !table.duplicates.contains_key(&(quantity, id.as_str()))
         })
         .filter(|(id, planned)| {
-            let gave = |what: &[bool]| rank(id).is_some_and(|rank| what[rank]);
+            let gave = |what: &[bool]| ranks.get(id.as_str()).is_some_and(|rank| what[*rank]);
             planned.declares(quantity)
                 || gave(&gave_it)
                 || (planned.measures_anything() && !gave(&gave_anything))

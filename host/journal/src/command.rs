@@ -234,6 +234,8 @@ pub enum Command {
         inquiry: InquiryId,
         /// The rows as JSON Lines, with one object for each row.
         rows: String,
+        /// The steps that get each row. Without routes, every step gets all rows.
+        routes: Option<Vec<Route>>,
         /// When the command was proposed.
         at: Timestamp,
     },
@@ -261,6 +263,15 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
+}
+
+/// Some rows of a push, and the steps that get them. A step has at most one route.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Route {
+    /// The positions of the steps in the plan.
+    pub steps: Vec<u32>,
+    /// The numbers of the lines, counted from 0, in ascending order.
+    pub lines: Vec<u32>,
 }
 
 impl Command {
@@ -294,6 +305,7 @@ impl Command {
             Self::Authorized { change, .. } => change.format(),
             Self::Submit { plan, .. } if plan.needs_format_10() => DataFormat::V10,
             Self::Abort { reason: Abort::Interrupted, .. }
+            | Self::Push { routes: Some(_), .. }
             | Self::Save { kind: SavedKind::FailedCleanup, .. } => DataFormat::V10,
             Self::CreateKey { key, .. } if key.push_to.is_some() || key.role == Role::Responder => {
                 DataFormat::V9

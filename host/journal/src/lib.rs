@@ -22,7 +22,7 @@ pub mod saved;
 mod traits;
 
 pub use self::call::{LogLevel, LogLine, Transcript, Usage};
-pub use self::command::{Applied, Command, Refusal};
+pub use self::command::{Applied, Command, Refusal, Route};
 pub use self::inquiry::{Abort, INTERRUPTED, Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::procedure::{OpenQuestion, OperatorAnswer};
 pub use self::record::{Attached, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult};

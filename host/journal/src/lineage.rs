@@ -10,7 +10,7 @@ use std::ops::Range;
 use inquisitor_codec::archive::Commitment;
 use inquisitor_findings::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_findings::finding::Verdict;
-use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};
 
 use crate::reports::InlineReports;
@@ -135,6 +135,10 @@ pub struct SeriesChunk {
     pub is_sealed: bool,
     /// The readings.
     pub chunk: Chunk,
+    /// The instrument that the readings were imported for, if they come from an earlier system. This field exists
+    /// since data format 10.
+    #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
+    pub imported_for: Option<String>,
 }
 
 /// Selects which chunks of a lineage to read.
@@ -156,6 +160,8 @@ pub struct StoredReadings {
     pub links: BTreeMap<InquiryId, Link>,
     /// The chunks.
     pub chunks: Vec<Chunk>,
+    /// The time of the earliest imported reading in these chunks.
+    pub imported_from: Option<Timestamp>,
 }
 
 /// The summary of a closed period, for lists of periods.
@@ -377,6 +383,15 @@ pub enum LineageChange {
         /// One commitment for each period in which the chunk has readings.
         commitments: Vec<Commitment>,
     },
+    /// Adds readings from before the watch began. They belong to no period.
+    Import {
+        /// The instrument whose history the readings are.
+        instrument: String,
+        /// The name of the file that they come from.
+        file: String,
+        /// The readings.
+        chunk: Chunk,
+    },
 }
 
 impl LineageChange {
@@ -385,6 +400,7 @@ impl LineageChange {
             Self::Archive { chunk: Some(chunk), .. }
             | Self::Commit { chunk: Some(chunk), .. }
             | Self::Append { chunk, .. }
+            | Self::Import { chunk, .. }
             | Self::Seal { chunk, .. } => vec![chunk],
             Self::ClosePeriod(closed) => vec![&closed.readings, &closed.rest],
             _ => Vec::new(),
@@ -401,6 +417,7 @@ impl LineageChange {
     /// Returns the oldest data format that supports the change.
     pub fn format(&self) -> DataFormat {
         match self {
+            Self::Import { .. } => DataFormat::V10,
             Self::Alarm(Transition::GoOn(..))
             | Self::Append { .. }
             | Self::Seal { .. }

@@ -42,6 +42,15 @@ impl Rounds {
         }
     }
 
+    /// Moves the schedule by whole intervals, so that `round` is the latest round that is due at `now`. A step that has
+    /// had nothing to read thus continues with the next number, and misses no round.
+    pub fn renumber(&mut self, round: u32, now: Timestamp) {
+        let interval = i128::from(self.interval.as_nanos().max(1));
+        let since_anchor = i128::from(now.as_nanos()) - i128::from(self.anchor.as_nanos());
+        let into_round = TimeSpan::from_nanos(u64::try_from(since_anchor.rem_euclid(interval)).unwrap_or(0));
+        self.anchor = now - into_round - self.interval * u64::from(round);
+    }
+
     /// Returns the time at which `round` is due. The result saturates at the latest possible timestamp, in
     /// the year 2262.
     pub fn start(&self, round: u32) -> Timestamp {

@@ -1,6 +1,7 @@
 //! The traits that the conductor implements. The conductor turns each [`Command`] into a committed, deterministic change, and
 //! callers only learn whether the change was accepted.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use async_trait::async_trait;
@@ -93,7 +94,7 @@ pub trait AttemptStore: Send + Sync {
 
 /// The interface of the conductor that the engine uses.
 #[async_trait]
-pub trait Journal: AttemptStore {
+pub trait Journal: AttemptStore + LineageStore {
     /// Commits a command. When this returns `Ok`, the change is durable and [`AttemptStore::inquiry`] shows
     /// it.
     ///
@@ -132,18 +133,10 @@ pub trait Journal: AttemptStore {
         Ok(Vec::new())
     }
 
-    /// Returns whether the readings of all continuous inquiries are archived as series that continue across
-    /// edits.
-    fn keeps_series(&self) -> bool {
-        self.format() >= DataFormat::V9 && self.lineages().is_ok()
-    }
-
-    /// Returns the store of alarms, pauses and periods.
-    ///
-    /// # Errors
-    /// If this journal does not support [`Command::Lineage`].
-    fn lineages(&self) -> Result<&dyn LineageStore, JournalError> {
-        Err(JournalError::Invalid("this journal keeps no alarms and no periods".to_owned()))
+    /// Returns the positions of the steps for which pushed rows are waiting.
+    async fn steps_with_rows(&self, inquiry: &InquiryId) -> Result<BTreeSet<usize>, JournalError> {
+        let _ = inquiry;
+        Ok(BTreeSet::new())
     }
 }
 

@@ -94,9 +94,8 @@ fn quoted(path: &[&str], value: &Value) -> Option<String> {
         ["requirements", _, "instruments"] => {
             Some(value.to_string().replace('"', "")).filter(|_| value.is_array())
         }
-        ["requirements", .., "min" | "max" | "hysteresis" | "risk"] | ["instruments", .., "accuracy"] => {
-            value.as_f64().map(|number| number.to_string())
-        }
+        ["requirements", .., "min" | "max" | "hysteresis" | "agree_within" | "risk"]
+        | ["instruments", .., "accuracy"] => value.as_f64().map(|number| number.to_string()),
         ["instruments", _, "plugin" | "version"] | ["period" | "time_zone"] => {
             value.as_str().map(str::to_owned)
         }

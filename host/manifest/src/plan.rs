@@ -137,6 +137,15 @@ impl Plan {
         self.sources().find(|source| matches!(source, Substrate::Push { .. }))
     }
 
+    /// Returns whether a step does nothing but turn pushed rows into readings, in each of its rounds. Such a step
+    /// needs only the rows that its `where` selects, and needs no round while it has no rows.
+    pub fn only_reads_pushed_rows(&self, step: &PlannedStep) -> bool {
+        let instrument = step.action.instrument().and_then(|id| self.instruments.get(id));
+        instrument.is_some_and(|instrument| instrument.plugin == "table")
+            && self.probe_interval(step).is_some()
+            && matches!(self.source_of_step(step), Some(Substrate::Push { .. }))
+    }
+
     /// Returns the SHA-256 digests of the blobs that are needed to run the plan, in ascending order. These
     /// blobs are the plugin components and the files that were sent with the manifest.
     pub fn blobs(&self) -> BTreeSet<&Digest> {

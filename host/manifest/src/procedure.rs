@@ -84,6 +84,7 @@ impl Plan {
             || self.execution.resume.is_some()
             || self.execution.hold_devices.is_some()
             || self.uses_certificates()
+            || self.requirements.iter().any(|asked| asked.agree_within().is_some())
     }
 }
 

@@ -136,11 +136,9 @@ impl Batch {
             };
             let delivery = Delivery { last, is_closed: was_closed || notices.contains(&Notice::Closed) };
             let mut changes = Vec::new();
-            if sender.conductor.keeps_series() {
-                for notice in notices {
-                    let receipt = Receipt { receiver: self.to.label.clone(), notice, at };
-                    changes.push(LineageChange::Receipt { alarm: alarm.id, receipt });
-                }
+            for notice in notices {
+                let receipt = Receipt { receiver: self.to.label.clone(), notice, at };
+                changes.push(LineageChange::Receipt { alarm: alarm.id, receipt });
             }
             changes.push(LineageChange::Notified {
                 alarm: alarm.id,
@@ -161,10 +159,7 @@ impl Batch {
 
 /// Removes a verdict notice from the queue.
 pub(super) async fn discard_verdict(sender: &Sender, tenant: &str, name: &str) -> Result<(), JournalError> {
-    if sender.unsaved.lock().extract_if(.., |one| one.name == name).count() == 0 {
-        sender.conductor.propose(Command::discard(SavedKind::Verdict, tenant, name)).await?;
-    }
-    Ok(())
+    sender.conductor.propose(Command::discard(SavedKind::Verdict, tenant, name)).await.map(drop)
 }
 
 /// Sends a test notice immediately, bypassing the queue. `by` is the name of the person who requested the

@@ -6,6 +6,7 @@ use inquisitor_journal::lineage::Notice;
 use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_values::{TimeSpan, Timestamp};
 
+use crate::ages::Ages;
 use crate::recipient::Recipient;
 
 /// How long the host keeps trying to deliver an alarm's notices after the alarm has closed.
@@ -21,6 +22,7 @@ pub(super) struct Situation<'a> {
     pub(super) is_running: bool,
     pub(super) pauses: &'a [Pause],
     pub(super) now: Timestamp,
+    pub(super) ages: &'a Ages,
 }
 
 impl Situation<'_> {
@@ -32,7 +34,7 @@ impl Situation<'_> {
             .pauses
             .iter()
             .any(|pause| pause.lasts_at(self.now) && pause.covers(&alarm.incident.topic.subject));
-        let is_time = |since: Timestamp, wait: TimeSpan| since + wait <= self.now && !is_paused;
+        let is_time = |since: Timestamp, wait: TimeSpan| self.ages.of(since, self.now) >= wait && !is_paused;
         let Some(delivery) = one.deliveries.get(&to.key) else {
             let is_its_turn =
                 to.after.is_none_or(|after| self.may_escalate(one, to) && is_time(alarm.opened, after));
@@ -151,7 +153,8 @@ mod tests {
     }
 
     fn to(now: Timestamp, to: Recipient, pauses: &[Pause], one: &Unsettled) -> (Vec<Notice>, bool) {
-        let situation = Situation { remind: TimeSpan::from_nanos(100), is_running: true, pauses, now };
+        let ages = &Ages::new();
+        let situation = Situation { remind: TimeSpan::from_nanos(100), is_running: true, pauses, now, ages };
         (situation.due(one, &to), situation.is_settled(one, &[to]))
     }
 

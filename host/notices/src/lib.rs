@@ -7,6 +7,7 @@
 //! `outbox` reads the pending notices, using the rules in `due`. `scheduler` decides when each `batch`
 //! starts. A batch composes its `message` and passes it to one of the `services`.
 
+mod ages;
 mod batch;
 mod due;
 mod message;

@@ -165,10 +165,11 @@ impl Item {
         let incident = &self.alarm().incident;
         let cause = incident.topic.cause;
         let since = self.clock(incident.since, now);
-        let state = incident.limit.map_or_else(
-            || "no reading".to_owned(),
-            |limit| format!("{} {}", cause.name(), wording::alarm::value(incident, limit)),
-        );
+        let state = match incident.limit {
+            Some(limit) => format!("{} {}", cause.name(), wording::alarm::value(incident, limit)),
+            None if cause == AlarmCause::Disagrees => "disagreement with the other instruments".to_owned(),
+            None => "no reading".to_owned(),
+        };
         let what = match (alarm.closing, alarm.readings()) {
             (None, None) => format!("{state} since {since}"),
             (None, Some(seen)) if (Some(seen.latest) > incident.limit) == (cause == AlarmCause::Above) => {
@@ -181,11 +182,12 @@ impl Item {
                 let end = closing.value.map_or_else(
                     || "no longer watched".to_owned(),
                     |value| {
-                        format!(
-                            "{} {}",
-                            if seen.is_some() { "back at" } else { "reads again, at" },
-                            wording::alarm::value(incident, value)
-                        ) + self.breach(value)
+                        let recovery = match cause {
+                            AlarmCause::Above | AlarmCause::Below => "back at",
+                            AlarmCause::NoData => "reads again, at",
+                            AlarmCause::Disagrees => "agrees again, at",
+                        };
+                        format!("{recovery} {}{}", wording::alarm::value(incident, value), self.breach(value))
                     },
                 );
                 let peak = seen

@@ -17,6 +17,7 @@ use inquisitor_report::failed_cleanups;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use serde_json::json;
 
+use crate::ages::Ages;
 use crate::batch::{Batch, Content, discard_verdict};
 use crate::due::Situation;
 use crate::message::Item;
@@ -34,6 +35,7 @@ pub(super) struct Outbox {
     /// A cache of inquiries in two generations: the inquiries that the current pass over the outbox has used,
     /// and those that the previous pass used.
     inquiries: [HashMap<InquiryId, Arc<Inquiry>>; 2],
+    ages: Ages,
 }
 
 impl Outbox {
@@ -42,11 +44,13 @@ impl Outbox {
             sender: Arc::new(sender),
             before_start: Outage { until: Timestamp::now() },
             inquiries: Default::default(),
+            ages: Ages::new(),
         }
     }
 
     pub(super) async fn all(&mut self) -> Result<Batches, JournalError> {
         self.inquiries[1] = std::mem::take(&mut self.inquiries[0]);
+        self.ages.begin_pass();
         let mut batches = self.verdicts().await?;
         self.alarms(&mut batches).await?;
         let named = self.sender.conductor.all_saved::<NamedReceiver>(None)?.into_iter();
@@ -71,9 +75,7 @@ impl Outbox {
     pub(super) async fn verdicts(&mut self) -> Result<Batches, JournalError> {
         let sender = self.sender.clone();
         let mut batches = Batches::new();
-        let unsaved = sender.unsaved.lock().clone();
-        for Saved { tenant, name, value: notice, .. } in [unsaved, sender.conductor.all_saved(None)?].concat()
-        {
+        for Saved { tenant, name, value: notice, .. } in sender.conductor.all_saved(None)? {
             let VerdictNotice { inquiry: id, webhook, interim, before } = notice;
             let Some(stage) = sender.conductor.summary(&id).await?.map(|summary| summary.stage) else {
                 discard_verdict(&sender, &tenant, &name).await?;
@@ -140,10 +142,7 @@ impl Outbox {
     async fn outages(&self, alarms: &[Unsettled]) -> Result<HashMap<u64, (Outage, bool)>, JournalError> {
         let conductor = &self.sender.conductor;
         let name = self.before_start.until.as_nanos().to_string();
-        for one in alarms
-            .iter()
-            .filter(|one| conductor.keeps_series() && self.before_start.explains(&one.stored.alarm))
-        {
+        for one in alarms.iter().filter(|one| self.before_start.explains(&one.stored.alarm)) {
             if conductor.saved::<Outage>(&one.stored.tenant, &name)?.is_none() {
                 conductor.propose(Command::save(&one.stored.tenant, &name, &self.before_start)).await?;
             }
@@ -183,6 +182,7 @@ impl Outbox {
                 is_running: conductor.outline(&newest).await?.is_some_and(|outline| outline.running),
                 pauses: &conductor.pauses(&newest, Timestamp::now()).await?,
                 now: Timestamp::now(),
+                ages: &self.ages,
             };
             let recipients = Recipient::of_alarms(&conductor, &inquiry)?;
             settled.extend(alarms.iter().filter(|one| situation.is_settled(one, &recipients)));

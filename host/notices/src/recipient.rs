@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::{Engine, UnsavedNotices};
+use inquisitor_engine::Engine;
 use inquisitor_journal::{Inquiry, JournalError};
 use inquisitor_manifest::digest;
 use inquisitor_manifest::spec::{Receiver, Target};
@@ -19,7 +19,6 @@ use crate::services::{Channel, Undelivered};
 /// The parts of a host that are needed to send notices. `inquisitor run` also provides them.
 pub struct Sender {
     pub(super) conductor: Arc<Conductor>,
-    pub(super) unsaved: Arc<UnsavedNotices>,
     egress: Egress,
     pages: PagesAddress,
 }
@@ -37,12 +36,7 @@ pub struct PagesAddress {
 impl Sender {
     /// A sender whose notices link to these pages.
     pub fn new(conductor: Arc<Conductor>, engine: &Engine, pages: PagesAddress) -> Self {
-        Self {
-            conductor,
-            unsaved: engine.unsaved_notices(),
-            egress: engine.executor().host().egress.clone(),
-            pages,
-        }
+        Self { conductor, egress: engine.executor().host().egress.clone(), pages }
     }
 }
 

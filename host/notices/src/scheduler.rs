@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::Engine;
+use inquisitor_engine::{Engine, SERIES_FORMAT};
 use inquisitor_journal::saved::SavedKind;
-use inquisitor_journal::{Command, Journal as _, JournalError};
+use inquisitor_journal::{AttemptStore as _, Command, Journal as _, JournalError};
 use inquisitor_resources::shares::Shares;
 use inquisitor_values::Timestamp;
 use prometheus::IntGauge;
@@ -139,6 +139,10 @@ impl Scheduler {
     }
 
     async fn round(&mut self) -> Result<(), JournalError> {
+        // Deliveries cannot be recorded in an older data format. The watches wait for the same switch.
+        if self.outbox.sender.conductor.format() < SERIES_FORMAT {
+            return Ok(());
+        }
         // Collect the finished batches before reading the outbox, so that the outbox reflects every delivery
         // that they recorded.
         self.collect().await;
@@ -146,11 +150,9 @@ impl Scheduler {
         let changes = self.changed_failures(&batches);
         self.start(batches);
         let conductor = &self.outbox.sender.conductor;
-        if conductor.keeps_series() {
-            futures::future::try_join_all(changes?.into_iter().map(|change| conductor.propose(change)))
-                .await?;
-        }
-        Ok(())
+        futures::future::try_join_all(changes?.into_iter().map(|change| conductor.propose(change)))
+            .await
+            .map(drop)
     }
 
     async fn collect(&mut self) {

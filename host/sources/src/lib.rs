@@ -34,6 +34,7 @@ pub use self::data::{Data, FileCopy, blob_of_tenant, file_read, without_tenant};
 pub use self::failure::{ReadError, file_failure, redact_losses};
 pub use self::local::{open_contents, open_file, open_local};
 pub use self::mqtt::{listen_for_instrument, preview_mqtt};
+pub use self::push::Router;
 pub use self::seed::seed;
 pub use self::shared::broker::keeps_listening;
 pub use self::shared::subprocess::CHILD;

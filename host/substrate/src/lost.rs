@@ -46,6 +46,11 @@ impl Marker {
         Self { from: 0, until: 0, cause, labels: BTreeMap::new(), has_all_labels: false, columns: None }
     }
 
+    /// Returns the marker that a stored row is, or `None` for an ordinary row.
+    pub fn of_row(row: &serde_json::Value) -> Option<Self> {
+        Self::deserialize(row.get(MEMBER)?).ok()
+    }
+
     /// Widens this marker so that it also stands for the rows of `other`.
     fn absorb(&mut self, other: Self) {
         self.from = self.from.min(other.from);

@@ -1,5 +1,6 @@
 //! A journal in memory, with the same rules for leases and records as a conductor.
 
+use crate::series::Series;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard};
@@ -20,6 +21,7 @@ pub const EPOCH: Timestamp = Timestamp::from_secs(1_800_000_000);
 pub struct MemoryJournal {
     inquiries: Mutex<BTreeMap<InquiryId, Inquiry>>,
     blobs: Mutex<BTreeMap<Digest, Vec<u8>>>,
+    pub(crate) series: Mutex<BTreeMap<InquiryId, Series>>,
     /// A log of the applied commands. Each entry has the command's name, step and round.
     pub log: Mutex<Vec<String>>,
     /// How many of the next proposals fail with "no leader".
@@ -61,6 +63,29 @@ impl MemoryJournal {
     }
 
     fn apply(&self, command: Command) -> Result<Applied, Refusal> {
+        match command {
+            Command::Round { inquiry, step, round, token, executor, record } => {
+                let attempt = token.attempt;
+                let at = record.started;
+                self.apply_to_inquiry(Command::Lease {
+                    inquiry: inquiry.clone(),
+                    step,
+                    round,
+                    attempt,
+                    executor,
+                    at,
+                })?;
+                self.apply_to_inquiry(Command::Record { inquiry, step, round, token, record, is_final: true })
+            }
+            Command::Lineage { inquiry, change, at } => {
+                self.series.lock().unwrap().entry(inquiry).or_default().apply(change, at);
+                Ok(Applied::Done)
+            }
+            command => self.apply_to_inquiry(command),
+        }
+    }
+
+    fn apply_to_inquiry(&self, command: Command) -> Result<Applied, Refusal> {
         let (id, line) = match &command {
             Command::Lease { inquiry, step, round, .. } => {
                 (inquiry, format!("lease {inquiry} {step} {round}"))
@@ -204,7 +229,7 @@ impl Journal for MemoryJournal {
             return Err(JournalError::Unavailable("no leader".to_owned()));
         }
         self.use_format(command.format()).await?;
-        let is_unanswered = matches!(command, Command::Record { round, .. } if Some(round) == *self.unanswered_round.lock().unwrap());
+        let is_unanswered = matches!(command, Command::Record { round, .. } | Command::Round { round, .. } if Some(round) == *self.unanswered_round.lock().unwrap());
         let applied = self.apply(command).unwrap_or_else(Applied::Refused);
         if is_unanswered { std::future::pending().await } else { Ok(applied) }
     }

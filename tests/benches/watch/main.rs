@@ -2,12 +2,14 @@
 //! - `polled`: 300 HTTP sensors every second, beside Prometheus with an alert rule on the same sensors, and the time to an alarm;
 //! - `many`: 1,500 such sensors;
 //! - `pushed`: 50,000 rows a second;
+//! - `wide`: 1,000 sensors that each push once a minute, in one watch and in ten, and the page "Now";
 //! - `year`: the chart of one sensor's year.
 //!
 //! Arguments choose among these, and `WATCH_SECONDS` shortens the run. `cargo xtask bench watch` provides Prometheus and the binary.
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
 mod sensors;
+mod wide;
 mod year;
 
 use std::process::{Child, Command, Stdio};
@@ -42,6 +44,11 @@ fn main() {
     }
     if wants("pushed") {
         pushed(50_000, seconds / 5);
+    }
+    if wants("wide") {
+        for watches in [1, 10] {
+            wide::run(watches, seconds);
+        }
     }
     if wants("year") {
         chart_of_a_year();

@@ -114,89 +114,90 @@ fn assert_whole(folder: TempDir, format: u16) {
     let verified = run(["ledger", "verify", export.to_str().unwrap()]);
     assert_eq!(verified.code, 0, "{}", verified.stderr);
 
-    // Nothing here needs a later format, so the release could still open the directory.
+    // A watch needs format 9. Nothing here needs a later one.
+    let format = format.max(9);
     assert_eq!(document(&server, "/raft/status")["data_format"], format);
     let marker = std::fs::read_to_string(server.folder().join("data/inquisitor-data")).unwrap();
     assert_eq!(marker, format!("inquisitor data directory, format {format}\n"));
 }
 
 #[test]
-fn a_directory_of_format_1_opens_whole_as_format_2() {
+fn a_directory_of_format_1_opens_whole() {
     assert_whole(unpack(1), 2);
 }
 
 #[test]
-fn a_backup_of_format_1_is_restored_whole_as_format_2() {
+fn a_backup_of_format_1_is_restored_whole() {
     assert_whole(restore(1), 2);
 }
 
 #[test]
-fn a_directory_of_format_2_opens_whole_and_keeps_its_format() {
+fn a_directory_of_format_2_opens_whole() {
     assert_whole(unpack(2), 2);
 }
 
 #[test]
-fn a_backup_of_format_2_is_restored_whole_and_keeps_its_format() {
+fn a_backup_of_format_2_is_restored_whole() {
     assert_whole(restore(2), 2);
 }
 
 #[test]
-fn a_directory_of_format_3_opens_whole_and_keeps_its_format() {
+fn a_directory_of_format_3_opens_whole() {
     assert_whole(unpack(3), 3);
 }
 
 #[test]
-fn a_backup_of_format_3_is_restored_whole_and_keeps_its_format() {
+fn a_backup_of_format_3_is_restored_whole() {
     assert_whole(restore(3), 3);
 }
 
 #[test]
-fn a_directory_of_format_4_opens_whole_and_keeps_its_format() {
+fn a_directory_of_format_4_opens_whole() {
     assert_whole(unpack(4), 4);
 }
 
 #[test]
-fn a_backup_of_format_4_is_restored_whole_and_keeps_its_format() {
+fn a_backup_of_format_4_is_restored_whole() {
     assert_whole(restore(4), 4);
 }
 
 #[test]
-fn a_directory_of_format_5_opens_whole_and_keeps_its_format() {
+fn a_directory_of_format_5_opens_whole() {
     assert_whole(unpack(5), 5);
 }
 
 #[test]
-fn a_backup_of_format_5_is_restored_whole_and_keeps_its_format() {
+fn a_backup_of_format_5_is_restored_whole() {
     assert_whole(restore(5), 5);
 }
 
 #[test]
-fn a_directory_of_format_6_opens_whole_and_keeps_its_format() {
+fn a_directory_of_format_6_opens_whole() {
     assert_whole(unpack(6), 6);
 }
 
 #[test]
-fn a_backup_of_format_6_is_restored_whole_and_keeps_its_format() {
+fn a_backup_of_format_6_is_restored_whole() {
     assert_whole(restore(6), 6);
 }
 
 #[test]
-fn a_directory_of_format_7_opens_whole_and_keeps_its_format() {
+fn a_directory_of_format_7_opens_whole() {
     assert_whole(unpack(7), 7);
 }
 
 #[test]
-fn a_backup_of_format_7_is_restored_whole_and_keeps_its_format() {
+fn a_backup_of_format_7_is_restored_whole() {
     assert_whole(restore(7), 7);
 }
 
 #[test]
-fn a_directory_of_format_8_opens_whole_and_keeps_its_format() {
+fn a_directory_of_format_8_opens_whole() {
     assert_whole(unpack(8), 8);
 }
 
 #[test]
-fn a_backup_of_format_8_is_restored_whole_and_keeps_its_format() {
+fn a_backup_of_format_8_is_restored_whole() {
     assert_whole(restore(8), 8);
 }
 

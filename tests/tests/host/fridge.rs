@@ -44,6 +44,14 @@ pub(crate) fn read(server: &Server, id: &str, value: f64) {
     });
 }
 
+/// Pushes a row again and again, until a history of 16 rounds has dropped the first ones.
+pub(crate) fn fill_history(server: &Server, id: &str, row: &Value) {
+    server.until("more rounds than the history keeps", || {
+        push(server, id, row);
+        (json(server, &format!("inquiry show {id}"))["step_details"][0]["round"].as_u64()? > 20).then_some(())
+    });
+}
+
 /// The bodies of the ledger entries of this kind.
 pub(crate) fn entries(server: &Server, kind: &str) -> Vec<Value> {
     let page: Value =

@@ -25,6 +25,7 @@ mod held;
 mod hook;
 mod installed;
 mod large;
+mod late;
 mod manual;
 mod metrics;
 mod mqtt;

@@ -4,7 +4,7 @@ use inquisitor_tests::server::Server;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-use crate::fridge::{FRIDGE, entries, json, push, read, submit, succeeded};
+use crate::fridge::{FRIDGE, entries, fill_history, json, push, read, submit, succeeded};
 use crate::proof::support::{export, verify};
 
 /// A zone in which it is never near midnight while a test runs.
@@ -20,7 +20,7 @@ pub(crate) fn periods(server: &Server, id: &str, count: usize) -> Vec<Value> {
 }
 
 /// A host whose inquiry has read 4.5 °C shortly before midnight, the inquiry's id, and that midnight.
-fn shortly_before_midnight(reports: &str) -> (Server, String, Timestamp) {
+pub(crate) fn shortly_before_midnight(reports: &str) -> (Server, String, Timestamp) {
     // The time zone decides when midnight is. A machine that is too slow for a near midnight gets a later one.
     for seconds in [4, 20, 100] {
         let server = Server::with(&["--artifact-dir", reports]);
@@ -68,6 +68,7 @@ fn a_day_ends_at_midnight_with_all_its_readings_and_a_dated_report() {
         inquisitor_manifest::digest(&delivered)
     );
 
+    fill_history(&server, &id, &json!({ "temperature": 5 }));
     let proved = verify(&export(&server, &id, &["--period", name]), &[]);
     assert!(proved["proved"].to_string().contains("it was drawn again"), "{proved:#}");
     assert!(

@@ -3,9 +3,9 @@
 use inquisitor_tests::server::Server;
 use serde_json::{Value, json};
 
-use crate::fridge::{FRIDGE, entries, json, read, submit, succeeded};
+use crate::fridge::{FRIDGE, entries, fill_history, json, read, submit, succeeded};
 
-fn text(server: &Server, path: &str) -> String {
+pub(crate) fn text(server: &Server, path: &str) -> String {
     String::from_utf8(server.ask("GET", path, b"").unwrap_or_else(|| panic!("{path}"))).unwrap()
 }
 
@@ -15,14 +15,11 @@ pub(crate) fn column(table: &str, name: &str) -> Vec<String> {
     reader.records().map(|row| row.unwrap()[at].to_owned()).collect()
 }
 
-/// A watch without periods. Its history has dropped 4.4 °C, and 7.7 °C came after an edit that added an offset of 0.8 K.
+/// A watch without periods. Its history has dropped the round that brought 4.4 °C, and 7.7 °C came after an edit that added an offset of 0.8 K.
 fn recalibrated() -> Server {
     let (server, manifest) = (Server::start(), format!("{FRIDGE}execution: {{ history: 16 }}\n"));
     submit(&server, &manifest, &[]);
-    read(&server, "fridge", 4.4);
-    server.until("a history without it", || {
-        (!text(&server, "/v1/inquiries/fridge/readings").contains("\"value\"")).then_some(())
-    });
+    fill_history(&server, "fridge", &json!({ "time": jiff::Timestamp::now(), "temperature": 4.4 }));
     submit(
         &server,
         &manifest.replace("type: table,", "type: table, calibration: { offset: 0.8 },"),

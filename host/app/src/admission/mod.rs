@@ -7,6 +7,7 @@
 pub mod alarms;
 mod authorize;
 mod files;
+pub mod imports;
 mod inputs;
 pub mod keys;
 pub mod plugins;

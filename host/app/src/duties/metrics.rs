@@ -42,10 +42,14 @@ async fn sample(app: &App) {
             gauges.voters.set(gauge(status.members.iter().filter(|member| member.voter).count() as u64));
             // Reset the gauge first, because members can join and leave, and only the leader knows their lag.
             gauges.peer_lag.reset();
+            gauges.peer_clock_offset.reset();
             for member in &status.members {
                 app.metrics.member(&member.name);
             }
             for member in status.members.iter().filter(|member| member.name != status.name) {
+                if let Some(offset) = member.clock_offset_ms {
+                    gauges.peer_clock_offset.with_label_values(&[&member.name]).set(offset / 1000);
+                }
                 if let Some(lag) = member.lag {
                     gauges.peer_lag.with_label_values(&[&member.name]).set(gauge(lag));
                 }

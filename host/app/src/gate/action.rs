@@ -29,6 +29,8 @@ pub enum Action {
     InquiryRemove,
     /// Pushing rows to an inquiry that accepts them.
     InquiryPush,
+    /// Adding the history of an earlier system to a watch.
+    InquiryImport,
     /// Acknowledging an alarm.
     AlarmAcknowledge,
     /// Planning a pause of alarms, and ending one.
@@ -78,6 +80,7 @@ impl Action {
             InquiryAnswer => "inquiry.answer",
             InquiryRemove => "inquiry.remove",
             InquiryPush => "inquiry.push",
+            InquiryImport => "inquiry.import",
             AlarmAcknowledge => "alarm.acknowledge",
             AlarmPause => "alarm.pause",
             CleanupAcknowledge => "cleanup.acknowledge",
@@ -108,7 +111,7 @@ impl Action {
             InquirySubmit | InquiryCancel | InquiryAnswer | InquiryPush | ReceiverTest => {
                 &[Admin, Operator, Submitter]
             }
-            InquiryRemove | ReceiverManage => &[Admin, Operator],
+            InquiryRemove | InquiryImport | ReceiverManage => &[Admin, Operator],
             LedgerRead | ReceiverRead => &[Admin, Operator, Submitter, Auditor],
             ManifestRead => &[Admin, Operator, Auditor],
             TenantRead | KeyRead => &[Admin, Auditor],
@@ -130,6 +133,7 @@ impl Action {
                 | InquiryAnswer
                 | InquiryRemove
                 | InquiryPush
+                | InquiryImport
                 | AlarmAcknowledge
                 | AlarmPause
                 | CleanupAcknowledge

@@ -15,6 +15,7 @@ pub struct Gauges {
     pub(crate) applied_index: IntGauge,
     pub(crate) snapshot_index: IntGauge,
     pub(crate) peer_lag: IntGaugeVec,
+    pub(crate) peer_clock_offset: IntGaugeVec,
     pub(crate) voters: IntGauge,
     pub(crate) voters_reachable: IntGauge,
     pub(crate) data_ephemeral: IntGauge,
@@ -72,6 +73,11 @@ impl Gauges {
             peer_lag: add.gauges(
                 "inquisitor_raft_peer_lag_entries",
                 "Entries of the log that a member is not known to hold; on the leader alone.",
+                &["peer"],
+            )?,
+            peer_clock_offset: add.gauges(
+                "inquisitor_raft_peer_clock_offset_seconds",
+                "Whole seconds by which a member's clock is ahead of the leader's; on the leader alone.",
                 &["peer"],
             )?,
             voters: add.gauge("inquisitor_raft_voters", "Members that vote, as this member knows them.")?,

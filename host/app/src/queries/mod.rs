@@ -20,6 +20,7 @@ pub mod plan;
 pub mod plugin_use;
 pub mod plugins;
 pub mod procedures;
+pub mod pushes;
 pub mod range;
 pub mod readings;
 pub mod receivers;

@@ -109,14 +109,37 @@ pub fn details<'a>(
 ) -> BoxFuture<'a, Result<PeriodDetails>> {
     Box::pin(async move {
         match find(app, principal, id, name, Purpose::Finding).await? {
-            Found::Drawn(drawn) => {
-                Ok(PeriodDetails { period: drawn.0.period.into(), finding: drawn.0.finding })
-            }
+            Found::Drawn(drawn) => Ok(PeriodDetails {
+                period: drawn.0.period.into(),
+                finding: drawn.0.finding,
+                late_readings: 0,
+            }),
             Found::Closed(period) => {
-                Ok(PeriodDetails { finding: finding(app, id, &period).await?, period: period.into() })
+                let finding = finding(app, id, &period).await?;
+                let late_readings = late_readings(app, principal, id, &period).await?;
+                Ok(PeriodDetails { finding, late_readings, period: period.into() })
             }
         }
     })
+}
+
+async fn late_readings(
+    app: &App,
+    principal: &Principal,
+    id: &InquiryId,
+    period: &lineage::Period,
+) -> Result<u64> {
+    let journal = app.conductor.as_ref();
+    let times = period.from..period.until;
+    // Only the newest inquiry can have rounds that are not archived yet.
+    let newest = app.conductor.lineage(id).await?.1.newest;
+    let revisions = Revisions::of(journal, &newest, &(Timestamp::MAX..Timestamp::MAX)).await?;
+    let reader = SeriesReader::open(journal, &revisions, Chunks::Touching(times.clone()), None).await?;
+    let _room =
+        super::recent::room(app, principal, usize::try_from(reader.at_most(&times)).unwrap_or(usize::MAX))
+            .await;
+    let own = app.conductor.period_readings(id, period.until).await?;
+    Ok(reader.late_readings(journal, times, own).await?)
 }
 
 async fn finding(app: &App, id: &InquiryId, period: &lineage::Period) -> Result<Finding> {

@@ -1,12 +1,14 @@
 //! Reads the latest readings of an inquiry, and applies the same calibrations and axioms as its finding does.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_engine::{Revisions, observed_in};
+use inquisitor_engine::{Revisions, SeriesReader, observed_for, observed_in};
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::Observed;
+use inquisitor_findings::revisions::Combined;
 use inquisitor_journal::LineageStore as _;
-use inquisitor_journal::lineage::Link;
+use inquisitor_journal::lineage::{Chunks, Link};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_resources::shares::Share;
 use inquisitor_values::{InquiryId, Timestamp};
@@ -44,24 +46,12 @@ pub(super) async fn latest<T: Send + 'static>(
     });
     let steps: Vec<_> = steps.collect();
     let mut records = Vec::new();
-    let earlier = predecessors(app, id, &plan).await?;
+    let mut lacking = BTreeSet::new();
     for (position, step) in &steps {
         let rounds = depth.rounds.div_ceil(steps.len());
-        let mut attempts = app.conductor.attempts(id, *position, 0..=u32::MAX, rounds, true).await?;
-        for (id, before) in &earlier {
-            // Use a predecessor's rounds only if its calibrations are the same, because all readings are
-            // corrected with the current calibration.
-            let is_alike = |id: &str| {
-                let [old, new] =
-                    [before, &plan].map(|plan| plan.instruments.get(id).map(|one| &one.calibrations));
-                old == new
-            };
-            let same = before.steps.iter().position(|old| old.name == step.name && old.action == step.action);
-            let Some(position) = same.filter(|_| step.action.instrument().is_some_and(is_alike)) else {
-                break;
-            };
-            let lacking = rounds.min(plan.execution.history as usize).saturating_sub(attempts.len());
-            attempts.extend(app.conductor.attempts(id, position, 0..=u32::MAX, lacking, true).await?);
+        let attempts = app.conductor.attempts(id, *position, 0..=u32::MAX, rounds, true).await?;
+        if attempts.len() < rounds.min(plan.execution.history as usize) {
+            lacking.extend(step.action.instrument());
         }
         let first = records.len();
         let mut readings = 0;
@@ -74,24 +64,42 @@ pub(super) async fn latest<T: Send + 'static>(
         }
         records[first..].reverse();
     }
-    let readings = records.iter().map(|(_, record)| record.result.readings()).sum();
-    let room = room(app, principal, readings).await;
-    let mut observed = Vec::with_capacity(records.len());
+    let mut observed = before_the_edit(app, id, &plan, &lacking).await?;
+    let in_records: usize = records.iter().map(|(_, record)| record.result.readings()).sum();
+    let in_series: usize = observed.iter().map(|one| one.observation.len()).sum();
+    let room = room(app, principal, in_records + in_series).await;
     for (step, record) in records {
         observed.extend(observed_in(app.conductor.as_ref(), step, &record).await?);
     }
     judged(app, principal, plan, observed, room, take).await
 }
 
-/// Returns the predecessors of a running inquiry, newest first, as far back in time as its history can reach.
-/// Their rounds fill the part of the history that lies before the inquiry began.
-async fn predecessors(app: &App, id: &InquiryId, plan: &Plan) -> Result<Vec<(InquiryId, Plan)>> {
-    if !matches!(app.conductor.lineage(id).await?.0, Link { takeover: Some(_), successor: None, .. }) {
+/// Returns the latest readings of these instruments from before a running inquiry took over, as far back as its history
+/// can reach. Readings under another calibration are left out.
+async fn before_the_edit(
+    app: &App,
+    id: &InquiryId,
+    plan: &Plan,
+    instruments: &BTreeSet<&str>,
+) -> Result<Vec<Observed>> {
+    let journal = app.conductor.as_ref();
+    let is_running_edit =
+        matches!(journal.lineage(id).await?.0, Link { takeover: Some(_), successor: None, .. });
+    if instruments.is_empty() || !is_running_edit {
         return Ok(Vec::new());
     }
     let from = Timestamp::now() - plan.longest_interval() * plan.execution.history.into();
-    let earlier = Revisions::of(app.conductor.as_ref(), id, &(from..Timestamp::MAX)).await?.earlier;
-    Ok(earlier.iter().rev().map(|one| (one.id.clone(), one.plan.clone())).collect())
+    let mut revisions = Revisions::of(journal, id, &(from..Timestamp::MAX)).await?;
+    let question = Combined::of(plan, &revisions.replaced());
+    let times = from..revisions.newest.submitted;
+    let Some(predecessor) = revisions.earlier.pop() else { return Ok(Vec::new()) };
+    revisions.newest = predecessor;
+
+    let reader = SeriesReader::open(journal, &revisions, Chunks::Touching(times.clone()), None).await?;
+    let latest = reader.latest_window(&times);
+    let mut observed = observed_for(reader.read(journal, latest, u64::MAX).await?, &question);
+    observed.retain(|one| instruments.contains(one.instrument.as_str()));
+    Ok(observed)
 }
 
 pub(super) async fn plan(app: &App, id: &InquiryId) -> Result<Plan> {

@@ -58,6 +58,7 @@ fn member(status: MemberStatus) -> Member {
         last_contact_ms: status.last_contact_ms,
         problem: status.problem,
         newest_format: status.newest_format,
+        clock_offset_ms: status.clock_offset_ms,
     }
 }
 

@@ -6,6 +6,7 @@ pub(crate) mod check;
 pub(crate) mod client;
 pub(crate) mod context;
 pub(crate) mod example;
+pub(crate) mod import;
 pub(crate) mod inputs;
 pub(crate) mod ledger;
 pub(crate) mod monitoring;
@@ -27,6 +28,7 @@ use check::Check;
 use client::{InquiryArgs, KeyArgs, PolicyCommand, RaftArgs, Submit, TenantArgs};
 use context::ContextCommand;
 use example::Example;
+use import::Import;
 pub(crate) use inputs::Inputs;
 use ledger::Ledger;
 use monitoring::{AlarmCommand, PauseCommand, PeriodCommand, ReceiverArgs, Report};
@@ -187,6 +189,7 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Period(PeriodCommand),
     Report(Report),
+    Import(Box<Import>),
     Export(Export),
     Verify(Verify),
     /// Write, build, check and try plugins, and upload them to a host.

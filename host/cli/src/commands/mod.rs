@@ -9,6 +9,7 @@ mod context;
 mod download;
 mod example;
 mod export;
+mod import;
 mod inquiry;
 mod key;
 mod ledger;
@@ -63,6 +64,7 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Receiver(args) => block_on(receiver::run(global, settings, remote, args))?,
         Command::Pause(command) => block_on(pause::run(global, settings, remote, command))?,
         Command::Report(args) => block_on(report::run(global, settings, remote, args))?,
+        Command::Import(args) => block_on(import::run(global, settings, remote, args))?,
         Command::Period(command) => block_on(period::run(global, settings, remote, command))?,
         Command::Tenant(args) => block_on(tenant::run(global, settings, remote, args))?,
         Command::Policy(command) => block_on(policy::run(global, settings, remote, command))?,

@@ -4,7 +4,8 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_api_types::periods::{Period, PeriodDetails};
+use inquisitor_api_types::periods::{Period, PeriodDetails, range_name};
+use inquisitor_findings::format::counted;
 use inquisitor_report::{Audience, Summary};
 use inquisitor_values::InquiryId;
 use reqwest::Method;
@@ -68,7 +69,7 @@ pub(super) async fn show(
     WhichPeriod { id, period }: &WhichPeriod,
 ) -> anyhow::Result<ExitCode> {
     let answer = client.get(&["v1", "inquiries", id, "periods", period], &[]).await?;
-    let PeriodDetails { period, finding } = answer.typed()?;
+    let PeriodDetails { period, finding, late_readings } = answer.typed()?;
     if global.output == Output::Text {
         let name = format!("Period {}", period.name);
         let summary = Summary {
@@ -80,6 +81,13 @@ pub(super) async fn show(
             steps: &[],
         };
         print::finding(global, &summary, Audience::Manifest)?;
+        if late_readings > 0 {
+            print::note(&format!(
+                "note: {} arrived after this period had closed; `inquisitor period show {id} {}` includes them",
+                counted(late_readings, "reading"),
+                range_name(&period.from.to_string(), &period.until.to_string(), "")
+            ));
+        }
     } else {
         print::document(global.output, &answer.value)?;
     }

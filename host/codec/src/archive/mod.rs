@@ -6,6 +6,7 @@ mod encoding;
 
 use std::collections::{BTreeMap, HashMap};
 
+use inquisitor_findings::reading::IMPORTED;
 use inquisitor_findings::reading::{Observed, Reading, Series, Value};
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -37,6 +38,13 @@ pub struct Shape {
     /// Whether the source returns the same rows in many rounds. If so, equal entries count as one reading.
     is_read_again: bool,
     kind: Kind,
+}
+
+impl Shape {
+    /// Returns whether the readings were imported from an earlier system.
+    pub fn is_imported(&self) -> bool {
+        self.attributes.contains_key(IMPORTED)
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -268,11 +276,33 @@ impl Archive {
         new
     }
 
-    /// Returns the entries from sources that are read repeatedly, sorted by time.
+    /// Returns the entries sorted by time, without those that an earlier round has delivered with the same time and
+    /// value. Equal entries of one round all stay.
     #[must_use]
-    pub fn read_again(mut self) -> Self {
-        self.columns.retain(|column| column.shape.is_read_again);
-        self.filtered(|_| true)
+    pub fn without_repeats(&self) -> Self {
+        let mut kept = Self::default();
+        for column in &self.columns {
+            let round = |row: usize| (column.provenances[row].submitted, column.provenances[row].round);
+            let mut rows = Vec::with_capacity(column.times.len());
+            for moment in column.ordered_rows().chunk_by(|a, b| column.times[*a] == column.times[*b]) {
+                // The sort is stable, so a moment's rows are in the order of their rounds.
+                let is_repeat = |row: usize| {
+                    let mut earlier = moment.iter().take_while(|other| round(**other) < round(row));
+                    earlier.any(|other| column.value(*other) == column.value(row))
+                };
+                rows.extend(moment.iter().copied().filter(|row| !is_repeat(*row)));
+            }
+            kept.add(column.select(&rows));
+        }
+        kept
+    }
+
+    /// Returns the times of all entries, sorted.
+    pub fn times(&self) -> Vec<Timestamp> {
+        let mut times: Vec<Timestamp> =
+            self.columns.iter().flat_map(|column| &column.times).copied().collect();
+        times.sort_unstable();
+        times
     }
 
     /// Returns the entries of one instrument, or all entries if `id` is `None`.

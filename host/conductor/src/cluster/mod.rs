@@ -12,6 +12,7 @@
 //! - `steps`, `worker`: running steps on other members for the leader.
 
 pub(crate) mod claims;
+pub(crate) mod clocks;
 pub(crate) mod commit;
 pub(crate) mod config;
 pub(crate) mod duties;

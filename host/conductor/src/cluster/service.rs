@@ -5,6 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::future::join_all;
 use inquisitor_peer::{Handler, Payload, PeerIdentity, Refusal, Request, Response, WorkerHandler};
+use inquisitor_values::Timestamp;
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -105,6 +106,7 @@ impl Service {
             }
             wire::SWITCH_FORMAT => encode(&switch::switch(&self.node, running, message(rest)?).await),
             wire::BACKFILL => encode(&crate::cluster::members::fetch_missing(&self.node, &self.links).await),
+            wire::CLOCK => encode(&Timestamp::now()),
             wire::STEP_OFFER => encode(&steps::answer::offer(&self.node, running, from)),
             wire::STEP_PORTS => encode(&steps::answer::serial_ports(&self.node)),
             wire::STEP_RUN => steps::answer::begin(&self.node, running, from, message(rest)?),

@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use inquisitor_journal::lineage::{LineageChange, Takeover};
 use inquisitor_journal::saved::SavedKind;
-use inquisitor_journal::{Command, InlineReports};
+use inquisitor_journal::{Command, InlineReports, Route};
 use inquisitor_ledger::Hash;
 use inquisitor_policy::{Access, PluginRecord, Pulled};
 use inquisitor_values::{Digest, InquiryId, Timestamp, default_at_end};
@@ -161,6 +161,9 @@ pub(crate) enum Change {
         rows: Bytes,
         count: u64,
         at: Timestamp,
+        /// This field exists since data format 10.
+        #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
+        routes: Option<Vec<Route>>,
     },
     RemoveInquiry {
         inquiry: InquiryId,
@@ -351,8 +354,8 @@ impl Change {
                 Self::InstallPlugin { pulled: plugin.pulled.take(), plugin: *plugin, at }
             }
             Command::RemovePlugin { digest, tenant, at } => Self::RemovePlugin { digest, tenant, at },
-            Command::Push { inquiry, rows, at } => {
-                Self::Push { inquiry, count: rows.lines().count() as u64, rows: rows.into(), at }
+            Command::Push { inquiry, rows, routes, at } => {
+                Self::Push { inquiry, count: rows.lines().count() as u64, rows: rows.into(), at, routes }
             }
             Command::RemoveInquiry { inquiry, rule, at } => Self::RemoveInquiry { inquiry, rule, at },
             Command::RemoveReadings { inquiry, rule, at } => Self::RemoveReadings { inquiry, rule, at },

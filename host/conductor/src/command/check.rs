@@ -10,6 +10,7 @@ use crate::command::entry::{Note, access_entry};
 use crate::command::facts::{RecordFacts, TenantFacts};
 use crate::command::key::KeyFacts;
 use crate::error::{ConductorError, Result};
+use crate::storage::encoding::encode;
 
 /// The most bytes of an inquiry's id, which is part of every storage key.
 pub const MAX_INQUIRY_ID_BYTES: usize = 64;
@@ -114,8 +115,8 @@ impl Change {
             Self::Record { record: json, .. }
             | Self::Update { finding: json, .. }
             | Self::Conclude { finding: json, .. }
-            | Self::Abort { reason: json, .. }
-            | Self::Push { rows: json, .. } => json.len(),
+            | Self::Abort { reason: json, .. } => json.len(),
+            Self::Push { rows, routes, .. } => rows.len() + encode(routes).map_or(0, |routes| routes.len()),
             Self::Save { json: Some(json), .. } => json.len(),
             _ => 0,
         }

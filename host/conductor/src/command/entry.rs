@@ -264,6 +264,18 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
                 json!({ "readings": chunk.digest(), "count": chunk.readings, "first": first, "last": last }),
             )
         }
+        LineageChange::Import { instrument, file, chunk } => {
+            let (first, last) = chunk.span().map(|(first, last)| (rfc3339(first), rfc3339(last))).unzip();
+            let body = json!({
+                "instrument": instrument,
+                "file": file,
+                "readings": chunk.digest(),
+                "count": chunk.readings,
+                "first": first,
+                "last": last,
+            });
+            ("series-imported", body)
+        }
         LineageChange::ExpireSeries { before, rule } => {
             ("series-removed", json!({ "before": rfc3339(*before), "rule": rule }))
         }

@@ -13,6 +13,7 @@ use uuid::Uuid;
 
 use super::start::{Parts, initialize};
 use crate::cluster::claims::Claims;
+use crate::cluster::clocks;
 use crate::cluster::config::ClusterConfig;
 use crate::cluster::forming::{self, Beginning};
 use crate::cluster::identity::{Identity, Layout, genesis_id};
@@ -131,6 +132,7 @@ async fn take_part(node: &Arc<Node>, links: &Arc<Links>, parts: Option<Parts>) -
         election::run(node.clone(), links.clone()),
         members::settle(node.clone(), links.clone()),
         duties::run(node.clone(), links.clone()),
+        clocks::compare(node.clone(), links.clone()),
     );
     Ok(())
 }

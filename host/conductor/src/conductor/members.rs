@@ -41,6 +41,9 @@ pub struct MemberStatus {
     /// The newest data format that the member reads. Known only if the reporting member is connected to it.
     /// The leader connects to all members.
     pub newest_format: Option<u16>,
+    /// How many milliseconds the member's clock is ahead of the leader's. It is negative if the clock is behind.
+    /// Only the leader knows this, and only about the other voters.
+    pub clock_offset_ms: Option<i64>,
 }
 
 /// Describes how far out of date a read of this member's local state may be.
@@ -204,6 +207,7 @@ impl Conductor {
                 last_contact_ms: contact.heard.map(|heard| millis(heard.elapsed())),
                 problem: contact.problem,
                 newest_format: newest_format.map(|format| format.0),
+                clock_offset_ms: contacts.and_then(|contacts| contacts.clock_offset(id)),
             }
         };
         let mut members: Vec<_> = membership.nodes().map(|(id, member)| status(*id, member)).collect();

@@ -24,6 +24,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use inquisitor_values::DataFormat;
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{EntryPayload, OptionalSend, RaftLogReader, ServerState};
 use parking_lot::{Mutex, MutexGuard};
@@ -60,6 +61,7 @@ const MAX_READ_BYTES: usize = 4 << 20;
 #[derive(Clone)]
 pub(crate) struct RaftLog {
     shared: Arc<Shared>,
+    format: Option<watch::Receiver<DataFormat>>,
 }
 
 /// The state that is shared by the log, its readers and the writer thread.
@@ -283,7 +285,12 @@ impl RaftLog {
             writer: Writer::start(weak.clone()),
             purged: AtomicU64::new(0),
         });
-        Ok(Self { shared })
+        Ok(Self { shared, format: None })
+    }
+
+    /// Lets the log follow the cluster's data format. Until then, it writes entries that every release reads.
+    pub(crate) fn follow_format(&mut self, format: watch::Receiver<DataFormat>) {
+        self.format = Some(format);
     }
 
     /// Creates an empty log for a disk whose state already contains every entry up to `applied`. The log
@@ -456,6 +463,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
         self.shared.check()?;
         let mut rows = Vec::new();
         let mut at_once = true;
+        let format = self.format.as_ref().map_or(DataFormat::V2, |format| *format.borrow());
         {
             let mut recent = self.shared.recent();
             for entry in entries {
@@ -463,7 +471,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
                     recent.leading.learn(Some(entry.log_id.index), membership);
                 }
                 at_once &= recent.leading.counts_at_once(recent.vote.as_ref(), &entry.log_id);
-                let (bytes, size) = encode_entry(&entry)?;
+                let (bytes, size) = encode_entry(&entry, format)?;
                 let index = entry.log_id.index;
                 recent.remove(index);
                 recent.last = Some(entry.log_id);

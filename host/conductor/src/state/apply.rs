@@ -206,7 +206,9 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
         Change::RevokeKey { id, at } => gating::revoke_key(rows, id, *at),
         Change::InstallPlugin { plugin, pulled, .. } => gating::install_plugin(rows, plugin, pulled.clone()),
         Change::RemovePlugin { digest, tenant, .. } => gating::remove_plugin(rows, digest, tenant.as_deref()),
-        Change::Push { inquiry, rows: pushed, .. } => pushed::push(rows, inquiry, pushed, progress.format),
+        Change::Push { inquiry, rows: lines, routes, .. } => {
+            pushed::push(rows, inquiry, lines, routes.as_deref(), progress.format)
+        }
         Change::Lineage { inquiry, change, at } => {
             lineages::change(rows, inquiry, change, progress.ledger.size(), *at)
         }

@@ -22,6 +22,7 @@ pub(crate) mod list;
 pub(crate) mod machine;
 pub(crate) mod memtable;
 mod packs;
+mod pushes;
 pub(crate) mod read;
 pub(crate) mod record;
 pub(crate) mod references;

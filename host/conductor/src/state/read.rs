@@ -1,6 +1,7 @@
 //! Reading the applied state: an inquiry, and the ledger.
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::io::Write;
 use std::ops::RangeInclusive;
 
@@ -22,6 +23,7 @@ use crate::state::keys::{
     LOWEST_STORED_LEVEL, inquiry_prefix, node_key, number_of, numbered_key, prefix_end, record_key,
     round_key, step_key,
 };
+use crate::state::pushes;
 use crate::state::record::{
     EndRow, InquiryRow, InquiryStage, MadeRow, PlanRow, PushCursorRow, RecordRow, Removed, StepRow,
 };
@@ -226,15 +228,22 @@ pub(crate) fn record(
 }
 
 /// The pushed rows that the current round of a step reads.
-pub(crate) fn pushed(store: &StateStore, id: &InquiryId, step: u32) -> Result<Vec<Vec<u8>>> {
+pub(crate) fn pushed(store: &StateStore, id: &InquiryId, position: u32) -> Result<Vec<Vec<u8>>> {
     let view = View::new(store)?;
     let row: Option<PushCursorRow> = view.row(Table::PushCursor, id.as_bytes())?;
-    let step = row.and_then(|row| row.steps.into_iter().find(|(known, ..)| *known == step));
+    let step = row.and_then(|row| row.steps.into_iter().find(|(known, ..)| *known == position));
     let Some((_, from, until)) = step else { return Ok(Vec::new()) };
     let from = numbered_key(&[id], from);
     let until = numbered_key(&[id], until);
     let rows = view.range(Table::Pushed, &from, &until, usize::MAX, false)?;
-    Ok(rows.into_iter().map(|(_, pushed)| pushed).collect())
+    rows.into_iter().map(|(_, stored)| pushes::lines_for(position, stored)).collect()
+}
+
+/// Returns the indexes of the steps that have not read all pushes.
+pub(crate) fn steps_with_rows(store: &StateStore, id: &InquiryId) -> Result<BTreeSet<usize>> {
+    let row: Option<PushCursorRow> = View::new(store)?.row(Table::PushCursor, id.as_bytes())?;
+    let Some(PushCursorRow { next, steps, .. }) = row else { return Ok(BTreeSet::new()) };
+    Ok(steps.into_iter().filter(|(_, from, _)| *from < next).map(|(step, ..)| step as usize).collect())
 }
 
 /// Returns the inquiry that was created with the idempotency key that has this hash.

@@ -24,30 +24,42 @@ pub(crate) fn chunks(view: &View, inquiry: &InquiryId, wanted: &Chunks) -> Resul
         links.insert(id, link);
     }
     let Chunks::Touching(times) = wanted else {
-        return Ok(StoredReadings { chunks: all(view, Table::Chunks, &own.lineage)?, links, lineage });
+        let chunks = all(view, Table::Chunks, &own.lineage)?;
+        return Ok(StoredReadings { chunks, links, lineage, imported_from: None });
     };
     // Scan all chunks. Late readings are stored in later chunks, so the keys do not show where a time range
     // ends.
+    let mut imported = Vec::new();
     for table in [Table::PeriodReadings, Table::Series, Table::Chunks] {
         for row in view.iter(table, &text_key(&[&own.lineage]))? {
-            let chunk: Chunk = match table {
-                Table::Series => decode::<SeriesChunk>("a chunk", &row?.1)?.chunk,
-                _ => decode("a chunk", &row?.1)?,
+            let (chunk, is_imported): (Chunk, bool) = match table {
+                Table::Series => decode("a chunk", &row?.1)
+                    .map(|row: SeriesChunk| (row.chunk, row.imported_for.is_some()))?,
+                _ => (decode("a chunk", &row?.1)?, false),
             };
-            chunks.extend(chunk.touches(times).then_some(chunk));
+            if chunk.touches(times) {
+                if is_imported {
+                    imported.extend(chunk.span());
+                }
+                chunks.push(chunk);
+            }
         }
     }
-    Ok(StoredReadings { lineage, links, chunks })
+    let imported_from = imported.into_iter().map(|(first, _)| first).min();
+    Ok(StoredReadings { lineage, links, chunks, imported_from })
 }
 
 pub(crate) fn unsealed(view: &View, inquiry: &InquiryId) -> Result<Vec<SeriesChunk>> {
     let first = text_key(&[&link(view, inquiry)?.lineage]);
     let mut end = prefix_end(&first);
     let mut found = Vec::new();
-    while let Some((key, row)) = view.range(Table::Series, &first, &end, 1, true)?.pop()
-        && let row @ SeriesChunk { is_sealed: false, .. } = decode("a chunk", &row)?
-    {
-        found.push(row);
+    while let Some((key, row)) = view.range(Table::Series, &first, &end, 1, true)?.pop() {
+        let row: SeriesChunk = decode("a chunk", &row)?;
+        if !row.is_sealed {
+            found.push(row);
+        } else if row.imported_for.is_none() {
+            break;
+        }
         end = key;
     }
     found.reverse();

@@ -2,6 +2,7 @@
 //! cancellation.
 
 use inquisitor_conductor::Conductor;
+use inquisitor_journal::Route;
 use inquisitor_journal::{
     Abort, Applied, AttemptStore as _, Command, Interim, Journal, Refusal, Status, StepRecord, StepResult,
     Token,
@@ -248,7 +249,12 @@ async fn pushed(conductor: &Conductor) -> String {
 }
 
 async fn push(conductor: &Conductor, rows: &str) -> Applied {
-    let command = Command::Push { inquiry: "q".into(), rows: rows.to_owned(), at: Timestamp::from_nanos(3) };
+    let command = Command::Push {
+        inquiry: "q".into(),
+        rows: rows.to_owned(),
+        routes: None,
+        at: Timestamp::from_nanos(3),
+    };
     conductor.propose(command).await.unwrap()
 }
 
@@ -337,4 +343,25 @@ async fn pushed_rows_are_read_once_by_a_round_that_succeeds() {
     done(&conductor, Command::Abort { inquiry: "q".into(), reason, at: Timestamp::from_nanos(9) }).await;
     assert_eq!(push(&conductor, "x").await, Applied::Refused(Refusal::Ended));
     assert_eq!(pushed(&conductor).await, "");
+}
+
+#[tokio::test]
+async fn a_step_gets_only_the_lines_of_its_route_and_has_no_rows_without_one() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = watching(dir.path(), 10).await;
+    let id = InquiryId::new("q");
+    let push = |routes: Vec<Route>| Command::Push {
+        inquiry: id.clone(),
+        rows: "a\nb\nc\n".to_owned(),
+        routes: Some(routes),
+        at: Timestamp::from_nanos(3),
+    };
+    done(&conductor, push(Vec::new())).await;
+    assert!(conductor.steps_with_rows(&id).await.unwrap().is_empty());
+
+    done(&conductor, push(vec![Route { steps: vec![0], lines: vec![0, 2] }])).await;
+    done(&conductor, push(Vec::new())).await;
+    assert_eq!(conductor.steps_with_rows(&id).await.unwrap(), [0].into());
+    assert_eq!(read_round(&conductor, 0, readings(1.0)).await, ("a\nc\n".to_owned(), false));
+    assert!(conductor.steps_with_rows(&id).await.unwrap().is_empty());
 }

@@ -39,6 +39,8 @@ pub(crate) struct Concluder {
     /// holds a slot cannot be interrupted to let other work run.
     pub(crate) slots: Shares,
     pub(crate) clock: Clock,
+    /// Locked during the refill of a running inquiry. After an outage, all watches of a site need one at the same time.
+    pub(crate) refills: tokio::sync::Mutex<()>,
 }
 
 impl Concluder {
@@ -51,7 +53,7 @@ impl Concluder {
         // Guarantee each tenant one slot, because another tenant's finding may take minutes.
         let slots = Shares::with_least((2 * executor.host().threads.processors()).max(4), 1);
         let destinations = Destinations::new(executor.host(), artifact_root);
-        Self { journal, executor, destinations, slots, clock }
+        Self { journal, executor, destinations, slots, clock, refills: tokio::sync::Mutex::default() }
     }
 
     /// Returns the folder to which this host confines report files, or `None` if it does not confine them.
@@ -111,6 +113,13 @@ impl Concluder {
                 Box::new(read_history(self.journal.as_ref(), &inquiry, is_continuous, &self.clock).await?)
             }
         };
+        if is_continuous {
+            history = tokio::select! {
+                biased;
+                stop = signals.stopped() => return Ok(Some(stop)),
+                history = Box::pin(self.refill_at_end(&inquiry, history)) => history?,
+            };
+        }
         let behind = behind(self.journal.as_ref(), self.executor.sources(), &inquiry, true).await?;
 
         let log = match inquiry.plan.monitoring.is_some() && is_continuous {
@@ -195,7 +204,7 @@ impl Concluder {
         from: Timestamp,
         until: Timestamp,
     ) -> Result<AlarmLog, EngineError> {
-        let (alarms, pauses) = self.journal.lineages()?.log(id, from, until).await?;
+        let (alarms, pauses) = self.journal.log(id, from, until).await?;
         Ok(AlarmLog { period, alarms, pauses })
     }
 

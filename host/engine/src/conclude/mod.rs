@@ -5,12 +5,12 @@ mod deliver;
 mod notify;
 mod outcomes;
 mod present;
+mod refill;
 pub(crate) mod reports;
 mod update;
 
 pub(crate) use self::concluder::Concluder;
 pub(crate) use self::notify::Notices;
-pub use self::notify::UnsavedNotices;
 pub use self::outcomes::outcomes;
 pub use self::present::Present;
 pub(crate) use self::present::Presents;

@@ -4,21 +4,16 @@
 //! resumes a continuous inquiry, it queues the stored verdict again.
 
 use inquisitor_findings::finding::Verdict;
-use inquisitor_journal::saved::{MAX_SAVED, Saved, VerdictNotice};
-use inquisitor_journal::{Applied, Command, Inquiry, Journal, JournalError};
+use inquisitor_journal::saved::VerdictNotice;
+use inquisitor_journal::{Applied, Command, Inquiry, Journal};
 use inquisitor_values::Timestamp;
 use parking_lot::Mutex;
 
 use crate::error::EngineError;
 
-/// Notices that are held in memory because they cannot be saved yet. They can be saved only when every member
-/// of the cluster supports data format 9.
-pub type UnsavedNotices = Mutex<Vec<Saved<VerdictNotice>>>;
-
 /// Queues the verdict notices of one inquiry.
 pub(crate) struct Notices<'a> {
     pub(crate) journal: &'a dyn Journal,
-    pub(crate) unsaved: &'a UnsavedNotices,
     pub(crate) inquiry: &'a Inquiry,
     /// The last verdict that was queued.
     pub(crate) last: Mutex<Option<Verdict>>,
@@ -35,22 +30,10 @@ impl Notices<'_> {
             // The zero-padded timestamp makes the names sort chronologically.
             let name = format!("{id} {webhook} {:019}", at.unwrap_or(Timestamp::MAX).as_nanos());
             let value = VerdictNotice { inquiry: id.clone(), webhook, interim, before };
-            let why = match self.journal.propose(Command::save(&bounds.tenant, &name, &value)).await {
-                Err(JournalError::TooEarly(_)) if self.unsaved.lock().len() < MAX_SAVED => {
-                    self.unsaved.lock().push(Saved {
-                        tenant: bounds.tenant.clone(),
-                        name,
-                        at: Timestamp::now(),
-                        value,
-                    });
-                    continue;
-                }
-                Err(JournalError::TooEarly(why)) => why,
-                Err(error) => return Err(error.into()),
-                Ok(Applied::Refused(refusal)) => refusal.to_string(),
-                Ok(_) => continue,
-            };
-            tracing::warn!(inquiry = id.as_str(), why, "a notice of the verdict cannot be queued");
+            let command = Command::save(&bounds.tenant, &name, &value);
+            if let Applied::Refused(refusal) = self.journal.propose(command).await? {
+                tracing::warn!(inquiry = id.as_str(), why = %refusal, "a notice of the verdict cannot be queued");
+            }
         }
         *self.last.lock() = verdict;
         Ok(())

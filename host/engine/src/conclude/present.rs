@@ -69,7 +69,7 @@ impl Presents {
         stored: Timestamp,
     ) -> Result<Option<Present>, EngineError> {
         let journal = concluder.journal.as_ref();
-        if !journal.keeps_series() || concluder.clock.now().abs_diff(stored) < FRESH {
+        if concluder.clock.now().abs_diff(stored) < FRESH {
             return Ok(None);
         }
         let mut followed = self.entry(id).lock_owned().await;

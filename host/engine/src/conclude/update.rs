@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use inquisitor_findings::Refill;
 use inquisitor_findings::alarm::Transition;
 use inquisitor_findings::finding::{Decision, Finding, State, SubjectState, Verdict};
 use inquisitor_journal::lineage::LineageChange;
@@ -65,7 +66,7 @@ impl ChangeKey {
 
 impl Concluder {
     /// Evaluates the new rounds of the history. If `history` is `None`, it is read from the journal. `last`
-    /// is the latest interim finding that the caller has stored. Returns an [`UpdateOutcome`] with the
+    /// is the latest interim finding that the caller has stored, and `refill` a finished refill. Returns an [`UpdateOutcome`] with the
     /// history, or the reason why the inquiry has to end.
     pub(crate) async fn update(
         &self,
@@ -73,6 +74,7 @@ impl Concluder {
         plan: Arc<Plan>,
         mut history: Option<Box<History>>,
         last: Option<Arc<Updated>>,
+        refill: Option<Refill>,
         stop: CancellationToken,
     ) -> Result<Result<UpdateOutcome, Stop>, EngineError> {
         let journal = self.journal.as_ref();
@@ -80,16 +82,17 @@ impl Concluder {
         let unchanged = |history| Ok(Ok(UpdateOutcome { history, updated: None }));
         let (intervals, least, most) = STORE_AGAIN;
         let fresh = (plan.longest_interval() * intervals).clamp(least, most);
-        // If the last finding was stored recently, an unchanged finding need not be stored again. This
-        // shortcut requires a data format that supports series. With an older format, the cluster may have
-        // members of older releases, which can show only stored findings.
-        let recent = last.filter(|last| journal.keeps_series() && self.clock.now().abs_diff(last.at) < fresh);
+        // If the last finding was stored recently, an unchanged finding need not be stored again.
+        let recent = last.filter(|last| self.clock.now().abs_diff(last.at) < fresh);
         // Check which steps still have unread rows before waiting for a slot and memory. A step may catch up
         // during the wait, and this history would lack the round that read those rows.
         let behind = behind(journal, self.executor.sources(), inquiry, false).await?;
-        if let Some(own) = history
-            .take_if(|own| recent.is_some() && behind.is_empty() && own.has_valid_finding(self.clock.now()))
-        {
+        if let Some(own) = history.take_if(|own| {
+            recent.is_some()
+                && behind.is_empty()
+                && refill.is_none()
+                && own.has_valid_finding(self.clock.now())
+        }) {
             match self.look(inquiry, plan.clone(), own).await? {
                 (own, true) => return unchanged(Some(own)),
                 (own, false) => history = Some(own),
@@ -121,6 +124,9 @@ impl Concluder {
                 Box::new(read_history(journal, stored.as_ref().unwrap_or(inquiry), true, &self.clock).await?)
             }
         };
+        if let Some(refill) = refill {
+            history.take_refill(refill);
+        }
         let occasion = self.occasion(inquiry, behind).await?;
         let draw = move |stop: &AtomicBool| {
             // Hold the reserved slot and memory until the thread ends, even if the caller has stopped
@@ -206,10 +212,7 @@ impl Concluder {
         for own in transitions.chunk_by(|a, b| a.topic() == b.topic()) {
             topics.push(async move {
                 for one in own {
-                    if self.journal.keeps_series() || !matches!(one, Transition::GoOn(..)) {
-                        self.change(id, "opening or closing an alarm", LineageChange::Alarm(one.clone()))
-                            .await?;
-                    }
+                    self.change(id, "opening or closing an alarm", LineageChange::Alarm(one.clone())).await?;
                 }
                 Ok(())
             });
@@ -218,9 +221,8 @@ impl Concluder {
     }
 
     async fn await_predecessor(&self, inquiry: &Inquiry) -> Result<(), EngineError> {
-        while self.journal.keeps_series()
-            && self.clock.now().abs_diff(inquiry.submitted) < PREDECESSOR.0
-            && let Some(takeover) = self.journal.lineages()?.lineage(&inquiry.id).await?.0.takeover
+        while self.clock.now().abs_diff(inquiry.submitted) < PREDECESSOR.0
+            && let Some(takeover) = self.journal.lineage(&inquiry.id).await?.0.takeover
             && self.journal.outline(&takeover.predecessor).await?.is_some_and(|one| one.running)
         {
             tokio::time::sleep(PREDECESSOR.1).await;

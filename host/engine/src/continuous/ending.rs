@@ -174,6 +174,13 @@ async fn read_last_rows(
         progress.missing_need(step).is_some_and(|need| plan.probe_interval(&plan.steps[need]).is_none())
     };
     readers.retain(|position| !is_blocked(&plan.steps[*position]));
+    let with_rows = run.journal.steps_with_rows(&run.inquiry.id).await?;
+    readers.retain(|position| {
+        let is_idle = plan.only_reads_pushed_rows(&plan.steps[*position])
+            && !with_rows.contains(position)
+            && progress.done.contains_key(position);
+        !is_idle
+    });
     for _ in 0..MAX_DRAIN_ROUNDS {
         let mut rounds = Vec::new();
         for &position in &readers {

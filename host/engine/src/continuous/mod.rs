@@ -2,6 +2,8 @@
 
 mod ending;
 mod observe;
+mod refills;
+mod schedule;
 mod succession;
 #[cfg(test)]
 mod tests;
@@ -55,7 +57,8 @@ pub(crate) async fn work(
         // Update the finding once more, because the last rounds may open or close an alarm. If this finding
         // cannot be computed, the final finding fails too and reports the reason.
         let plan = Arc::new(run.inquiry.plan.clone());
-        let _ = concluder.update(run.inquiry, plan, None, None, CancellationToken::new()).boxed().await?;
+        let _ =
+            concluder.update(run.inquiry, plan, None, None, None, CancellationToken::new()).boxed().await?;
     }
     if stop != Some(Stop::HandedBack) {
         archiver.finish().boxed().await?;

@@ -1,22 +1,22 @@
 //! Starts each round of a continuous inquiry when it is due.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use futures::StreamExt as _;
+use futures::{FutureExt as _, StreamExt as _};
 use inquisitor_executor::LONGEST_IDLE;
 use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::Event;
-use inquisitor_journal::rounds::{Due, Rounds, missed};
-use inquisitor_sources::keeps_listening;
+use inquisitor_journal::rounds::{Due, missed};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::ending::has_waiting_messages;
+use super::schedule::Schedule;
 use super::updates::Updates;
 use crate::error::EngineError;
 use crate::history::Added;
-use crate::run::{Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
+use crate::run::{Progress, ReadySteps, Recorded, Run, RunningSteps, broken, skip_reason};
 use crate::series::Archiver;
 use crate::signals::{Stop, past};
 
@@ -27,193 +27,223 @@ const LEDGER_READINGS: usize = 200;
 const LEDGER_INTERVAL: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::from_secs(1200);
 /// The time that rounds in progress get to finish when the inquiry ends.
 const GRACE: Duration = Duration::from_secs(1);
-/// The longest time that the scheduler sleeps. The system clock may be adjusted while a timer runs, which
-/// changes when the next round is due.
-const MAX_SLEEP: Duration = Duration::from_secs(30);
 
 /// Runs round after round until the inquiry is stopped. A step's later rounds do not wait until the other
 /// steps have finished their first rounds (`first_rounds`), because an instrument that does not answer must
 /// not block the others.
-pub(super) async fn observe(
-    run: &Run<'_>,
-    progress: &mut Progress,
-    mut first_rounds: ReadySteps,
-    mut updates: Updates<'_>,
-    archiver: &Archiver<'_>,
+pub(super) async fn observe<'a>(
+    run: &'a Run<'a>,
+    progress: &'a mut Progress,
+    first_rounds: ReadySteps,
+    updates: Updates<'a>,
+    archiver: &'a Archiver<'a>,
 ) -> Result<Stop, EngineError> {
-    let mut running = RunningSteps::new();
-    let plan = &run.inquiry.plan;
-    let (mut waiting, mut busy): (BTreeMap<usize, Rounds>, BTreeMap<usize, Rounds>) =
-        repeated(run).into_iter().partition(|(position, _)| progress.done.contains_key(position));
-    // These steps listen for messages between rounds, but nothing has been listening since the inquiry last
-    // ran. So their next round starts at once instead of at its scheduled time.
-    let mut hurried: BTreeSet<usize> =
-        waiting.keys().copied().filter(|position| keeps_listening(plan, &plan.steps[*position])).collect();
-    // The time of the last ledger entry for rounds. Starting with `None` causes an entry at once, because an
-    // earlier run of this inquiry may have recorded rounds that are not in the ledger yet.
-    let mut closed = None;
-    let mut unclosed = 0;
-    let stop = 'observing: loop {
-        let skipped = run.start_ready(&mut first_rounds, progress, &mut running).await?;
-        waiting.extend(skipped.iter().filter_map(|position| busy.remove_entry(position)));
-        updates.is_early &= !first_rounds.has_started_all();
-        let mut wake = MAX_SLEEP;
-        let now = run.clock.now();
-        for (position, due) in in_turn(&waiting, progress, now) {
-            let due = match due {
-                Due::At(_) if hurried.contains(&position) => Due::Now(progress.of_step(position).round + 1),
-                due => due,
-            };
-            let round = match due {
-                Due::At(at) => {
-                    wake = wake.min(at.since(now).into());
-                    continue;
-                }
-                Due::Now(_)
-                    if running.len() >= run.workers() + run.leases.awaiting_commit()
-                        || updates.must_precede(position) =>
-                {
-                    continue;
-                }
-                Due::Now(_) if archiver.holds_back(position, progress.of_step(position).round) => continue,
-                Due::Now(round) => round,
-            };
-            let Some(rounds) = waiting.remove(&position) else { continue };
-            let step = &plan.steps[position];
-            let so_far = progress.of_step(position);
-            let (leased, _) = so_far.leased;
-            if leased > so_far.round && round > leased {
-                // Record the interrupted round as skipped, because a round cannot begin until the previous
-                // one has its record.
-                let reason = "the host was interrupted while this round ran, and its time is over";
-                let mut recorded =
-                    run.skip(position, leased, so_far, SkipReason::Other(reason.to_owned())).await?;
-                progress.note(step, &mut recorded);
-                if let Some(broken) = broken(step, &recorded.record) {
-                    break 'observing broken;
-                }
-                updates.note(position);
-                waiting.insert(position, rounds);
-                wake = Duration::ZERO;
-                continue;
-            }
-            hurried.remove(&position);
-            if let Some(missing) = progress.missing_need(step) {
-                if plan.probe_interval(&plan.steps[missing]).is_none() {
-                    // The step that this one depends on has no result and is not repeated, so it will never
-                    // have one.
-                    continue;
-                }
-                emit_missed(run, position, so_far.round, round);
-                let mut recorded = run
-                    .skip(position, round, so_far, SkipReason::Other(skip_reason(&plan.steps, missing)))
-                    .await?;
-                progress.note(step, &mut recorded);
-                updates.note(position);
-                waiting.insert(position, rounds);
-                wake = Duration::ZERO;
-                continue;
-            }
-            emit_missed(run, position, so_far.round, round);
-            busy.insert(position, rounds);
-            let until = rounds.start(round.saturating_add(1));
-            running.push(Box::pin(run.step(position, round, so_far, progress.state(step), Some(until))));
+    let busy =
+        (0..run.inquiry.plan.steps.len()).filter(|position| !progress.done.contains_key(position)).collect();
+    let mut observing = Observing {
+        run,
+        schedule: Schedule::new(run, progress),
+        progress,
+        first_rounds,
+        updates,
+        archiver,
+        running: RunningSteps::new(),
+        busy,
+        last_ledger_entry: None,
+        readings_since_entry: 0,
+    };
+    let stop = loop {
+        if let Some(stop) = observing.start_rounds().await? {
+            break stop;
         }
-        let wait = if unclosed < LEDGER_READINGS { LEDGER_INTERVAL.end() } else { LEDGER_INTERVAL.start() };
-        let closes = closed.map_or(now, |closed: Timestamp| closed + TimeSpan::from(*wait));
-        if closes <= now || closed > Some(now) {
-            if unclosed > 0 && archiver.commits() {
-                archiver.hurry();
-            } else {
-                updates.concluder.close_rounds(&run.inquiry.id).await?;
-            }
-            (closed, unclosed) = (Some(now), 0);
-        }
-        updates.begin(progress);
-        let possible = updates.possible();
-        tokio::select! {
-        biased;
-        stop = run.signals.stopped() => break stop,
-        Some(recorded) = running.next() => {
-            // `None` means that this host gave the inquiry up while the step was waiting to retry.
-            let Some(mut recorded) = recorded? else { continue };
-            let step = &plan.steps[recorded.position];
-            if let Some(rounds) = busy.remove(&recorded.position) {
-                waiting.insert(recorded.position, rounds);
-            }
-            first_rounds.finish(recorded.position);
-            unclosed += recorded.record.result.readings();
-            updates.is_early &= recorded.round == 0;
-            if !matches!(recorded.added, Added::Nothing) {
-                updates.note(recorded.position);
-            }
-            progress.note(step, &mut recorded);
-            if let Some(broken) = broken(step, &recorded.record) {
-                break broken;
-            }
-        }
-        drawn = updates.drawn(progress) => {
-            if let Some(stop) = drawn? {
-                break stop;
-            }
-        }
-        () = tokio::time::sleep(wake) => {}
-        () = run.leases.freed_worker(), if running.len() >= run.workers() => {}
-        () = past(possible) => {}
-        () = archiver.has_room.notified() => {}
+        observing.write_ledger_entry().await?;
+        if let Some(stop) = observing.wait().await? {
+            break stop;
         }
     };
-    // Give running rounds time to finish. A round that is cut off loses its reading, and closes its
-    // connection together with any messages in it.
-    let stopped = tokio::time::Instant::now();
-    while !running.is_empty() && matches!(stop, Stop::HandedBack | Stop::Asked | Stop::TimedOut) {
-        let has_messages = busy.keys().any(|position| has_waiting_messages(plan, &plan.steps[*position]));
-        let grace = if has_messages { LONGEST_IDLE.into() } else { GRACE };
-        let end = (stop != Stop::HandedBack).then(|| stopped + grace);
-        let recorded = tokio::select! {
-            recorded = running.next() => recorded,
-            () = past(end) => None,
-        };
-        let Some(recorded) = recorded else { break };
-        if let Some(mut recorded) = recorded? {
-            busy.remove(&recorded.position);
-            progress.note(&plan.steps[recorded.position], &mut recorded);
-        }
-    }
-    drop(running);
-    updates.finish(progress, stop != Stop::HandedBack).await?;
+    observing.finish(&stop).await?;
     Ok(stop)
 }
 
-/// Returns the round schedule of every repeated step.
-fn repeated(run: &Run<'_>) -> BTreeMap<usize, Rounds> {
-    let plan = &run.inquiry.plan;
-    let anchor = run.inquiry.submitted;
-    let steps = plan.steps.iter().enumerate();
-    steps
-        .filter_map(|(position, step)| {
-            Some((position, Rounds { anchor, interval: plan.probe_interval(step)? }))
-        })
-        .collect()
+struct Observing<'a> {
+    run: &'a Run<'a>,
+    progress: &'a mut Progress,
+    first_rounds: ReadySteps,
+    schedule: Schedule<'a>,
+    updates: Updates<'a>,
+    archiver: &'a Archiver<'a>,
+    running: RunningSteps<'a>,
+    /// The steps that run a round, or that have not had their first.
+    busy: BTreeSet<usize>,
+    /// `None` causes an entry at once, because an earlier run of this inquiry may have recorded rounds that are not in
+    /// the ledger yet.
+    last_ledger_entry: Option<Timestamp>,
+    readings_since_entry: usize,
 }
 
-/// Returns the next round of each idle step, starting with the step that has waited longest. This order gives
-/// every step its turn, even if there are too few workers.
-fn in_turn(waiting: &BTreeMap<usize, Rounds>, progress: &Progress, now: Timestamp) -> Vec<(usize, Due)> {
-    let mut due: Vec<(Timestamp, usize, Due)> = waiting
-        .iter()
-        .map(|(position, rounds)| {
-            let so_far = progress.of_step(*position);
-            (so_far.ended, *position, rounds.due(so_far.round, so_far.ended, now))
-        })
-        .collect();
-    due.sort_unstable_by_key(|(ended, position, _)| (*ended, *position));
-    due.into_iter().map(|(_, position, due)| (position, due)).collect()
-}
+impl Observing<'_> {
+    /// Starts the rounds that are due, as far as workers are free. Returns the reason if the inquiry must end.
+    async fn start_rounds(&mut self) -> Result<Option<Stop>, EngineError> {
+        let run = self.run;
+        let skipped = run.start_ready(&mut self.first_rounds, self.progress, &mut self.running).await?;
+        self.updates.is_early &= !self.first_rounds.has_started_all();
+        let now = run.clock.now();
+        for position in skipped {
+            self.busy.remove(&position);
+            self.schedule.sleep(position, self.progress, now);
+        }
+        // Summaries are stored with a record, so they need a round even if no step has rows.
+        let needs_record = self.running.is_empty() && !run.summaries.lock().is_empty();
+        if self.schedule.look(self.progress, now, needs_record).await? {
+            self.updates.is_early = false;
+            self.updates.note_idle();
+        }
 
-fn emit_missed(run: &Run<'_>, position: usize, last: u32, round: u32) {
-    let rounds = missed(last, round);
-    if rounds > 0 {
-        run.emit(Event::Missed { step: run.inquiry.plan.steps[position].name.clone(), rounds });
+        let mut held_back = 0;
+        while self.running.len() < run.workers() + run.leases.exempt_rounds()
+            && let Some(&position) = self.schedule.ready.get(held_back)
+        {
+            if self.must_wait(position) {
+                held_back += 1;
+                continue;
+            }
+            self.schedule.ready.remove(held_back);
+            if let Some(stop) = self.start_round(position, now).await? {
+                return Ok(Some(stop));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns whether a step's next round must wait for the finding, the archive or another step.
+    fn must_wait(&self, position: usize) -> bool {
+        let plan = &self.run.inquiry.plan;
+        // A step that has no result and is not repeated will never have one.
+        let missing = self.progress.missing_need(&plan.steps[position]);
+        self.updates.must_precede(position)
+            || self.archiver.holds_back(position, self.progress.of_step(position).round)
+            || missing.is_some_and(|missing| plan.probe_interval(&plan.steps[missing]).is_none())
+    }
+
+    async fn start_round(&mut self, position: usize, now: Timestamp) -> Result<Option<Stop>, EngineError> {
+        let run = self.run;
+        let plan = &run.inquiry.plan;
+        let step = &plan.steps[position];
+        let so_far = self.progress.of_step(position);
+        let Due::Now(round) = self.schedule.due(position, self.progress, now) else {
+            // The clock was set back while the step waited for a worker.
+            self.schedule.sleep(position, self.progress, now);
+            return Ok(None);
+        };
+        let (leased, _) = so_far.leased;
+        if leased > so_far.round && round > leased {
+            // Record the interrupted round as skipped, because a round cannot begin until the previous one has its
+            // record.
+            let reason = "the host was interrupted while this round ran, and its time is over";
+            let recorded = self.skip(position, leased, reason.to_owned()).await?;
+            return Ok(broken(step, &recorded.record));
+        }
+
+        let until = self.schedule.begin(position, round);
+        if let rounds @ 1.. = missed(so_far.round, round) {
+            run.emit(Event::Missed { step: step.name.clone(), rounds });
+        }
+        if let Some(missing) = self.progress.missing_need(step) {
+            self.skip(position, round, skip_reason(&plan.steps, missing)).await?;
+        } else {
+            self.busy.insert(position);
+            // Rounds that only read pushed rows all start together, so that their leases share one commit.
+            let exemption = plan.only_reads_pushed_rows(step).then(|| run.leases.exempt());
+            let running = run.step(position, round, so_far, self.progress.state(step), Some(until));
+            self.running.push(Box::pin(running.inspect(|_| drop(exemption))));
+        }
+        Ok(None)
+    }
+
+    async fn skip(&mut self, position: usize, round: u32, reason: String) -> Result<Recorded, EngineError> {
+        let so_far = self.progress.of_step(position);
+        let mut recorded = self.run.skip(position, round, so_far, SkipReason::Other(reason)).await?;
+        self.progress.note(&self.run.inquiry.plan.steps[position], &mut recorded);
+        self.updates.note(position);
+        self.schedule.sleep(position, self.progress, self.run.clock.now());
+        Ok(recorded)
+    }
+
+    /// Writes the ledger entry for the recorded rounds, if it is due.
+    async fn write_ledger_entry(&mut self) -> Result<(), EngineError> {
+        let now = self.run.clock.now();
+        let is_small = self.readings_since_entry < LEDGER_READINGS;
+        let wait = TimeSpan::from(*if is_small { LEDGER_INTERVAL.end() } else { LEDGER_INTERVAL.start() });
+        if self.last_ledger_entry.is_some_and(|last| (last..last + wait).contains(&now)) {
+            return Ok(());
+        }
+        if self.readings_since_entry > 0 && self.archiver.commits() {
+            self.archiver.hurry();
+        } else {
+            self.updates.concluder.close_rounds(&self.run.inquiry.id).await?;
+        }
+        self.last_ledger_entry = Some(now);
+        self.readings_since_entry = 0;
+        Ok(())
+    }
+
+    /// Waits for the next event. Returns the reason if the inquiry must end.
+    async fn wait(&mut self) -> Result<Option<Stop>, EngineError> {
+        let run = self.run;
+        self.updates.begin(self.progress);
+        let next_update = self.updates.possible();
+        let pause = self.schedule.pause(run.clock.now());
+        let lacks_workers = self.running.len() >= run.workers();
+        tokio::select! {
+            biased;
+            stop = run.signals.stopped() => Ok(Some(stop)),
+            // A step gives `None` if this host gave the inquiry up while the step was waiting to retry.
+            Some(recorded) = self.running.next() => Ok(recorded?.and_then(|recorded| self.note(recorded))),
+            stop = self.updates.drawn(self.progress) => stop,
+            () = tokio::time::sleep(pause.into()) => Ok(None),
+            () = run.leases.freed_worker(), if lacks_workers => Ok(None),
+            () = past(next_update) => Ok(None),
+            () = self.archiver.has_room.notified() => Ok(None),
+        }
+    }
+
+    /// Takes note of a recorded round. Returns the reason if the inquiry must end.
+    fn note(&mut self, mut recorded: Recorded) -> Option<Stop> {
+        let position = recorded.position;
+        let step = &self.run.inquiry.plan.steps[position];
+        self.busy.remove(&position);
+        self.first_rounds.finish(position);
+        self.readings_since_entry += recorded.record.result.readings();
+        self.updates.is_early &= recorded.round == 0;
+        if !matches!(recorded.added, Added::Nothing) {
+            self.updates.note(position);
+        }
+        self.progress.note(step, &mut recorded);
+        self.schedule.sleep(position, self.progress, self.run.clock.now());
+        broken(step, &recorded.record)
+    }
+
+    /// Gives running rounds time to finish. A round that is cut off loses its reading, and closes its connection
+    /// together with any messages in it.
+    async fn finish(mut self, stop: &Stop) -> Result<(), EngineError> {
+        let plan = &self.run.inquiry.plan;
+        let stopped = tokio::time::Instant::now();
+        while !self.running.is_empty() && matches!(stop, Stop::HandedBack | Stop::Asked | Stop::TimedOut) {
+            let has_messages =
+                self.busy.iter().any(|position| has_waiting_messages(plan, &plan.steps[*position]));
+            let grace = if has_messages { LONGEST_IDLE.into() } else { GRACE };
+            let end = if *stop == Stop::HandedBack { None } else { Some(stopped + grace) };
+            let recorded = tokio::select! {
+                recorded = self.running.next() => recorded,
+                () = past(end) => None,
+            };
+            let Some(recorded) = recorded else { break };
+            if let Some(mut recorded) = recorded? {
+                self.busy.remove(&recorded.position);
+                self.progress.note(&plan.steps[recorded.position], &mut recorded);
+            }
+        }
+        drop(self.running);
+        self.updates.finish(self.progress, *stop != Stop::HandedBack).await
     }
 }

@@ -59,10 +59,7 @@ impl Successions {
         run: &mut Run<'_>,
         progress: &mut Progress,
     ) -> Result<(), EngineError> {
-        if !run.journal.keeps_series() {
-            return Ok(());
-        }
-        let Some(takeover) = run.journal.lineages()?.lineage(&run.inquiry.id).await?.0.takeover else {
+        let Some(takeover) = run.journal.lineage(&run.inquiry.id).await?.0.takeover else {
             return Ok(());
         };
         let sender = self.0.lock().remove(&takeover.predecessor);
@@ -88,7 +85,7 @@ pub(super) async fn pass_on(
 ) -> Result<BTreeSet<usize>, EngineError> {
     let id = &run.inquiry.id;
     let plan = &run.inquiry.plan;
-    if !run.journal.keeps_series() || run.journal.lineages()?.lineage(id).await?.0.successor.is_none() {
+    if run.journal.lineage(id).await?.0.successor.is_none() {
         return Ok(BTreeSet::new());
     }
     let Ok(Ok(Request { successor, answer })) = timeout(PATIENCE, request).await else {

@@ -175,9 +175,8 @@ async fn no_round_is_forgotten_before_a_finding_has_seen_it() {
     };
     assert!(ended.steps[&OBSERVED].missed > 10, "no round while those before it wait for the finding");
     let log = journal.log.lock().unwrap();
-    let between = log.split(|line| line == "update it");
-    let unseen = between.map(|lines| lines.iter().filter(|line| line.starts_with("record it 1")).count());
-    assert!(unseen.max() <= Some(8), "{log:?}");
+    let before_the_finding = log.iter().take_while(|line| *line != "update it");
+    assert!(before_the_finding.filter(|line| line.starts_with("record it 1")).count() <= 8, "{log:?}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -321,4 +320,20 @@ impl Observer for EndAfter {
             self.end.cancel();
         }
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_watch_waits_until_every_member_can_store_its_series() {
+    let cache = tempfile::tempdir().unwrap();
+    let (journal, engine) = engine(cache.path());
+    submit(&journal, ", probeInterval: 10s", "");
+    *journal.old_member.lock().unwrap() = Some("old".to_owned());
+    assert!(drive_for(&engine, 65, |drive| drive.hand_back.cancel()).await.steps.is_empty());
+
+    let upgrade = async {
+        tokio::time::sleep(Duration::from_secs(20)).await;
+        *journal.old_member.lock().unwrap() = None;
+    };
+    let (driven, ()) = tokio::join!(drive_for(&engine, 65, |drive| drive.hand_back.cancel()), upgrade);
+    assert!(rounds(&driven).len() >= 4, "{:?}", rounds(&driven));
 }

@@ -11,6 +11,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_values::TimeSpan;
 use tokio_util::sync::CancellationToken;
 
+use super::refills::Refills;
 use crate::conclude::{Concluder, Notices, UpdateOutcome, Updated};
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
@@ -51,6 +52,9 @@ pub(super) struct Updates<'a> {
     /// they have not been called yet.
     pub(super) is_early: bool,
     drawing: Option<Drawing<'a>>,
+    refills: Refills<'a>,
+    /// Whether the next update is needed although no round may have been recorded.
+    is_wanted: bool,
     /// Cancelled when the finding that is being computed is not needed any more.
     stop: CancellationToken,
     begun: tokio::time::Instant,
@@ -78,6 +82,8 @@ impl<'a> Updates<'a> {
             is_early: true,
             last: None,
             drawing: None,
+            refills: Refills::new(concluder, run.inquiry),
+            is_wanted: false,
             stop: CancellationToken::new(),
             begun: now,
             next: now + MIN_UPDATE,
@@ -91,6 +97,11 @@ impl<'a> Updates<'a> {
     /// Notes that a round of this step was recorded.
     pub(super) fn note(&mut self, position: usize) {
         *self.unseen.entry(position).or_default() += 1;
+    }
+
+    /// Notes that a step had no rows when its round was due. The judge must still see whether a silence has begun.
+    pub(super) fn note_idle(&mut self) {
+        self.is_wanted = true;
     }
 
     /// Returns whether a finding must be computed before this step is observed again.
@@ -109,12 +120,14 @@ impl<'a> Updates<'a> {
             HistoryLocation::Drawing(_) | HistoryLocation::Stored => None,
         };
         self.unseen.clear();
+        self.is_wanted = false;
         self.begun = now;
         let update = self.concluder.update(
             self.run.inquiry,
             self.plan.clone(),
             history,
             self.last.clone(),
+            self.refills.finished.take(),
             self.stop.clone(),
         );
         let update = Box::pin(update);
@@ -129,11 +142,22 @@ impl<'a> Updates<'a> {
     }
 
     /// Waits until the running update is committed or abandoned, emits its events, and takes the history
-    /// back. Returns `Some` with the reason if the inquiry has to end.
+    /// back. Also returns when a refill ends. Returns `Some` with the reason if the inquiry has to end.
     pub(super) async fn drawn(&mut self, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
         let run = self.run;
-        let Some(drawing) = &mut self.drawing else { return std::future::pending().await };
-        let drawn = drawing.await;
+        let update = async {
+            match &mut self.drawing {
+                Some(drawing) => drawing.await,
+                None => std::future::pending().await,
+            }
+        };
+        let drawn = tokio::select! {
+            drawn = update => drawn,
+            () = self.refills.ended() => {
+                self.is_wanted = true;
+                return Ok(None);
+            }
+        };
         self.drawing = None;
 
         let UpdateOutcome { history, updated } = match drawn? {
@@ -142,9 +166,7 @@ impl<'a> Updates<'a> {
         };
         // If the next update will probably only check the latest rounds, use the smaller factor for the
         // delay, even if this update was slow.
-        let looks = history
-            .as_ref()
-            .is_some_and(|history| run.journal.keeps_series() && history.has_valid_finding(run.clock.now()));
+        let looks = history.as_ref().is_some_and(|history| history.has_valid_finding(run.clock.now()));
         self.next = self.begun
             + MIN_UPDATE.max(self.begun.elapsed().saturating_mul(if looks {
                 LOOK_SHARE
@@ -160,6 +182,7 @@ impl<'a> Updates<'a> {
         let meanwhile = std::mem::replace(&mut progress.history, HistoryLocation::Stored);
         let Some(mut history) = history else { return Ok(None) };
         run.summaries.lock().add(history.news());
+        self.refills.begin(&history);
         if let HistoryLocation::Drawing(meanwhile) = meanwhile {
             history.catch_up(meanwhile);
             progress.history =
@@ -186,7 +209,7 @@ impl<'a> Updates<'a> {
         needs_history: bool,
     ) -> Result<(), EngineError> {
         self.stop.cancel();
-        if needs_history && self.drawing.is_some() {
+        while needs_history && self.drawing.is_some() {
             self.drawn(progress).await?;
         }
         Ok(())
@@ -196,10 +219,12 @@ impl<'a> Updates<'a> {
     /// The finding is due at once if so many rounds are waiting that further rounds would soon be blocked.
     pub(super) fn possible(&self) -> Option<tokio::time::Instant> {
         let is_urgent = self.unseen.values().any(|unseen| *unseen >= self.max_unseen.div_ceil(2));
-        (!self.is_early && self.drawing.is_none()).then(|| match (is_urgent, self.unseen.is_empty()) {
-            (true, _) => self.begun,
-            (false, false) => self.next,
-            (false, true) => self.next.max(self.begun + self.longest_wait),
+        (!self.is_early && self.drawing.is_none()).then(|| {
+            match (is_urgent, self.unseen.is_empty() && !self.is_wanted) {
+                (true, _) => self.begun,
+                (false, false) => self.next,
+                (false, true) => self.next.max(self.begun + self.longest_wait),
+            }
         })
     }
 }

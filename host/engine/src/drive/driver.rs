@@ -15,10 +15,11 @@ use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
+use super::format::await_series_format;
 use super::preflight::preflight;
 use super::recovery::repeat_failed_cleanups;
 use crate::commit::{commit, load};
-use crate::conclude::{Concluder, Notices, UnsavedNotices};
+use crate::conclude::{Concluder, Notices};
 use crate::continuous;
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
@@ -61,7 +62,6 @@ pub(crate) struct Driver {
     /// Computes findings. It also holds the journal, the executor and the clock that the driver uses.
     pub(crate) concluder: Concluder,
     pub(crate) pool: Arc<Pool>,
-    pub(crate) unsaved: Arc<UnsavedNotices>,
     holds: Holds,
     log_lines: LogLines,
     successions: continuous::Successions,
@@ -72,7 +72,6 @@ impl Driver {
         Self {
             concluder,
             pool: Arc::default(),
-            unsaved: Arc::default(),
             holds: Holds::default(),
             log_lines: LogLines::default(),
             successions: Default::default(),
@@ -117,7 +116,7 @@ impl Driver {
         // Leave the history in the journal for now. The first finding reads it, after waiting until enough
         // memory is free.
         let mut progress = Progress::new(&inquiry, HistoryLocation::Stored);
-        let failed_settings = FailedSettings::new(&inquiry);
+        let failed_settings = if continuous { Some(FailedSettings::new(&inquiry)) } else { None };
         for (position, step) in &mut inquiry.steps {
             // Drop each step's history, except the last completed record of a step that listens for messages.
             // That record shows when the step last read its messages.
@@ -130,6 +129,13 @@ impl Driver {
             end.cancel();
         }
         let mut signals = Signals { end, hand_back: drive.hand_back, ..Signals::default() };
+        if continuous || !inquiry.plan.notify.is_empty() {
+            tokio::select! {
+                biased;
+                switched = await_series_format(self.journal()).boxed() => switched?,
+                () = signals.handed_back() => return load(self.journal(), &id).await,
+            }
+        }
         let holds_devices = inquiry.plan.holds_devices();
         let mut _hold = None;
         if holds_devices {
@@ -166,12 +172,7 @@ impl Driver {
         let calls = CancellationToken::new();
         let _ends_calls = calls.clone().drop_guard();
         let _forgets = ForgetsAtEnd { executor, inquiry: &id };
-        let notices = Notices {
-            journal: self.journal(),
-            unsaved: &self.unsaved,
-            inquiry: &inquiry,
-            last: Mutex::default(),
-        };
+        let notices = Notices { journal: self.journal(), inquiry: &inquiry, last: Mutex::default() };
         let mut run = Run {
             journal: self.journal(),
             executor,

@@ -1,14 +1,15 @@
 //! Computes findings from a history, and advances the history's summaries. Computing a finding may take seconds,
 //! so do not do it on an async thread.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::alarm::{Pause, Transition, Watch, mark_pauses};
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::reading::Observed;
-use inquisitor_findings::watching::{Conditions, Outcome, Round, Status, Summary};
-use inquisitor_findings::{Carryover, Clock, conclude_running, conclude_unless};
+use inquisitor_findings::watching::{Conditions, Outcome, Round, Status, Summary, without_repeats};
+use inquisitor_findings::{Carryover, Clock, conclude_unless, summarize};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::word;
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -17,6 +18,9 @@ use tokio::time::Instant;
 use super::{History, LastFinding};
 use crate::basis::{JudgedRound, RoundsBasis};
 use crate::clock::ClockStep;
+
+/// The number of steps of the host's clock that the findings of one inquiry mention.
+const MAX_CLOCK_STEPS: usize = 8;
 
 /// The time and circumstances for which a finding is computed.
 #[derive(Default)]
@@ -39,6 +43,17 @@ pub(crate) struct Occasion {
 }
 
 impl Occasion {
+    /// Returns the inputs for advancing `summary` on this occasion. `unread` has the losses.
+    fn conditions<'a>(
+        &'a self,
+        summary: &Summary,
+        judged_at: Option<Instant>,
+        unread: &'a Carryover,
+    ) -> Conditions<'a> {
+        let elapsed = self.elapsed_since(summary, judged_at);
+        Conditions { now: self.now, elapsed, watch: self.watch.as_ref(), unread }
+    }
+
     /// Returns the time since the judge made `summary`, if the calendar does not tell it. `judged_at` is known if this
     /// process made the summary.
     fn elapsed_since(&self, summary: &Summary, judged_at: Option<Instant>) -> Option<TimeSpan> {
@@ -87,9 +102,7 @@ impl History {
         stop: &AtomicBool,
     ) -> Option<Outcome> {
         let summary = self.judge.get_or_insert_with(|| Summary::new(since, &self.memory));
-        let elapsed = occasion.elapsed_since(summary, self.judged_at);
-        let conditions =
-            Conditions { now: occasion.now, elapsed, watch: occasion.watch.as_ref(), unread: &self.memory };
+        let conditions = occasion.conditions(summary, self.judged_at, &self.memory);
         summary.advance(plan, &rounds_of(&self.observed, &self.calls), conditions, stop)
     }
 
@@ -97,12 +110,19 @@ impl History {
     /// `self.transitions`. Returns `None` if `stop` was set.
     fn advance_judge(&mut self, plan: &Plan, occasion: &Occasion, stop: &AtomicBool) -> Option<Status> {
         self.note_unread(plan, &occasion.behind);
-        let Outcome { summary, status, transitions, was_clock_set } =
+        let Outcome { summary, status, transitions, clock_set } =
             self.ask_judge(plan, self.since?, occasion, stop)?;
 
-        // The next driver could not work out either event from the rounds alone.
+        // The next driver could not work out such an event from the rounds alone.
         let opens_or_closes = transitions.iter().any(|one| !matches!(one, Transition::GoOn(..)));
-        self.has_judge_news |= was_clock_set || opens_or_closes;
+        self.has_judge_news |= opens_or_closes;
+        if let Some(set) = clock_set {
+            let steps = &mut self.memory.clock_steps;
+            steps.push(set);
+            steps.drain(..steps.len().saturating_sub(MAX_CLOCK_STEPS));
+            self.is_news = true;
+            self.last_finding = None;
+        }
         self.judge = Some(summary);
         self.judged_at = occasion.instant;
         self.transitions.extend(transitions);
@@ -121,8 +141,9 @@ impl History {
         let Occasion { now, has_ended, pauses, .. } = occasion;
         let failures = self.failures(plan);
         let clock = self.since.map(|since| Clock { since, now, has_ended });
-        let (mut draft, next) =
-            conclude_unless(stop, plan, self.observed.make_contiguous(), &failures, clock, &self.memory)?;
+        let all = &*self.observed.make_contiguous();
+        let observed = if clock.is_some() { without_repeats(plan, all) } else { Cow::Borrowed(all) };
+        let (mut draft, next) = conclude_unless(stop, plan, &observed, &failures, clock, &self.memory)?;
         if let Some(status) = status {
             status.show_in(&mut draft);
         }
@@ -132,7 +153,14 @@ impl History {
             let judged = self.rounds.iter().zip(&self.observed);
             let rounds =
                 judged.map(|(&(step, round), one)| JudgedRound { step, round, time: one.time }).collect();
-            RoundsBasis { rounds, failures, clock, summary: self.memory.clone().into(), pauses }
+            RoundsBasis {
+                rounds,
+                failures,
+                clock,
+                summary: self.memory.clone().into(),
+                counts_repeats_once: true,
+                pauses,
+            }
         });
         Some((finding, next))
     }
@@ -163,7 +191,10 @@ impl History {
         // not a good reference, because its time jumps to the present when a silent instrument comes back.
         let more = signed(next.settled().unwrap_or(since), self.memory.settled().unwrap_or(since));
         let is_judged = !plan.requirements.is_empty() || plan.belief.is_some();
-        let is_due = more > third || self.has_old_summary();
+        // A summary that has noted late readings is adopted at once, so that a refill can begin. Further late readings
+        // wait for that refill, because it is in vain if the summary changes.
+        let begins_refill = self.memory.late_readings() == 0 && next.late_readings() > 0;
+        let is_due = more > third || self.has_old_summary() || begins_refill;
         if is_due {
             self.rounds_since_summary.clear();
         }
@@ -182,6 +213,16 @@ impl History {
             self.last_finding = Some(LastFinding { status, until, memory_since: 0 });
         }
         Some(finding)
+    }
+
+    /// Lets the summary note the readings that came too late for it. The driver does that in [`Self::update`].
+    pub(crate) fn note_late_readings(&mut self, plan: &Plan, now: Timestamp) {
+        let Some(since) = self.since.filter(|_| self.memory.has_courses()) else { return };
+        let clock = Clock { since, now, has_ended: false };
+        let next = summarize(plan, self.observed.make_contiguous(), clock, &self.memory);
+        if next.late_readings() > self.memory.late_readings() {
+            self.memory = next;
+        }
     }
 
     /// Returns whether the last finding stays valid at `now`, unless the judge sees a change.
@@ -219,15 +260,13 @@ impl History {
         let since = self.since.unwrap_or(at);
 
         let judge = self.judge.unwrap_or_else(|| Summary::new(since, &self.memory));
-        let elapsed = occasion.elapsed_since(&judge, None);
-        let conditions =
-            Conditions { now: occasion.now, elapsed, watch: occasion.watch.as_ref(), unread: &self.memory };
+        let conditions = occasion.conditions(&judge, None, &self.memory);
         let judge =
             judge.handed_over((before, after), at, &rounds_of(&self.observed, &self.calls), conditions);
         // Set the clock ahead by the plan's settling time, so that the summary covers all readings up to the
         // takeover.
         let clock = Clock { since, now: at + before.settling(), has_ended: false };
-        let (_, memory) = conclude_running(before, self.observed.make_contiguous(), &[], clock, &self.memory);
+        let memory = summarize(before, self.observed.make_contiguous(), clock, &self.memory);
         (memory.handed_over(before, after), judge)
     }
 }

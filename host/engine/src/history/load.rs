@@ -3,6 +3,7 @@
 
 use futures::future::BoxFuture;
 use inquisitor_codec::decode_readings;
+use inquisitor_findings::Carryover;
 use inquisitor_findings::alarm::Watch;
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observation, Observed};
@@ -114,7 +115,7 @@ pub(crate) async fn read_watch(
     if inquiry.plan.monitoring.is_none() {
         return Ok(None);
     }
-    Ok(Some(journal.lineages()?.watch(&inquiry.id, now - PAUSES_MATTER).await?))
+    Ok(Some(journal.watch(&inquiry.id, now - PAUSES_MATTER).await?))
 }
 
 /// Reads the history of an inquiry from the journal. An inquiry that has no summary of its own yet continues
@@ -126,10 +127,21 @@ pub(crate) async fn read_history(
     clock: &Clock,
 ) -> Result<History, EngineError> {
     let mut history = read_rounds(journal, inquiry, is_continuous).await?;
-    if is_continuous && journal.keeps_series() {
+    if is_continuous {
         inherit(journal, inquiry, &mut history, MAX_QUICK_EDITS, clock).await?;
     }
     Ok(history)
+}
+
+/// Returns the summary with which a continuous inquiry began.
+pub(crate) async fn inherited(
+    journal: &dyn Journal,
+    inquiry: &Inquiry,
+    clock: &Clock,
+) -> Result<Carryover, EngineError> {
+    let mut history = History::new(&inquiry.plan, Some(inquiry.submitted));
+    inherit(journal, inquiry, &mut history, MAX_QUICK_EDITS, clock).await?;
+    Ok(history.memory)
 }
 
 /// The maximum number of predecessors that are searched for a summary. An inquiry may be replaced before it
@@ -146,7 +158,7 @@ fn inherit<'a>(
     Box::pin(async move {
         if depth > 0
             && !(history.memory.has_courses() || inquiry.plan.requirements.is_empty())
-            && let Some(takeover) = journal.lineages()?.lineage(&inquiry.id).await?.0.takeover
+            && let Some(takeover) = journal.lineage(&inquiry.id).await?.0.takeover
             && let Some(predecessor) = journal.inquiry(&takeover.predecessor).await?
         {
             let mut earlier = read_rounds(journal, &predecessor, true).await?;
@@ -176,7 +188,7 @@ pub(crate) async fn catch_up(
 ) -> Result<(), EngineError> {
     for (position, _) in inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
         while let rounds @ [_, ..] =
-            journal.lineages()?.rounds(&inquiry.id, position, history.next_round(position)).await?.as_slice()
+            journal.rounds(&inquiry.id, position, history.next_round(position)).await?.as_slice()
         {
             for (number, record) in rounds {
                 history.adopt_summaries(record);

@@ -2,20 +2,20 @@
 
 mod draw;
 pub(crate) mod load;
-
 mod losses;
 mod reread;
 mod summaries;
 #[cfg(test)]
 mod tests;
 
+use std::cmp::Reverse;
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use inquisitor_findings::alarm::Transition;
 use inquisitor_findings::loss::Losses;
 use inquisitor_findings::reading::Observed;
-use inquisitor_findings::{Carryover, StepFailure, watching};
+use inquisitor_findings::{Carryover, Refill, StepFailure, watching};
 use inquisitor_journal::StepRecord;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
@@ -185,7 +185,9 @@ impl History {
         let lost = &self.memory.lost | &memory.lost;
         let mut losses = std::mem::take(&mut self.memory.losses);
         losses.merge(&memory.losses);
-        if (memory.settled(), memory.has_courses()) >= (self.memory.settled(), self.memory.has_courses()) {
+        // A refilled summary covers the same time as the one that it replaces.
+        let rank = |one: &Carryover| (one.settled(), one.has_courses(), Reverse(one.late_readings()));
+        if rank(memory) >= rank(&self.memory) {
             self.memory = memory.clone();
         }
         (self.memory.lost, self.memory.losses) = (lost, losses);
@@ -208,7 +210,11 @@ impl History {
     /// Returns whether a step has had so many rounds that the record with the summaries will soon be dropped. Usually
     /// the summaries are replaced before that, but they cover no more time after the clock was set back.
     fn has_old_summary(&self) -> bool {
-        self.rounds_since_summary.values().any(|rounds| *rounds > self.depth / 2)
+        self.rounds_since_summary.values().any(|rounds| self.is_many(*rounds))
+    }
+
+    fn is_many(&self, rounds_since_summary: usize) -> bool {
+        rounds_since_summary > self.depth / 2
     }
 
     /// Returns the summaries that the journal does not have yet.
@@ -234,14 +240,17 @@ impl History {
         self.is_news |= self.memory.losses.add_all(&reported.instrument, lost);
         let rounds_since_summary = self.rounds_since_summary.entry(position).or_default();
         *rounds_since_summary += 1;
+        let rounds_since_summary = *rounds_since_summary;
+        let rereads = self.rereads.get(position) == Some(&true);
+        let has_late_rows = !rereads && outcome.as_ref().is_ok_and(|observed| self.is_late(observed));
         if self.is_news
             || broken_at.is_some()
             || !reported.losses.is_empty()
-            || *rounds_since_summary > self.depth / 2
+            || has_late_rows
+            || self.is_many(rounds_since_summary)
         {
             self.last_finding = None;
         }
-        let rereads = self.rereads.get(position) == Some(&true);
         let before = rereads.then(|| self.rounds.iter().rposition(|(step, _)| *step == position));
         let before = before.flatten().map(|index| &self.observed[index]);
         if let Some(time) = broken_at {
@@ -296,6 +305,24 @@ impl History {
             self.forget_first(position);
         }
         while self.memory_of_readings > MAX_KEPT && self.forget_oldest() {}
+    }
+
+    /// Returns whether a round has a reading in the time that the summary covers.
+    fn is_late(&self, observed: &Observed) -> bool {
+        observed.times().any(|time| self.since <= Some(time) && Some(time) <= self.memory.settled())
+    }
+
+    /// Returns the summary if readings came too late for it.
+    pub(crate) fn outdated_summary(&self) -> Option<&Carryover> {
+        if self.memory.late_readings() > 0 { Some(&self.memory) } else { None }
+    }
+
+    /// Adopts the result of a refill, unless the summary was replaced in the meantime.
+    pub(crate) fn take_refill(&mut self, refill: Refill) {
+        if refill.finish(&mut self.memory) {
+            self.is_news = true;
+            self.last_finding = None;
+        }
     }
 
     /// Notes how a step ended for which [`only_sets`] holds.
@@ -395,6 +422,7 @@ impl History {
         let mut unread = Carryover::default();
         unread.losses = self.recoverable();
         unread.losses.merge(&self.memory.losses);
+        unread.clock_steps = self.memory.clock_steps;
         (unread.lost, unread.behind) = (self.memory.lost, self.memory.behind);
         unread
     }

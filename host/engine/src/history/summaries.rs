@@ -11,6 +11,10 @@ pub(crate) struct Summaries {
 }
 
 impl Summaries {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.of_verdict.is_none() && self.of_judge.is_none()
+    }
+
     /// Replaces each summary of which `later` has a newer one.
     pub(crate) fn add(&mut self, later: Self) {
         self.of_verdict = later.of_verdict.or(self.of_verdict.take());

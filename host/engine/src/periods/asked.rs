@@ -80,13 +80,18 @@ pub(crate) async fn range(
 ) -> Result<PeriodWithReport, EngineError> {
     let SeriesRange { name, times, instrument } = range;
     let id = revisions.newest.id.clone();
-    let began = revisions.at(Timestamp::MIN).submitted;
     let ended = match revisions.newest.status {
         Status::Running => concluder.clock.now(),
         Status::Concluded { at, .. } | Status::Aborted { at, .. } => at,
     };
-    let from = times.start.max(began);
     let until = times.end.min(ended);
+    let lead = revisions.iter().map(|one| lead_in(&one.plan)).max().unwrap_or(TimeSpan::ZERO);
+    let reaches_now = revisions.newest.status == Status::Running && until > ended - CLOCK_TOLERANCE;
+    let wanted = Chunks::Touching(times.start - lead..if reaches_now { Timestamp::MAX } else { until });
+    let reader =
+        SeriesReader::open(concluder.journal.as_ref(), &revisions, wanted, instrument.as_deref()).await?;
+    let began = revisions.at(Timestamp::MIN).submitted.min(reader.imported_from().unwrap_or(Timestamp::MAX));
+    let from = times.start.max(began);
     if from >= until {
         let (verb, at) = if times.end <= began { ("begins", began) } else { ("ends", ended) };
         return Err(EngineError::Range {
@@ -96,11 +101,6 @@ pub(crate) async fn range(
     let is_cut =
         ![Timestamp::MIN, from].contains(&times.start) || ![Timestamp::MAX, until].contains(&times.end);
     let remark = if is_cut { Some(Remark::RangePartlyCovered { from, until }) } else { None };
-    let lead = revisions.iter().map(|one| lead_in(&one.plan)).max().unwrap_or(TimeSpan::ZERO);
-    let reaches_now = revisions.newest.status == Status::Running && until > ended - CLOCK_TOLERANCE;
-    let wanted = Chunks::Touching(from - lead..if reaches_now { Timestamp::MAX } else { until });
-    let reader =
-        SeriesReader::open(concluder.journal.as_ref(), &revisions, wanted, instrument.as_deref()).await?;
     let extent = Extent::Range { instrument, is_chart: purpose == Purpose::Chart };
     answer(
         concluder,

@@ -25,7 +25,7 @@ pub(super) async fn close(
     remark: Option<Remark>,
 ) -> Result<(), EngineError> {
     let journal = concluder.journal.as_ref();
-    let StoredReadings { lineage, chunks, .. } = journal.lineages()?.chunks(id, Chunks::Open).await?;
+    let StoredReadings { lineage, chunks, .. } = journal.chunks(id, Chunks::Open).await?;
     let open = span.from..horizon;
     let later = span.until..horizon;
     let drawing = Drawing {
@@ -71,7 +71,7 @@ pub(super) async fn close(
 /// Delivers the reports of the closed periods that have not been delivered yet. Each period gets its own
 /// folder. Reports are committed before they are delivered, so a repeated delivery writes the same bytes.
 pub(super) async fn deliver(concluder: &Concluder, id: &InquiryId) -> Result<(), EngineError> {
-    let store = concluder.journal.lineages()?;
+    let store = concluder.journal.as_ref();
     let delivered = store.lineage(id).await?.1.delivered;
     let periods = store.periods(id, delivered + TimeSpan::NANOSECOND..Timestamp::MAX, usize::MAX).await?;
     if periods.is_empty() {

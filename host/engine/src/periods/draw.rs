@@ -10,6 +10,7 @@ use inquisitor_findings::finding::{Finding, Remark};
 use inquisitor_findings::format::counted;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::Observed;
+use inquisitor_findings::revisions::Combined;
 use inquisitor_findings::{CLOCK_TOLERANCE, Carryover};
 use inquisitor_journal::BASIS;
 use inquisitor_journal::lineage::Period;
@@ -100,7 +101,7 @@ pub(super) async fn draw(
     let slot = concluder.slots.wait(Some(tenant), 1).await;
     let times = span.from..span.until;
     let replaced = span.revisions.replaced();
-    let mut question = question(&inquiry.plan, &replaced, &times);
+    let mut question = question(Combined::of(&inquiry.plan, &replaced), &times);
     let (steps, mut unread): (_, Carryover) = match extent {
         Extent::Range { is_chart: true, .. } => Default::default(),
         _ => of_rounds(concluder, &span).await?,
@@ -123,6 +124,16 @@ pub(super) async fn draw(
     };
     let held = (slot, room, guard.transpose().map_err(|times| problem(Failure::HostDied { times }))?);
     let readings = reader.read(journal, wanted, most).await?;
+    let began = span.revisions.at(Timestamp::MIN).submitted;
+    let imported: BTreeSet<&str> = readings
+        .numeric()
+        .filter(|shape| shape.is_imported())
+        .map(|shape| shape.instrument.as_str())
+        .collect();
+    if span.from < began && !imported.is_empty() {
+        let combined = Combined::with_import(&inquiry.plan, &replaced, &imported, began);
+        question = super::judge::question(combined, &times);
+    }
     let (open, (lead, earlier)) = match extent {
         Extent::Period { open } => {
             (Some(open), earlier_readings(concluder, id, &question.plan, &times).await?)
@@ -133,7 +144,7 @@ pub(super) async fn draw(
             Default::default()
         }
     };
-    let edits = remarks::edits(journal.lineages()?, &span, &question.plan).await?;
+    let edits = remarks::edits(journal, &span, &question.plan).await?;
     // The finding of an arbitrary range is not in the ledger and has no bundle, so it gets no checkpoint and
     // no signer.
     let checkpoint = journal.checkpoint().await?;
@@ -155,6 +166,7 @@ pub(super) async fn draw(
             .ok_or_else(|| problem("its finding takes too long"))?;
         let own_remarks = [
             remark,
+            remarks::imported(&readings, &times),
             remarks::carried(&draft, &span),
             open.and_then(|open| remarks::strays(&readings, &open)),
         ];
@@ -224,6 +236,7 @@ async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcom
         unread.losses.merge(&own.losses);
         unread.lost.extend(own.lost);
         unread.behind.extend(own.behind);
+        unread.clock_steps.splice(0..0, own.clock_steps);
         let known: BTreeSet<String> = steps.iter().map(|one| one.step.clone()).collect();
         steps.extend(outcomes(&inquiry).into_iter().filter(|one| !known.contains(&one.step)));
     }
@@ -238,7 +251,7 @@ async fn earlier_readings(
     plan: &Plan,
     span: &Range<Timestamp>,
 ) -> Result<(Archive, Vec<EarlierPeriod>), EngineError> {
-    let store = concluder.journal.lineages()?;
+    let store = concluder.journal.as_ref();
     let mut lead = Archive::default();
     let mut earlier = Vec::new();
     for Period { until, .. } in store
@@ -273,6 +286,9 @@ fn unread_in(mut unread: Carryover, span: &Span, plan: &Plan, own: &Archive) -> 
     unread.lost.retain(|id| failed.contains(id.as_str()));
     unread.behind.retain(|id| failed.contains(id.as_str()));
     unread.losses.retain_between(span.from, span.until - TimeSpan::NANOSECOND);
+    unread
+        .clock_steps
+        .retain(|set| [set.from, set.to].iter().any(|time| (span.from..span.until).contains(time)));
     unread
 }
 

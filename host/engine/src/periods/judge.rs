@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use inquisitor_codec::archive::Archive;
 use inquisitor_findings::reading::Observed;
-use inquisitor_findings::revisions::{Combined, Replaced};
+use inquisitor_findings::revisions::Combined;
 use inquisitor_findings::{Carryover, Draft, conclude_period, lead_in};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
@@ -18,17 +18,18 @@ pub(crate) struct Judged {
     pub(crate) own: Vec<Observed>,
 }
 
-/// Builds the combined plan that a span is evaluated against, from the `newest` plan and the plans that edits
-/// `replaced`. Its requirements are limited to the span. A requirement's `until` is inclusive, so it is set
-/// to at most one nanosecond before the span's end.
-pub(crate) fn question(newest: &Plan, replaced: &[Replaced], span: &Range<Timestamp>) -> Combined {
-    let mut question = Combined::of(newest, replaced);
+/// Limits the requirements of the combined plan to the span that is evaluated against it. A requirement's `until` is
+/// inclusive, so it is set to at most one nanosecond before the span's end.
+pub(crate) fn question(mut question: Combined, span: &Range<Timestamp>) -> Combined {
     let plan = &mut question.plan;
     for asked in &mut plan.requirements {
         asked.from = asked.from.max(Some(span.start));
         asked.until = Some(asked.until.unwrap_or(Timestamp::MAX).min(span.end - TimeSpan::NANOSECOND));
     }
     plan.requirements.retain(|asked| asked.from <= asked.until);
+    for stints in question.edits.stints.values_mut() {
+        stints.retain(|_, stint| stint.start < span.end);
+    }
     if plan.reporting.artifacts.is_empty() {
         let kind = ArtifactKind::ComplianceReport;
         let format = ArtifactFormat::Pdf;

@@ -67,7 +67,7 @@ impl Keeper<'_> {
     /// Closes the next period if it is due, and returns how long to wait before checking again. No period
     /// closes before `earliest`.
     async fn close_next(&self, now: Timestamp, earliest: Instant) -> Result<Duration, EngineError> {
-        let store = self.concluder.journal.lineages()?;
+        let store = self.concluder.journal.as_ref();
         let id = &self.inquiry.id;
         let (link, lineage) = store.lineage(id).await?;
         let Some(mut span) =
@@ -109,7 +109,7 @@ impl Keeper<'_> {
         }
         let journal = self.concluder.journal.as_ref();
         let later = span.until..Timestamp::MAX;
-        let revisions = Revisions::of(journal.lineages()?, &self.inquiry.id, &later).await?;
+        let revisions = Revisions::of(journal, &self.inquiry.id, &later).await?;
         let reader = SeriesReader::open(journal, &revisions, Chunks::Open, None).await?;
         let readings = reader.read(journal, span.until..now + TimeSpan::NANOSECOND, u64::MAX).await?;
         let mut instruments = self.inquiry.plan.instruments.iter();
@@ -124,7 +124,7 @@ impl Keeper<'_> {
         if self.inquiry.plan.calendar().is_none() {
             return Ok(());
         }
-        let store = self.concluder.journal.lineages()?;
+        let store = self.concluder.journal.as_ref();
         let id = &self.inquiry.id;
         let successor = match store.lineage(id).await?.0.successor {
             Some(successor) => store.definition(&successor).await?,

@@ -39,10 +39,7 @@ impl Run<'_> {
         }
         self.signals = Signals::default();
         let stored = load(self.journal, &inquiry.id).await?;
-        let link = match self.journal.lineages() {
-            Ok(lineages) if self.continuous => Some(lineages.lineage(&inquiry.id).await?.0),
-            _ => None,
-        };
+        let link = if self.continuous { Some(self.journal.lineage(&inquiry.id).await?.0) } else { None };
         // An edited watch inherits the devices in the state in which its predecessor left them.
         let has_predecessor = link.as_ref().is_some_and(|link| link.takeover.is_some());
         if !stored.has_begun() && !has_predecessor && !is_forced {

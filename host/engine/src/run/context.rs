@@ -42,7 +42,8 @@ pub(crate) struct Run<'a> {
     pub(crate) summaries: Mutex<Summaries>,
     pub(crate) leases: Leases,
     pub(crate) suspects: Suspects,
-    pub(crate) failed_settings: FailedSettings,
+    /// `None` if the inquiry runs once, because its finding reads the failed settings from the records.
+    pub(crate) failed_settings: Option<FailedSettings>,
     /// The home executor of each continuous step, by position.
     pub(crate) homes: Mutex<BTreeMap<usize, Home>>,
     /// The steps that this driver took over from the predecessor inquiry, by position.

@@ -18,9 +18,14 @@ const TICK: TimeSpan = TimeSpan::from_millis(500);
 pub(crate) struct Leases {
     /// The Raft term in which each step's lease was granted, by step position.
     terms: Mutex<BTreeMap<usize, u64>>,
-    /// Counts the rounds that wait for their tick. Each waiting round holds a clone of this `Arc`.
-    waiting: Arc<()>,
+    /// Counts the [`Exemption`]s, each of which holds a clone of this `Arc`.
+    exemptions: Arc<()>,
     freed: Notify,
+}
+
+/// While a round holds this, it does not count against the plan's `max_workers`.
+pub(crate) struct Exemption {
+    _counted: Arc<()>,
 }
 
 /// Returns whether the step is a poll. A poll may run a round under its existing lease, before the journal
@@ -45,26 +50,28 @@ impl Leases {
         self.terms.lock().insert(position, term);
     }
 
-    /// Waits until the next multiple of [`TICK`]. Returns at once if the step's next round is due before that
-    /// time or shortly after it.
-    pub(super) async fn tick(&self, now: Timestamp, next_round: Timestamp) {
-        let wait = TICK - now.since(now.round_down(TICK));
-        if now + wait + TICK / 4 <= next_round {
-            let _waits = self.waiting.clone();
-            self.freed.notify_one();
-            tokio::time::sleep(wait.into()).await;
-        }
+    /// Frees the worker of a round that keeps no instrument busy.
+    pub(crate) fn exempt(&self) -> Exemption {
+        self.freed.notify_one();
+        Exemption { _counted: self.exemptions.clone() }
     }
 
-    /// Returns the number of rounds that have finished and are only waiting for the next [`TICK`]. These
-    /// rounds do not count against the plan's `max_workers`.
-    pub(crate) fn awaiting_commit(&self) -> usize {
-        Arc::strong_count(&self.waiting) - 1
+    /// Returns the number of rounds that hold an [`Exemption`].
+    pub(crate) fn exempt_rounds(&self) -> usize {
+        Arc::strong_count(&self.exemptions) - 1
     }
 
-    /// Waits until another round begins to wait for the next [`TICK`], and so stops counting against the
-    /// plan's `max_workers`.
+    /// Waits until another round gets an [`Exemption`].
     pub(crate) async fn freed_worker(&self) {
         self.freed.notified().await;
+    }
+}
+
+/// Waits until the next multiple of [`TICK`]. Returns at once if the step's next round is due before that time or
+/// shortly after it.
+pub(super) async fn tick(now: Timestamp, next_round: Timestamp) {
+    let wait = TICK - now.since(now.round_down(TICK));
+    if now + wait + TICK / 4 <= next_round {
+        tokio::time::sleep(wait.into()).await;
     }
 }

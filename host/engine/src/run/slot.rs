@@ -66,6 +66,10 @@ impl Run<'_> {
         if lost >= MAX_LOST && takes_steps {
             return self.pool.here(tenant);
         }
+        if takes_steps && self.inquiry.plan.only_reads_pushed_rows(step) {
+            // The rows are here. If such steps waited for slots, each few of them would need a commit of their own.
+            return self.pool.here(tenant);
+        }
         if self.inquiry.plan.probe_interval(step).is_none() {
             return self.pool.slot(tenant, || self.own_slots(), &Affinity::Any).await;
         }

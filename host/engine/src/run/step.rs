@@ -18,7 +18,7 @@ use inquisitor_values::text::bounded;
 use inquisitor_values::{Digest, Failure, TimeSpan, Timestamp};
 
 use super::context::Run;
-use super::leases::is_poll;
+use super::leases::{is_poll, tick};
 use super::losses::RoundLosses;
 use super::progress::{Recorded, StepProgress};
 use super::settling::Settling;
@@ -163,9 +163,9 @@ impl Run<'_> {
                 return Ok(None);
             }
             losses.carry(&mut record, round == 0 && number > failed + 1);
-            if self.continuous {
+            if let Some(failed_settings) = &self.failed_settings {
                 let since = so_far.ended.max(self.inquiry.submitted);
-                let loss = self.failed_settings.loss(&self.inquiry.plan, position, since, record.ended);
+                let loss = failed_settings.loss(&self.inquiry.plan, position, since, record.ended);
                 record.losses.extend(loss);
             }
             let wait = match &record.result {
@@ -183,11 +183,15 @@ impl Run<'_> {
                 .clone()
                 .or_else(|| state.clone().filter(|_| round > 0 || self.inherited.contains_key(&position)));
             let stored = StepRecord { state: named, ..record.clone() };
-            if renews {
+            if renews || self.inquiry.plan.only_reads_pushed_rows(step) {
+                // A round that only reads pushed rows is exempt from its start.
+                let _exemption = renews.then(|| self.leases.exempt());
                 tokio::select! {
-                    () = self.leases.tick(self.clock.now(), until.unwrap_or(Timestamp::MIN)) => {}
+                    () = tick(self.clock.now(), until.unwrap_or(Timestamp::MIN)) => {}
                     _ = self.signals.stopped() => {}
                 }
+            }
+            if renews {
                 let inquiry = self.inquiry.id.clone();
                 let record = self.with_summary(position, stored);
                 commit(
@@ -361,7 +365,9 @@ impl Run<'_> {
     ) -> Result<Recorded, EngineError> {
         let step = &self.inquiry.plan.steps[position];
         self.emit(recorded_event(step, round, &record));
-        self.failed_settings.note(&self.inquiry.plan, position, &record);
+        if let Some(failed_settings) = &self.failed_settings {
+            failed_settings.note(&self.inquiry.plan, position, &record);
+        }
         if let StepResult::Failed(failure) = &record.result {
             self.log_lines.failed(self.inquiry, step, failure, true);
         }
@@ -389,8 +395,7 @@ impl Run<'_> {
         };
         match commit(self.journal, "leasing a step", command).await? {
             Applied::Leased(token) => {
-                if self.journal.keeps_series() && is_poll(&self.inquiry.plan, &self.inquiry.plan.steps[step])
-                {
+                if is_poll(&self.inquiry.plan, &self.inquiry.plan.steps[step]) {
                     self.leases.keep(step, token.term);
                 }
                 Ok(token)

@@ -12,7 +12,7 @@ use inquisitor_values::TimeSpan;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use super::chunks::{Collected, Encoded, collect, problem, read_chunk};
+use super::chunks::{Collected, Encoded, collect, may_repeat, problem, read_chunk, unstored};
 use super::commit;
 use crate::conclude::Concluder;
 use crate::error::EngineError;
@@ -69,22 +69,14 @@ impl<'a> Archiver<'a> {
             has_grown: Notify::new(),
             turn: tokio::sync::Mutex::default(),
         };
-        if archiver.is_active() {
-            archiver.read_backlogs().await?;
-        }
+        archiver.read_backlogs().await?;
         Ok(archiver)
-    }
-
-    /// Returns whether rounds are archived. This is checked each time, because the cluster may switch its
-    /// data format while the inquiry runs.
-    fn is_active(&self) -> bool {
-        self.inquiry.plan.calendar().is_some() || self.concluder.journal.keeps_series()
     }
 
     /// Returns whether archiving also writes a ledger entry for the rounds. The bundle of a period depends on
     /// those entries.
     pub(crate) fn commits(&self) -> bool {
-        self.inquiry.plan.calendar().is_some() && self.concluder.journal.keeps_series()
+        self.inquiry.plan.calendar().is_some()
     }
 
     /// Requests that the recorded rounds be archived now, even if there are only a few.
@@ -101,7 +93,7 @@ impl<'a> Archiver<'a> {
     /// the history.
     pub(crate) fn holds_back(&self, position: usize, last_round: u32) -> bool {
         let mut backlogs = self.backlogs.lock();
-        let Some(backlog) = backlogs.get_mut(&position).filter(|_| self.is_active()) else { return false };
+        let Some(backlog) = backlogs.get_mut(&position) else { return false };
         backlog.end = last_round.saturating_add(1);
         if backlog.rounds() >= self.half() {
             self.is_due.notify_one();
@@ -125,24 +117,23 @@ impl<'a> Archiver<'a> {
     /// Copies all recorded rounds into chunks.
     pub(crate) async fn archive(&self) -> Result<(), EngineError> {
         let _turn = self.turn.lock().await;
-        while self.is_active() {
+        loop {
             let is_complete = self.archive_batch().await?;
             self.read_backlogs().await?;
             self.has_room.notify_one();
             self.has_grown.notify_one();
             self.seal(false).await?;
             if is_complete {
-                break;
+                return Ok(());
             }
         }
-        Ok(())
     }
 
     /// Archives one batch of rounds. Returns true if no further rounds are left.
     async fn archive_batch(&self) -> Result<bool, EngineError> {
         let journal = self.concluder.journal.as_ref();
         let id = &self.inquiry.id;
-        let (link, lineage) = journal.lineages()?.lineage(id).await?;
+        let (link, lineage) = journal.lineage(id).await?;
         let batch = link.batches;
         let mut archived = link.archived.clone();
         // Wait for a slot. Inquiries that started together are due together, and their batches must not all
@@ -151,6 +142,8 @@ impl<'a> Archiver<'a> {
         let Collected { archive, is_complete } =
             collect(journal, self.inquiry, None, &mut archived, &lineage, batch as u32).await?;
         if archived != link.archived {
+            let archive =
+                if may_repeat(&self.inquiry.plan) { unstored(journal, id, archive).await? } else { archive };
             let change = self.change(batch, archived, archive).await?;
             drop(slot);
             self.concluder.change(id, "archiving rounds", change).await?;
@@ -173,16 +166,16 @@ impl<'a> Archiver<'a> {
                 commitments,
             });
         }
-        Ok(match (self.store(archive).await?, self.inquiry.plan.calendar()) {
-            (Some(chunk), None) => LineageChange::Append { batch, archived, chunk },
-            (chunk, _) => LineageChange::Archive { batch, archived, chunk },
+        Ok(match self.store(archive).await? {
+            Some(chunk) => LineageChange::Append { batch, archived, chunk },
+            None => LineageChange::Archive { batch, archived, chunk: None },
         })
     }
 
     /// Archives the last rounds of an inquiry that ends.
     pub(crate) async fn finish(&self) -> Result<(), EngineError> {
         self.archive().await?;
-        if self.is_active() { self.seal(true).await } else { Ok(()) }
+        self.seal(true).await
     }
 
     /// Merges the appended chunks if a merge is due or `at_once` is set. Does nothing for an inquiry with
@@ -193,7 +186,7 @@ impl<'a> Archiver<'a> {
         if self.inquiry.plan.calendar().is_some() {
             return Ok(());
         }
-        let unsealed = journal.lineages()?.unsealed(id).await?;
+        let unsealed = journal.unsealed(id).await?;
         let is_old = unsealed
             .first()
             .is_some_and(|first| at_once || first.archived < self.concluder.clock.now() - SEAL_AFTER);
@@ -239,7 +232,7 @@ impl<'a> Archiver<'a> {
     /// be read, because it may have committed a batch from the previous driver instead of this driver's
     /// batch.
     async fn read_backlogs(&self) -> Result<(), EngineError> {
-        let archived = self.concluder.journal.lineages()?.lineage(&self.inquiry.id).await?.0.archived;
+        let archived = self.concluder.journal.lineage(&self.inquiry.id).await?.0.archived;
         for (position, backlog) in self.backlogs.lock().iter_mut() {
             backlog.first = archived.get(position).map_or(0, |round| round.saturating_add(1));
         }

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use inquisitor_codec::archive::{Archive, Provenance};
 use inquisitor_findings::loss::SkipReason;
-use inquisitor_journal::lineage::{Chunk, ChunkData, Lineage};
+use inquisitor_journal::lineage::{Chunk, ChunkData, Chunks, Lineage};
 use inquisitor_journal::{AttemptStore, Inquiry, Journal, StepResult};
+use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::text::bounded;
-use inquisitor_values::{DataFormat, Timestamp};
+use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
 
 use crate::error::EngineError;
 use crate::history::counts;
@@ -32,9 +33,9 @@ pub(super) struct Collected {
 /// Collects the rounds that are not archived yet, for one instrument or for all. `archived` holds the last
 /// archived round of each step, and is advanced.
 ///
-/// A file or a database returns the same rows in each round, so only the rows that the previous round lacked
-/// are taken. If the previous round is unknown, the rows after the last closed period are taken. Closing a
-/// period removes the duplicates among those rows.
+/// A file or a database returns the same rows in each round, so only the rows that the last round with rows
+/// lacked are taken. If that round is unknown, the rows after the last closed period are taken. Closing a
+/// period removes the duplicates among those rows. A row that a sender has sent twice is taken once.
 pub(super) async fn collect(
     journal: &dyn Journal,
     inquiry: &Inquiry,
@@ -47,18 +48,65 @@ pub(super) async fn collect(
         lineage.closed.as_ref().map_or(Timestamp::MIN, |(_, until)| *until).max(inquiry.submitted);
     let mut archive = Archive::default();
     let mut readings = 0;
-    for (position, step) in
-        inquiry.plan.steps.iter().enumerate().filter(|(_, step)| {
-            counts(step) && instrument.is_none_or(|id| step.action.instrument() == Some(id))
-        })
-    {
+    for (position, step) in inquiry.plan.steps.iter().enumerate() {
+        if !counts(step) || instrument.is_some_and(|id| step.action.instrument() != Some(id)) {
+            continue;
+        }
+        let mut of_step =
+            StepRounds { journal, inquiry, position, open_from, batch, archive: Archive::default() };
+        let is_complete = of_step.collect(archived, READINGS_AT_ONCE.saturating_sub(readings)).await?;
+        readings += of_step.archive.readings();
+        if inquiry.plan.source_of_step(step).is_some_and(Substrate::is_read_once) {
+            archive.extend(of_step.archive.without_repeats());
+        } else {
+            archive.extend(of_step.archive);
+        }
+        if !is_complete {
+            return Ok(Collected { archive, is_complete });
+        }
+    }
+    Ok(Collected { archive, is_complete: true })
+}
+
+/// The rounds of one step, while [`collect`] reads them.
+struct StepRounds<'a> {
+    journal: &'a dyn Journal,
+    inquiry: &'a Inquiry,
+    position: usize,
+    /// The end of the last closed period, or else the start of the inquiry.
+    open_from: Timestamp,
+    batch: u32,
+    archive: Archive,
+}
+
+impl StepRounds<'_> {
+    /// Returns the round from which to read in order to meet the last round up to `done` that has rows.
+    async fn start_of_comparison(&self, done: u32) -> Result<u32, EngineError> {
+        let rounds = self.journal.rounds(&self.inquiry.id, self.position, done).await?;
+        let has_rows = rounds.first().is_none_or(|(_, record)| record.result.readings() > 0);
+        Ok(if has_rows { done } else { 0 })
+    }
+
+    /// Adds the rounds that are not archived. Returns false if it stopped early, after more than `most` readings.
+    async fn collect(
+        &mut self,
+        archived: &mut BTreeMap<usize, u32>,
+        most: usize,
+    ) -> Result<bool, EngineError> {
+        let Self { journal, inquiry, position, open_from, batch, .. } = *self;
+        let step = &inquiry.plan.steps[position];
         let is_read_again = inquiry.plan.source_of_step(step).is_some_and(Substrate::is_read_again);
         let done = archived.get(&position).copied();
-        let mut first = done.map_or(0, |done| done.saturating_add((!is_read_again).into()));
+        let mut first = match done {
+            Some(done) if is_read_again => self.start_of_comparison(done).await?,
+            Some(done) => done.saturating_add(1),
+            None => 0,
+        };
         let mut previous: Option<Archive> = None;
+        let mut readings = 0;
         loop {
-            let rounds = journal.lineages()?.rounds(&inquiry.id, position, first).await?;
-            let Some((last, _)) = rounds.last() else { break };
+            let rounds = journal.rounds(&inquiry.id, position, first).await?;
+            let Some((last, _)) = rounds.last() else { return Ok(true) };
             first = last.saturating_add(1);
             for (number, record) in rounds {
                 let mut round = Archive::default();
@@ -71,7 +119,9 @@ pub(super) async fn collect(
                             Some(previous) => all.without(previous),
                             None => all.filtered(|time| time >= open_from),
                         };
-                        previous = Some(all).filter(|all| !all.is_empty());
+                        if !all.is_empty() {
+                            previous = Some(all);
+                        }
                     }
                     Ok(observed) => round.add_round(observed, provenance, false),
                     Err(_)
@@ -86,41 +136,64 @@ pub(super) async fn collect(
                 }
                 if Some(number) > done {
                     readings += round.readings();
-                    archive.extend(round);
+                    self.archive.extend(round);
                     archived.insert(position, number);
-                }
-                if readings > READINGS_AT_ONCE && Some(number) > done {
-                    return Ok(Collected { archive, is_complete: false });
+                    if readings > most {
+                        return Ok(false);
+                    }
                 }
             }
         }
     }
-    Ok(Collected { archive, is_complete: true })
+}
+
+/// Returns whether a source of the plan can deliver a row a second time.
+pub(super) fn may_repeat(plan: &Plan) -> bool {
+    plan.sources().any(|source| source.is_read_again() || source.is_read_once())
+}
+
+/// Returns the entries of `new` that the series of this inquiry's watch does not have yet.
+pub(super) async fn unstored(
+    journal: &dyn Journal,
+    id: &InquiryId,
+    mut new: Archive,
+) -> Result<Archive, EngineError> {
+    let times = new.times();
+    let Some((&first, &last)) = times.first().zip(times.last()) else { return Ok(new) };
+    for chunk in journal.chunks(id, Chunks::Touching(first..last + TimeSpan::NANOSECOND)).await?.chunks {
+        // One row from a wrong clock makes the batch touch all chunks, so look for an entry within each chunk.
+        let (from, until) = chunk.span().unwrap_or((first, last));
+        if times.get(times.partition_point(|time| *time < from)).is_some_and(|time| *time <= until) {
+            let stored = read_chunk(journal, &chunk, None).await?;
+            let work = move || new.without(&stored.filtered(|time| (first..=last).contains(&time)));
+            new = spawn_blocking(work).await.map_err(problem)?;
+        }
+    }
+    Ok(new)
 }
 
 /// An archive that has been compressed but not yet stored.
 pub(crate) struct Encoded {
     readings: usize,
     bytes: Vec<u8>,
-    /// The time range of the readings, or `None` for data formats before 9.
-    span: Option<(Timestamp, Timestamp)>,
+    /// The time range of the readings.
+    span: (Timestamp, Timestamp),
 }
 
 impl Encoded {
     /// Compresses the archive. The call blocks for up to a second.
     pub(crate) fn of(archive: &Archive, format: DataFormat) -> Result<Self, EngineError> {
-        let span = (format >= DataFormat::V9).then(|| archive.span().unwrap_or_default());
+        let span = archive.span().unwrap_or_default();
         Ok(Self { readings: archive.readings(), bytes: archive.encode(format).map_err(problem)?, span })
     }
 
     pub(crate) async fn store(self, journal: &dyn Journal) -> Result<Chunk, EngineError> {
         let readings = self.readings as u64;
         let bytes = self.bytes.len() as u64;
-        let data = match (self.bytes.len(), self.span) {
-            (..=MAX_INLINE_BYTES, None) => ChunkData::Inline(self.bytes),
-            (..=MAX_INLINE_BYTES, Some(span)) => ChunkData::DatedInline(self.bytes, span),
-            (_, None) => ChunkData::Blob(journal.put_blob(self.bytes).await?),
-            (_, Some(span)) => ChunkData::DatedBlob(journal.put_blob(self.bytes).await?, span),
+        let data = if self.bytes.len() <= MAX_INLINE_BYTES {
+            ChunkData::DatedInline(self.bytes, self.span)
+        } else {
+            ChunkData::DatedBlob(journal.put_blob(self.bytes).await?, self.span)
         };
         Ok(Chunk { readings, bytes, data })
     }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `archiver` | copies rounds into chunks before the history drops them |
 //! | `commit` | the digests by which the ledger commits to a batch |
+//! | `import` | stores the history of an earlier system |
 //! | `spans` | where the next period begins and ends, and whose plans judge it |
 //! | `reader` | the readings of any range of time, from chunks and from the latest rounds |
 //! | `revisions` | the inquiries of a lineage that cover a range |
@@ -12,11 +13,18 @@
 mod archiver;
 pub(crate) mod chunks;
 mod commit;
+mod import;
 mod reader;
 mod revisions;
 pub(crate) mod spans;
 
+use inquisitor_values::DataFormat;
+
 pub(crate) use self::archiver::Archiver;
 pub use self::chunks::read_chunk;
+pub use self::import::{ImportedChunk, imported_chunk};
 pub use self::reader::SeriesReader;
 pub use self::revisions::Revisions;
+
+/// The oldest data format that stores series and the queue of notices. A watch runs only in this format or a later one.
+pub const SERIES_FORMAT: DataFormat = DataFormat::V9;

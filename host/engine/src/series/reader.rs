@@ -25,12 +25,13 @@ pub struct SeriesReader {
     chunks: Vec<Chunk>,
     unarchived: Archive,
     instrument: Option<String>,
+    imported_from: Option<Timestamp>,
 }
 
 impl SeriesReader {
     /// Creates a reader that reads only these chunks.
     pub fn of_chunks(chunks: Vec<Chunk>, instrument: Option<&str>) -> Self {
-        Self { chunks, unarchived: Archive::default(), instrument: instrument.map(str::to_owned) }
+        Self { chunks, instrument: instrument.map(str::to_owned), ..Self::default() }
     }
 
     /// A reader of readings that are in memory.
@@ -49,9 +50,9 @@ impl SeriesReader {
         wanted: Chunks,
         instrument: Option<&str>,
     ) -> Result<Self, EngineError> {
-        let StoredReadings { mut links, chunks, lineage } =
-            journal.lineages()?.chunks(&revisions.newest.id, wanted).await?;
-        let mut reader = Self::of_chunks(chunks, instrument);
+        let StoredReadings { mut links, chunks, lineage, imported_from } =
+            journal.chunks(&revisions.newest.id, wanted).await?;
+        let mut reader = Self { imported_from, ..Self::of_chunks(chunks, instrument) };
         for inquiry in revisions.iter() {
             let mut archived = links.remove(&inquiry.id).map(|link| link.archived).unwrap_or_default();
             loop {
@@ -64,6 +65,33 @@ impl SeriesReader {
             }
         }
         Ok(reader)
+    }
+
+    /// Returns the time of the earliest imported reading in the chunks that were opened.
+    pub(crate) fn imported_from(&self) -> Option<Timestamp> {
+        self.imported_from
+    }
+
+    /// Returns the number of readings in a closed period's time that the period does not have, because they arrived
+    /// after it had closed. `own` is the period's chunk, unless retention has removed it.
+    ///
+    /// # Errors
+    /// If a chunk cannot be read.
+    pub async fn late_readings(
+        &self,
+        journal: &dyn Journal,
+        times: Range<Timestamp>,
+        own: Option<Chunk>,
+    ) -> Result<u64, EngineError> {
+        let mut others = self.chunks.iter().filter(|chunk| Some(*chunk) != own.as_ref());
+        let in_rounds = self.unarchived.filtered(|time| times.contains(&time)).readings();
+        if in_rounds == 0 && !others.any(|chunk| chunk.touches(&times)) {
+            return Ok(0);
+        }
+        let all = self.read(journal, times.clone(), u64::MAX).await?.readings();
+        let signed =
+            Self::of_chunks(Vec::from_iter(own), None).read(journal, times, u64::MAX).await?.readings();
+        Ok(all.saturating_sub(signed) as u64)
     }
 
     /// Returns an upper bound on the number of readings in the range.
@@ -92,6 +120,13 @@ impl SeriesReader {
         }
         windows.push(from..times.end);
         windows
+    }
+
+    /// Returns the end of a range, as much of it as has about twice the readings of one of its [`Self::windows`].
+    pub fn latest_window(&self, times: &Range<Timestamp>) -> Range<Timestamp> {
+        // The last window may be nearly empty.
+        let windows = self.windows(times);
+        windows[windows.len().saturating_sub(2)].start..times.end
     }
 
     /// Returns the readings of a time range in chronological order.
@@ -126,7 +161,12 @@ impl SeriesReader {
                 return Err(EngineError::Range { message });
             }
         }
-        all.extend(self.unarchived.filtered(|time| times.contains(&time)));
+        let latest = self.unarchived.filtered(|time| times.contains(&time));
+        if let Some((first, last)) = latest.span() {
+            // The archiver will leave out the rows that a chunk already has.
+            let stored = all.filtered(|time| (first..=last).contains(&time));
+            all.extend(latest.without(&stored));
+        }
         within(all).await
     }
 }

@@ -39,29 +39,26 @@ pub(crate) struct Spans {
     inquiries: Vec<Arc<Inquiry>>,
     /// The name and the end time of the previous period.
     last: Option<(String, Timestamp)>,
-    /// Whether a period can continue across an edit. Before data format 9, every edit ends a period.
-    spans_edits: bool,
 }
 
 impl Spans {
     /// Returns the spans of the lineage up to and including the inquiry `id`. The iterator is empty if the
     /// inquiry has no periods.
     pub(crate) async fn of(journal: &dyn Journal, id: &InquiryId) -> Result<Self, EngineError> {
-        let store = journal.lineages()?;
-        let last = store.lineage(id).await?.1.closed;
+        let last = journal.lineage(id).await?.1.closed;
         let mut inquiries = Vec::new();
         let mut next = Some(id.to_owned());
         while let Some(id) = next.take() {
-            let Some(inquiry) = store.definition(&id).await?.filter(|one| one.plan.calendar().is_some())
+            let Some(inquiry) = journal.definition(&id).await?.filter(|one| one.plan.calendar().is_some())
             else {
                 break;
             };
             if last.as_ref().is_none_or(|(_, until)| *until < inquiry.submitted) {
-                next = store.lineage(&id).await?.0.takeover.map(|takeover| takeover.predecessor);
+                next = journal.lineage(&id).await?.0.takeover.map(|takeover| takeover.predecessor);
             }
             inquiries.insert(0, Arc::new(inquiry));
         }
-        Ok(Self { inquiries, last, spans_edits: journal.keeps_series() })
+        Ok(Self { inquiries, last })
     }
 }
 
@@ -74,9 +71,7 @@ impl Iterator for Spans {
         let position = self.inquiries.iter().rposition(|inquiry| inquiry.submitted <= from)?;
         let calendar = self.inquiries[position].plan.calendar()?;
         let (date, end) = calendar.period_at(from);
-        let goes_on = |next: &&Arc<Inquiry>| {
-            self.spans_edits && next.submitted < end && next.plan.calendar() == Some(calendar)
-        };
+        let goes_on = |next: &&Arc<Inquiry>| next.submitted < end && next.plan.calendar() == Some(calendar);
         let last = position + self.inquiries[position + 1..].iter().take_while(goes_on).count();
         let until = self.inquiries.get(last + 1).map_or(end, |successor| end.min(successor.submitted));
         let revisions = Revisions {

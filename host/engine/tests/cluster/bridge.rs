@@ -1,5 +1,6 @@
 //! Lets an engine under a paused clock use a conductor that runs in real time.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -47,6 +48,12 @@ impl AttemptStore for Bridge {
         on(&self.real, async move { member.inquiry(&id).await }).await
     }
 
+    async fn pushed(&self, id: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+        let member = self.member.clone();
+        let id = id.to_owned();
+        on(&self.real, async move { member.pushed(&id, step).await }).await
+    }
+
     async fn put_blob(&self, bytes: Vec<u8>) -> Result<Digest, JournalError> {
         let member = self.member.clone();
         on(&self.real, async move { member.put_blob(bytes).await }).await
@@ -61,8 +68,10 @@ impl AttemptStore for Bridge {
 
 #[async_trait]
 impl Journal for Bridge {
-    fn lineages(&self) -> Result<&dyn LineageStore, JournalError> {
-        Ok(self)
+    async fn steps_with_rows(&self, id: &InquiryId) -> Result<BTreeSet<usize>, JournalError> {
+        let member = self.member.clone();
+        let id = id.to_owned();
+        on(&self.real, async move { member.steps_with_rows(&id).await }).await
     }
 
     async fn propose(&self, command: Command) -> Result<Applied, JournalError> {

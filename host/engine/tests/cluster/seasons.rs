@@ -258,7 +258,7 @@ fn record(minutes: i64) -> Vec<Observed> {
 async fn check_range(engine: &Engine, id: &InquiryId, hour: i64) {
     let minutes = (hour * 60 - 3333).max(0)..hour * 60 - 110;
     let times = time_at(minutes.start)..time_at(minutes.end);
-    let revisions = Revisions::of(engine.journal().lineages().unwrap(), id, &times).await.unwrap();
+    let revisions = Revisions::of(engine.journal().as_ref(), id, &times).await.unwrap();
     let (drawn, _) = engine
         .range(revisions, SeriesRange { name: String::new(), times, instrument: None }, Purpose::Finding)
         .await

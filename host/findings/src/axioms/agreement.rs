@@ -79,7 +79,7 @@ pub(super) fn judge(
 
 /// Returns an instrument's value at a time between its readings. After its last reading, that reading holds. Returns
 /// `None` in a gap that is longer than `max_gap`.
-fn value_at(table: &Table<'_>, group: &Group, time: Timestamp, max_gap: TimeSpan) -> Option<f64> {
+pub(crate) fn value_at(table: &Table<'_>, group: &Group, time: Timestamp, max_gap: TimeSpan) -> Option<f64> {
     let reading = |row: &Row| (table.time[*row as usize], table.value[*row as usize]);
     let (before, after) = group.rows.split_at(group.rows.partition_point(|row| reading(row).0 <= time));
     let (from, first) = reading(before.last()?);

@@ -25,6 +25,22 @@ pub enum Remark {
         /// How old the values get before the next ones arrive, in nanoseconds.
         age: TimeSpan,
     },
+    /// The host's clock was set while the inquiry ran.
+    ClockSet {
+        /// The time that the clock would have shown.
+        from: Timestamp,
+        /// The time that it showed instead.
+        to: Timestamp,
+    },
+    /// Readings of a range were imported from an earlier system.
+    Imported {
+        /// The number of imported readings.
+        readings: usize,
+        /// The time of the first of them.
+        from: Timestamp,
+        /// The time of the last of them.
+        until: Timestamp,
+    },
     /// An instrument lost data, or has not yet read some of its data.
     DataLost {
         /// Id of the instrument.

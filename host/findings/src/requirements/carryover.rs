@@ -7,12 +7,11 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::limits::Limits;
-use super::tally::Tally;
-
 use super::episode::Episode;
+use super::limits::Limits;
 use super::sample::Sample;
 use super::side::Side;
+use super::tally::Tally;
 use crate::axioms::Judged;
 use crate::belief::Departures;
 use crate::dissent::Dissenters;
@@ -31,6 +30,15 @@ pub struct Clock {
     /// Whether this is the final finding. If so, no more readings will arrive for the rest of a requirement's
     /// period.
     pub has_ended: bool,
+}
+
+/// A step of the host's clock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClockSet {
+    /// The time that the clock would have shown.
+    pub from: Timestamp,
+    /// The time that it showed instead.
+    pub to: Timestamp,
 }
 
 /// The summary that a running inquiry keeps of the readings that it has dropped from its history. Each
@@ -80,11 +88,17 @@ pub struct Carryover {
     /// For each instrument whose clock is ahead of the host's clock, the difference between the clocks.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub clocks_ahead: BTreeMap<String, TimeSpan>,
+    /// The latest steps of the host's clock, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub clock_steps: Vec<ClockSet>,
 
     /// The time ranges in which each requirement applied to each instrument. Needed only if the manifest was
     /// edited during the time that is judged.
     #[serde(skip)]
     pub(crate) stints: Stints,
+    /// Whether the readings come from the series, which also has those that the inherited summaries cover.
+    #[serde(skip)]
+    pub(crate) is_refill: bool,
     /// The losses whose data a later round may still read. This field is set again for each finding.
     #[serde(skip)]
     pub recoverable: Losses,
@@ -103,6 +117,33 @@ impl Carryover {
     /// Whether the carryover holds a summary for at least one subject.
     pub fn has_courses(&self) -> bool {
         !self.courses.is_empty()
+    }
+
+    /// Returns the number of readings that came too late for the summaries, and that would change them. While there
+    /// are any, the summaries need a [`Refill`](crate::Refill).
+    pub fn late_readings(&self) -> usize {
+        self.courses.values().flat_map(BTreeMap::values).map(|tally| tally.unsummarized).sum()
+    }
+
+    /// Returns the carryover from which a refill starts: this one, but with the summaries that the inquiry inherited.
+    pub(crate) fn rewound_to(&self, inherited: Self) -> Self {
+        Self { settled: None, courses: inherited.courses, ..self.clone() }
+    }
+
+    /// Returns the end of the summary that ends first.
+    pub(crate) fn earliest_end(&self) -> Option<Timestamp> {
+        self.courses.values().flat_map(BTreeMap::values).map(|tally| tally.until).min()
+    }
+
+    /// Replaces the summaries with those of `refilled`, which cover the same time. The refill began with `rewound`.
+    pub(crate) fn take_courses(&mut self, mut refilled: Self, rewound: &Self) {
+        for (requirement, subjects) in &mut self.courses {
+            for (subject, tally) in subjects {
+                let new = refilled.courses.get_mut(requirement).and_then(|all| all.remove(subject));
+                let inherited = rewound.courses.get(requirement).and_then(|all| all.get(subject));
+                tally.replace_with(new, inherited.map(|inherited| inherited.until));
+            }
+        }
     }
 
     /// Returns the last value in the summary of a subject, and for each limit the excursion that was in progress then.

@@ -1,7 +1,10 @@
 //! The values of a requirement's subjects, for the judge of a watch.
 
+use std::collections::BTreeMap;
+
 use inquisitor_values::TimeSpan;
 
+use super::comparison::Comparison;
 use super::limits::Limits;
 use super::sample::Sample;
 
@@ -12,6 +15,10 @@ pub(crate) struct Courses {
     pub(crate) limits: Option<Limits>,
     /// The subjects that were judged, in the order of the requirement's finding.
     pub(crate) subjects: Vec<SubjectCourse>,
+    /// The comparisons of each instrument, if the requirement's alarm asks for agreement.
+    pub(crate) comparisons: BTreeMap<String, Vec<Comparison>>,
+    /// Whether more than one instrument measures the quantity, silent ones included.
+    pub(crate) has_peers: bool,
 }
 
 /// The values of one subject, after calibration and axioms.

@@ -33,6 +33,8 @@ pub(crate) struct Limits {
     pub(crate) guard: f64,
     /// How far a value must be back within a limit to close an alarm, if the requirement sets this.
     pub(crate) hysteresis: Option<f64>,
+    /// How far an instrument may be from the others without an alarm, if the requirement sets this.
+    pub(crate) agree_within: Option<f64>,
 }
 
 /// The limits on the upper or the lower side. On the lower side all values are negated, so that a larger
@@ -109,6 +111,11 @@ impl Limits {
         // the two apart.
         let is_temperature = !is_derived && (zero > 0.0 || asked.quantity.contains("temp"));
         let needs_kelvin = asked.max_mkt.is_some() || asked.allow.iter().any(|one| one.kinetic.is_some());
+        // A distance converts without the offset between two units, such as that between °F and °C.
+        let distance = |width: f64| {
+            let limit = min.or(max).or(asked.max_mkt)?;
+            Some((convert.value(limit + width) - convert.value(limit)).abs())
+        };
         let mut limits = Self {
             min: value(min),
             max: value(max),
@@ -118,11 +125,8 @@ impl Limits {
             allowances: asked.allow.iter().map(permitted).collect(),
             kinetic: Vec::new(),
             kelvin: if needs_kelvin { Some(kelvin?) } else { kelvin.ok().filter(|_| is_temperature) },
-            hysteresis: asked
-                .alarm
-                .and_then(|rule| rule.hysteresis)
-                .zip(min.or(max))
-                .map(|(width, limit)| (convert.value(limit + width) - convert.value(limit)).abs()),
+            hysteresis: asked.alarm.and_then(|rule| rule.hysteresis).and_then(distance),
+            agree_within: asked.agree_within().and_then(distance),
             risk,
             guard: risk.map_or(0.0, |risk| coverage::quantile(1.0 - risk, f64::INFINITY)),
         };

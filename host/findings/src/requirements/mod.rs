@@ -11,7 +11,7 @@
 //! | `lost` | which losses count against a requirement |
 //! | `tally`, `side`, `sums`, `kinetic` | summarize a course in bounded memory |
 //! | `decision` | the rule |
-//! | `courses`, `episode` | the values and the excursions that the [judge of a watch](crate::watching) needs |
+//! | `courses`, `episode`, `comparison` | the values, excursions and disagreements that the [judge of a watch](crate::watching) needs |
 //! | `figures`, `reasons`, `advice`, `remarks` | put the result into the finding |
 //! | `carryover`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
@@ -20,9 +20,9 @@
 //! Before that time, no axiom can exclude a reading any more. Later readings are judged anew each time.
 
 mod advice;
-
 mod carryover;
 mod combined;
+mod comparison;
 mod courses;
 mod decision;
 mod episode;
@@ -51,8 +51,9 @@ use inquisitor_manifest::spec::{Method, Requirement, Subject, Term};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 pub(crate) use self::advice::max_loss_for;
-pub use self::carryover::{Carryover, Clock};
+pub use self::carryover::{Carryover, Clock, ClockSet};
 pub(crate) use self::combined::{Part, calculate};
+pub(crate) use self::comparison::Comparison;
 pub(crate) use self::courses::{Courses, SubjectCourse};
 use self::decision::Cause;
 pub(crate) use self::episode::Episode;
@@ -129,12 +130,22 @@ struct Input<'t, 'a> {
     /// The records of all instruments. Records of instruments that the requirement does not list are
     /// included, because they show that the inquiry was still running.
     records: Vec<Record<'t, 'a>>,
+    /// The position of each instrument's record in `records`.
+    positions: BTreeMap<&'t str, usize>,
 }
 
 impl<'t, 'a> Input<'t, 'a> {
-    /// Returns the records of the instruments in `ids`. An instrument without readings has no record.
+    fn new(ids: Vec<&'t str>, is_named: bool, records: Vec<Record<'t, 'a>>) -> Self {
+        let positions = records.iter().map(|record| record.id).zip(0..).collect();
+        Self { ids, is_named, records, positions }
+    }
+
+    /// Returns the records of the instruments in `ids`, in the order of `records`. An instrument without readings
+    /// has no record.
     fn of(&self, ids: &[&str]) -> Vec<&Record<'t, 'a>> {
-        self.records.iter().filter(|record| ids.contains(&record.id)).collect()
+        let positions: BTreeSet<usize> =
+            ids.iter().filter_map(|id| self.positions.get(id).copied()).collect();
+        positions.into_iter().map(|position| &self.records[position]).collect()
     }
 }
 
@@ -313,6 +324,12 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             subjects.iter().flat_map(|judged| judged.records.iter().copied()).collect();
         let remarks = remarks::of(self, position, &finding, &records, period);
         values.subjects = subjects.iter_mut().filter_map(|judged| judged.values.take()).collect();
+        if let Some(within) = limits.agree_within
+            && self.earliest_unseen.is_some()
+        {
+            values.comparisons = comparison::compare(self.table, asked, within);
+        }
+        values.has_peers = inputs.iter().any(|input| input.ids.len() > 1);
         values.limits = Some(limits);
         (finding, remarks)
     }
@@ -321,15 +338,15 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         let quantity = term.quantity;
         let records = Record::all(self, asked, quantity);
         if let Some(id) = term.instrument {
-            return Input { ids: vec![id], is_named: true, records };
+            return Input::new(vec![id], true, records);
         }
         let is_input = quantity != asked.quantity;
         let listed = if is_input { &[] } else { asked.instruments.as_slice() };
         let mut ids = measuring(self.plan, self.table, quantity, listed);
-        for id in carryover.witnesses(quantity).filter(|_| listed.is_empty()) {
-            if !ids.contains(&self.table.witness(quantity, id)) {
-                ids.push(id);
-            }
+        if listed.is_empty() {
+            let known: BTreeSet<&str> = ids.iter().copied().collect();
+            let earlier = carryover.witnesses(quantity);
+            ids.extend(earlier.filter(|id| !known.contains(self.table.witness(quantity, id))));
         }
         if is_input && !asked.instruments.is_empty() {
             ids.retain(|id| asked.instruments.iter().any(|listed| listed == id));
@@ -337,7 +354,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         if let Some(stints) = carryover.stints.get(&asked.id) {
             ids.retain(|id| stints.contains_key(*id));
         }
-        Input { ids, is_named: false, records }
+        Input::new(ids, false, records)
     }
 
     fn period(&self, asked: &Requirement, inputs: &[Input<'_, '_>]) -> (Timestamp, Timestamp) {

@@ -8,6 +8,7 @@ use super::record::{Kind, Record};
 use super::tally::Period;
 use crate::finding::{MAX_OF_ONE_KIND, RecordEnd, Remark, RequirementFinding};
 use crate::points::Point;
+use crate::revisions::id_of;
 use crate::units::Converter;
 
 /// The minimum number of equal readings that counts as suspicious. Shorter runs often occur by chance.
@@ -25,7 +26,7 @@ pub(super) fn of(
 ) -> Vec<Remark> {
     let asked = &evidence.plan.requirements[position];
     let mut remarks = Vec::new();
-    let is_finished = evidence.clock.is_none() && evidence.plan.calendar().is_none();
+    let is_finished = evidence.clock.is_none() && !evidence.plan.is_continuous();
     if is_finished && finding.expression.is_none() {
         remarks.extend(outside(position, asked, records));
     }
@@ -167,11 +168,17 @@ fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<Rema
 fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
     let record_end =
         |own: Timestamp, of_period: Timestamp| RecordEnd { at: own, missing: own.abs_diff(of_period) };
-    let short = asked.subjects.iter().filter(|subject| subject.from.is_some() || subject.until.is_some());
-    short.map(move |subject| Remark::ShortRecord {
-        subject: subject.subject.clone(),
-        start: subject.from.map(|own| record_end(own, asked.from)),
-        end: subject.until.map(|own| record_end(own, asked.until)),
+    asked.subjects.iter().filter_map(move |subject| {
+        // The record of an instrument has several parts if it was calibrated anew, or if readings were imported.
+        let parts = || asked.subjects.iter().filter(|part| id_of(&part.subject) == id_of(&subject.subject));
+        let from = subject.from.filter(|own| parts().all(|part| part.from >= Some(*own)));
+        let until = subject.until.filter(|own| parts().all(|part| part.until.is_some_and(|end| end <= *own)));
+        from.or(until)?;
+        Some(Remark::ShortRecord {
+            subject: subject.subject.clone(),
+            start: from.map(|own| record_end(own, asked.from)),
+            end: until.map(|own| record_end(own, asked.until)),
+        })
     })
 }
 

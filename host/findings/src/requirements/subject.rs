@@ -284,7 +284,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             period.from = period.from.max(stint.start).min(period.until);
             period.until = period.until.min(stint.end - TimeSpan::NANOSECOND).max(period.from);
         }
-        let earlier = self
+        let mut earlier = self
             .courses
             .get(name)
             .filter(|_| stint.is_none())
@@ -294,6 +294,14 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         // the edit may arrive after it.
         period.from =
             earlier.origin.map_or(period.from, |origin| period.from.min(origin + TimeSpan::NANOSECOND));
+        // If the course does not continue across the edit, such readings are not judged. But they shorten the gap.
+        let last_before =
+            |record: &&Record<'_, '_>| Some(record.points().split_at_time(period.from).0.last()?.time);
+        if earlier.origin.is_none()
+            && let Some(seen) = records.iter().map(last_before).min().flatten()
+        {
+            earlier.until = earlier.until.max(seen + TimeSpan::NANOSECOND);
+        }
         // Fall back to the requirement's `max_gap` if there are no records. Readings may be so rare that the
         // rounds in the history contain none.
         let max_gap = records
@@ -307,6 +315,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             // The state follows a late reading too, as long as the summary has no later one.
             period.known_until =
                 self.carryover.settled.min(Some(earlier.until.max(unseen - TimeSpan::NANOSECOND)));
+        }
+        if self.carryover.is_refill {
+            period.known_until = period.known_until.max(earlier.last.map(|last| last.time));
         }
         let has_lead_in = clock.is_none() && self.asked.from.is_some();
         let mut tallies = Tallies {
@@ -372,7 +383,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             limits,
             period: Period { from: self.period.from.min(tallies.period.from), ..self.period },
         };
-        let late = judging.late(called, heard) + judging.late_excluded(excluded, called);
+        let late = [judging.late(called, heard), judging.late_excluded(excluded, called)].concat();
+        tallies.kept.earliest_late = late.iter().copied().chain(tallies.kept.earliest_late).min();
+        tallies.kept.unsummarized += late.len() + judging.late_in_gaps(tallies, called);
         let ahead = judging.ahead(self.asked.until);
         // A reading dated slightly in the future is judged once the clock reaches its time. A reading dated
         // far in the future may be dropped from the history before then, so the summary must remember it.
@@ -381,7 +394,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         for (tally, ahead) in
             [(&mut tallies.kept, far_ahead), (&mut tallies.all, limits.and(ahead).or(far_ahead))]
         {
-            tally.late += late;
+            tally.late += late.len();
             tally.ahead = tally.ahead.or(ahead);
             tally.backdated = tally.backdated.or(backdated);
         }

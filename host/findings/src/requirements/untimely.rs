@@ -1,6 +1,6 @@
 //! Handles readings that a running inquiry cannot add to its summary, because they arrived after their time
 //! was judged or are dated in the future. If such a reading may lie beyond the limits, the decision on the
-//! requirement cannot be "conforms".
+//! requirement cannot be "conforms", until a [`Refill`](crate::Refill) has judged it.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::limits::Limits;
 use super::record::{Excluded, Record};
-use super::tally::Period;
+use super::tally::{Period, Tallies};
+use crate::finding::Gap;
 use crate::points::{Point, Points};
 
 /// One instrument's readings under one requirement.
@@ -29,15 +30,15 @@ impl Judging<'_, '_> {
         move |point| self.limits.is_none_or(|limits| !limits.is_inside(&self.record.value(point).sample()))
     }
 
-    /// Counts the moments of the period that received a doubtful reading after they had already been judged.
+    /// Returns the moments of the period that received a doubtful reading after they had already been judged.
     /// This can happen because rows may be pushed late. `called` has the time of each instrument's latest
     /// judged call, and `heard` has the time of its latest judged reading.
     pub(super) fn late(
         &self,
         called: &BTreeMap<String, Timestamp>,
         heard: &BTreeMap<String, Timestamp>,
-    ) -> usize {
-        let Some(settled) = self.period.known_until else { return 0 };
+    ) -> Vec<Timestamp> {
+        let Some(settled) = self.period.known_until else { return Vec::new() };
         let id = self.record.id;
         let called = called.get(id).copied();
         let is_doubtful = self.doubt();
@@ -61,7 +62,28 @@ impl Judging<'_, '_> {
         moments
             .filter(|moment| judged.contains(&moment.at(0).time) && Some(moment.at(0).time) > new_after)
             .filter(is_late)
-            .count()
+            .map(|moment| moment.at(0).time)
+            .collect()
+    }
+
+    /// Counts the readings that arrived after their time had been judged as a gap.
+    pub(super) fn late_in_gaps(&self, tallies: &Tallies<'_>, called: &BTreeMap<String, Timestamp>) -> usize {
+        let Some(settled) = self.period.known_until else { return 0 };
+        let called = called.get(self.record.id).copied();
+        let mut gaps: Vec<Gap> = tallies.all.gaps.listed().collect();
+        if self.period.until.since(tallies.all.until) > tallies.max_gap {
+            gaps.push(Gap { from: tallies.all.until, until: self.period.until });
+        }
+        let mut late = 0;
+        for Gap { from, until } in gaps {
+            let inside = from + TimeSpan::NANOSECOND..=settled.min(until - TimeSpan::NANOSECOND);
+            if !inside.is_empty() {
+                let points = self.record.points().within(inside).iter();
+                late +=
+                    points.filter(|point| Some(self.record.table.observed(point.row).time) > called).count();
+            }
+        }
+        late
     }
 
     /// Returns the latest time of a doubtful reading that has already arrived but is dated in the future.
@@ -78,9 +100,13 @@ impl Judging<'_, '_> {
             .map(|point| point.time)
     }
 
-    /// Like [`Self::late`], but counts the moments of excluded readings that may be true.
-    pub(super) fn late_excluded(&self, excluded: &[Excluded], called: &BTreeMap<String, Timestamp>) -> usize {
-        let Some(settled) = self.period.known_until else { return 0 };
+    /// Like [`Self::late`], but returns the moments of excluded readings that may be true.
+    pub(super) fn late_excluded(
+        &self,
+        excluded: &[Excluded],
+        called: &BTreeMap<String, Timestamp>,
+    ) -> Vec<Timestamp> {
+        let Some(settled) = self.period.known_until else { return Vec::new() };
         let called = called.get(self.record.id).copied();
         let past = self.period.from..=self.period.until.min(settled);
         let is_late = |one: &Excluded| {
@@ -88,7 +114,8 @@ impl Judging<'_, '_> {
                 && past.contains(&one.time)
                 && Some(self.record.table.observed(one.row).time) > called
         };
-        excluded.chunk_by(|a, b| a.time == b.time).filter(|moment| moment.iter().all(is_late)).count()
+        let moments = excluded.chunk_by(|a, b| a.time == b.time);
+        moments.filter(|moment| moment.iter().all(is_late)).map(|moment| moment[0].time).collect()
     }
 
     /// Returns how far in the future a reading may be dated and still be judged before its round is dropped

@@ -8,6 +8,8 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use super::disagreement::Disagreement;
+use super::pauses::BegunPauses;
 use super::rounds::{Cursors, Round, RoundsByStep};
 use super::status::Status;
 use super::subject::{Context, Subject};
@@ -16,8 +18,7 @@ use super::window::Window;
 use crate::alarm::{AlarmCause, Closing, Topic, Transition, Watch};
 use crate::conclude::{Followed, follow};
 use crate::finding::RequirementFinding;
-
-use crate::requirements::{Carryover, Clock};
+use crate::requirements::{Carryover, Clock, ClockSet, Courses};
 use crate::revisions::reads_alike;
 
 /// All that the judge remembers between its calls. It is stored with the records of the inquiry.
@@ -29,6 +30,11 @@ pub struct Summary {
     courses: Carryover,
     /// By requirement, and then by subject.
     subjects: BTreeMap<String, BTreeMap<String, Subject>>,
+    /// By requirement, and then by instrument.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    disagreements: BTreeMap<String, BTreeMap<String, Disagreement>>,
+    #[serde(default, skip_serializing_if = "BegunPauses::is_empty")]
+    pauses: BegunPauses,
 }
 
 /// The inputs of one call of the judge, beside the rounds.
@@ -53,8 +59,8 @@ pub struct Outcome {
     pub status: Status,
     /// The changes of the alarms. Those of one topic are adjacent, and in their order.
     pub transitions: Vec<Transition>,
-    /// Whether the host's clock was set since the last call.
-    pub was_clock_set: bool,
+    /// The step, if the host's clock was set since the last call.
+    pub clock_set: Option<ClockSet>,
 }
 
 impl Summary {
@@ -66,6 +72,8 @@ impl Summary {
             cursors: Cursors::default(),
             courses: carryover.clone(),
             subjects: BTreeMap::new(),
+            disagreements: BTreeMap::new(),
+            pauses: BegunPauses::default(),
         }
     }
 
@@ -115,6 +123,10 @@ impl Summary {
             };
             limits_in(before) == limits_in(after) && before.derived == after.derived
         });
+        next.disagreements.retain(|id, instruments| {
+            instruments.retain(|name, _| reads_alike(before, after, name));
+            after.requirements.iter().any(|asked| asked.id == *id && asked.agree_within().is_some())
+        });
         next
     }
 
@@ -133,7 +145,7 @@ impl Summary {
         }
         let mut next = self.clone();
 
-        let was_clock_set = next.timeline.advance(
+        let clock_set = next.timeline.advance(
             conditions.now,
             conditions.elapsed,
             plan.longest_interval(),
@@ -158,7 +170,7 @@ impl Summary {
         }
 
         let no_alarms = Watch::default();
-        let watch = conditions.watch.unwrap_or(&no_alarms);
+        let watch = &*next.pauses.follow(conditions.watch.unwrap_or(&no_alarms), &next.timeline);
         let mut transitions = Vec::new();
         let mut stale = BTreeMap::new();
         for ((asked, finding), course) in plan.requirements.iter().zip(&mut requirements).zip(&courses) {
@@ -185,10 +197,15 @@ impl Summary {
                 stale.extend(judged.age.map(|age| (name, age)));
                 transitions.extend(judged.transitions);
             }
+            for (instrument, comparisons) in &course.comparisons {
+                let known = next.disagreements.entry(asked.id.clone()).or_default();
+                let disagreement = known.entry(instrument.clone()).or_default();
+                transitions.extend(disagreement.judge(&context, instrument, comparisons, plan.settling()));
+            }
             finding.subjects = shown;
         }
         let closing = Closing { until: conditions.now, value: None };
-        for topic in unwatched(&plan, &requirements, watch, now) {
+        for topic in unwatched(&plan, &requirements, &courses, watch, now) {
             transitions.push(Transition::Close(topic.clone(), closing));
         }
         if conditions.watch.is_none() {
@@ -199,7 +216,7 @@ impl Summary {
             silence.since = silence.since.map(|since| skew.to_calendar(since));
         }
         let status = Status { requirements, silent, clocks_ahead: next.courses.clocks_ahead.clone(), stale };
-        Outcome { summary: next, status, transitions, was_clock_set }
+        Outcome { summary: next, status, transitions, clock_set }
     }
 }
 
@@ -222,22 +239,30 @@ fn in_own_time(plan: &Plan, skew: Skew) -> Cow<'_, Plan> {
 fn unwatched<'w>(
     plan: &Plan,
     findings: &[RequirementFinding],
+    courses: &[Courses],
     watch: &'w Watch,
     now: Timestamp,
 ) -> Vec<&'w Topic> {
     let mut open: BTreeSet<&Topic> =
         watch.standings.iter().filter(|(_, standing)| standing.is_open).map(|(topic, _)| topic).collect();
-    for (asked, finding) in plan.requirements.iter().zip(findings) {
+    for ((asked, finding), course) in plan.requirements.iter().zip(findings).zip(courses) {
         open.retain(|topic| {
-            let has_limit = match topic.cause {
-                AlarmCause::Above => finding.max.is_some(),
-                AlarmCause::Below => finding.min.is_some(),
-                AlarmCause::NoData => true,
+            if asked.id != topic.requirement {
+                return true;
+            }
+            let is_subject = || finding.subjects.iter().any(|subject| subject.subject == topic.subject);
+            let exists = match topic.cause {
+                AlarmCause::Above => finding.max.is_some() && is_subject(),
+                AlarmCause::Below => finding.min.is_some() && is_subject(),
+                AlarmCause::NoData => is_subject(),
+                AlarmCause::Disagrees => {
+                    asked.agree_within().is_some()
+                        && course.has_peers
+                        && plan.instruments.contains_key(&topic.subject)
+                        && (asked.instruments.is_empty() || asked.instruments.contains(&topic.subject))
+                }
             };
-            let is_watched = asked.id == topic.requirement
-                && has_limit
-                && asked.until.is_none_or(|until| until >= now)
-                && finding.subjects.iter().any(|subject| subject.subject == topic.subject);
+            let is_watched = exists && asked.until.is_none_or(|until| until >= now);
             !is_watched
         });
     }

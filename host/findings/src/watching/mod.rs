@@ -16,13 +16,18 @@
 //! | `rounds`, `rows` | the judge's input, and how far it has judged that |
 //! | `window` | which rounds the judge reads, and which of their rows are new |
 //! | `subject`, `news` | what the judge remembers of one subject, and its new values |
-//! | `excursions`, `silence` | the two kinds of alarms |
+//! | `excursions`, `silence`, `disagreement` | the three kinds of alarms |
+//! | `pauses` | moves pauses back with the host's clock |
+//! | `repeats` | leaves repeated rows out of the verdict |
 //! | `topic` | turns the decisions on one alarm topic into transitions |
 //! | `status` | the states, as a finding shows them |
 
+mod disagreement;
 mod excursions;
 mod judge;
 mod news;
+mod pauses;
+mod repeats;
 mod rounds;
 mod rows;
 mod silence;
@@ -33,5 +38,6 @@ mod topic;
 mod window;
 
 pub use self::judge::{Conditions, Outcome, Summary};
+pub use self::repeats::without_repeats;
 pub use self::rounds::Round;
 pub use self::status::Status;

@@ -1,4 +1,4 @@
-//! The new readings of one subject, as the two kinds of alarms need them.
+//! The new readings of one subject, as the alarms about excursions and silences need them.
 
 use inquisitor_values::{TimeSpan, Timestamp};
 

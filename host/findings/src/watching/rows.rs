@@ -1,18 +1,35 @@
 //! Lists, drops and dates anew the rows of an observation.
 
+use std::collections::HashSet;
+
 use inquisitor_values::Timestamp;
 
-use crate::reading::{Observation, Observed, Reading, Series};
+use crate::reading::{Observation, Observed, Reading, Series, Value};
 
-/// The bits of a value. A value that is no number counts as zero.
+/// The bits of a number, or a hash of any other value.
 type ValueBits = u64;
 
+/// The quantity, the date and the value of a row.
+type DatedRow<'r> = (&'r str, Timestamp, ValueBits);
+
 fn bits_of(reading: &Reading) -> ValueBits {
-    reading.value.as_f64().unwrap_or_default().to_bits()
+    // This is the FNV hash, which is the same on every machine.
+    let hash = |bytes: &[u8]| {
+        bytes.iter().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
+            (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3)
+        })
+    };
+    match &reading.value {
+        Value::Number(number) => number.to_bits(),
+        Value::Integer(integer) => integer.cast_unsigned(),
+        Value::Boolean(truth) => u64::from(*truth),
+        Value::Text(text) => hash(text.as_bytes()),
+        Value::Bytes(bytes) => hash(bytes),
+    }
 }
 
-/// Returns the quantity, the date and the value of each row that has a date of its own.
-pub(super) fn dated_rows(round: &Observed) -> impl Iterator<Item = (&str, Timestamp, ValueBits)> {
+/// Returns each row that has a date of its own.
+pub(super) fn dated_rows(round: &Observed) -> impl Iterator<Item = DatedRow<'_>> {
     let Observation { readings, series } = &round.observation;
     let single = readings.iter().filter_map(|one| Some((one.quantity.as_str(), one.time?, bits_of(one))));
     let of_series = series.iter().flat_map(|one| {
@@ -66,4 +83,24 @@ pub(super) fn map_rows<'o>(
 /// Returns the round with other rows.
 pub(super) fn with_rows(round: &Observed, observation: Observation) -> Observed {
     Observed { instrument: round.instrument.clone(), step: round.step.clone(), time: round.time, observation }
+}
+
+/// Returns the round without the rows that are among `delivered`.
+pub(super) fn first_time<'r>(round: &'r Observed, delivered: &HashSet<DatedRow<'r>>) -> Observed {
+    let new = map_rows(&round.observation, |quantity, date, value| {
+        if delivered.contains(&(quantity, date, value)) { None } else { Some(date) }
+    });
+    with_rows(round, new)
+}
+
+/// Returns whether a round has a date that is not later than all dates of the earlier rounds.
+pub(super) fn dates_overlap<'r>(rounds: impl IntoIterator<Item = &'r Observed>) -> bool {
+    let mut latest = None;
+    for round in rounds {
+        if round.times().any(|date| Some(date) <= latest) {
+            return true;
+        }
+        latest = latest.max(round.times().max());
+    }
+    false
 }

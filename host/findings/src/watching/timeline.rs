@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::rounds::{Cursors, Round, RoundsByStep};
 use crate::reading::CLOCK_TOLERANCE;
+use crate::requirements::ClockSet;
 
 /// The largest number of steps of the clock that are remembered. A step is forgotten once the history has no round
 /// from before it.
@@ -75,11 +76,10 @@ impl Timeline {
         Self { since: self.skew.to_own(at).min(self.now), steps: Vec::new(), ..*self }
     }
 
-    /// Moves on to the calendar time `now`. Returns whether the clock was set.
+    /// Moves on to the calendar time `now`. Returns the step if the clock was set.
     ///
     /// `elapsed` is the time since the last call, if it was measured. Otherwise the calendar bridges that time, but
-    /// never backwards. `interval` is the longest time
-    /// between two rounds.
+    /// never backwards. `interval` is the longest time between two rounds.
     pub(super) fn advance(
         &mut self,
         now: Timestamp,
@@ -87,7 +87,7 @@ impl Timeline {
         interval: TimeSpan,
         rounds: &RoundsByStep<'_>,
         cursors: &Cursors,
-    ) -> bool {
+    ) -> Option<ClockSet> {
         self.steps.retain(|before| rounds.iter().any(|(step, own)| before.last_round(step, own).is_some()));
         let by_calendar = self.skew.to_own(now);
         let expected = match elapsed {
@@ -101,7 +101,7 @@ impl Timeline {
         };
         if expected.abs_diff(by_calendar) <= CLOCK_TOLERANCE {
             self.now = by_calendar;
-            return false;
+            return None;
         }
         // A new round was begun after the step if its time is close to the new calendar.
         let recently = now - interval - CLOCK_TOLERANCE;
@@ -117,9 +117,10 @@ impl Timeline {
             self.steps.remove(0);
         }
         self.steps.push(ClockStep { skew: self.skew, last_rounds });
+        let set = ClockSet { from: self.skew.to_calendar(expected), to: now };
         self.skew = Skew::between(now, expected);
         self.now = expected;
-        true
+        Some(set)
     }
 
     /// Returns whether the history has rounds from before the clock was set.

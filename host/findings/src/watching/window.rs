@@ -10,7 +10,7 @@ use inquisitor_manifest::spec::{Subject, Substrate};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::rounds::{Cursors, Round, RoundsByStep};
-use super::rows::{dated_rows, map_rows, with_rows};
+use super::rows::{dated_rows, dates_overlap, first_time, map_rows, with_rows};
 use super::timeline::{Skew, Timeline};
 use crate::reading::{CLOCK_TOLERANCE, Observed};
 
@@ -87,9 +87,10 @@ impl Window {
         timeline: &Timeline,
         settled: Option<Timestamp>,
     ) -> Self {
-        let has_axioms = !plan.falsification.axioms.is_empty();
-        let lead = if has_axioms { plan.settling() } else { TimeSpan::ZERO };
-        let compared = if has_axioms { COMPARED_DELIVERIES } else { 1 };
+        let compares_readings = !plan.falsification.axioms.is_empty()
+            || plan.requirements.iter().any(|asked| asked.agree_within().is_some());
+        let lead = if compares_readings { plan.settling() } else { TimeSpan::ZERO };
+        let compared = if compares_readings { COMPARED_DELIVERIES } else { 1 };
         // Returns a step's deliveries that may have rows from the time `from` on, and those with which they are compared.
         let deliveries_from = |step: &str, own, from: Timestamp| {
             let from = timeline.skew.to_calendar(from - lead);
@@ -109,7 +110,7 @@ impl Window {
             steps.push((unseen.fold(settled, Ord::min), deliveries));
         }
         let earliest = steps.iter().map(|(from, _)| *from).fold(settled, Ord::min);
-        let compares_instruments = has_axioms
+        let compares_instruments = compares_readings
             || !plan.derived.is_empty()
             || plan.requirements.iter().any(|asked| asked.of == Some(Subject::Consensus));
 
@@ -179,7 +180,7 @@ fn latest_rounds<'s, 'r>(rounds: &'s [Round<'r>], from: Timestamp, compared: usi
     let mut before = (0..rounds.len()).rev().filter(|index| is_before(&rounds[*index]));
     // Take one more, to see whether the first of them repeats its rows.
     let latest = &rounds[before.nth(compared).unwrap_or(0)..];
-    if dates_overlap(latest) { rounds } else { latest }
+    if dates_overlap(latest.iter().map(|round| round.observed)) { rounds } else { latest }
 }
 
 /// Returns the rounds of a step that have delivered rows for the first time.
@@ -194,17 +195,14 @@ fn deliveries<'r>(
     let source = plan.source_of_id(&first.observed.instrument);
     let unjudged = cursors.unjudged(step, rounds);
     let first_with_news = cursors.first_with_news(step, rounds, source.is_some_and(Substrate::is_read_once));
-    let may_repeat = dates_overlap(rounds);
+    let may_repeat = dates_overlap(rounds.iter().map(|round| round.observed));
     let mut delivered = HashSet::new();
     let mut deliveries = Vec::new();
     for (index, (&round, skew)) in rounds.iter().zip(timeline.skews(step, rounds)).enumerate() {
         let mut rows = Cow::Borrowed(round.observed);
         if may_repeat {
-            let first_time = map_rows(&round.observed.observation, |quantity, date, value| {
-                if delivered.contains(&(quantity, date, value)) { None } else { Some(date) }
-            });
+            rows = Cow::Owned(first_time(round.observed, &delivered));
             delivered.extend(dated_rows(round.observed));
-            rows = Cow::Owned(with_rows(round.observed, first_time));
         }
         if rows.observation.is_empty() {
             continue;
@@ -220,16 +218,4 @@ fn deliveries<'r>(
         deliveries.push(Delivery { rows, round, novelty, has_backlog, skew });
     }
     deliveries
-}
-
-/// Returns whether a round has a date that is not later than all dates of the earlier rounds.
-fn dates_overlap(rounds: &[Round<'_>]) -> bool {
-    let mut latest = None;
-    for round in rounds {
-        if round.observed.times().any(|date| Some(date) <= latest) {
-            return true;
-        }
-        latest = latest.max(round.observed.times().max());
-    }
-    false
 }

@@ -2,13 +2,13 @@
 
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, NoData};
+use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, Disagrees, NoData};
 use inquisitor_findings::alarm::{Incident, Pause, Progress, Signature, Standing, Topic, Transition, Watch};
 use inquisitor_findings::finding::{Remark, State, SubjectReason, Verdict};
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observed, Series};
 use inquisitor_findings::watching::{Conditions, Round, Summary};
-use inquisitor_findings::{Carryover, Clock, Draft, conclude_running};
+use inquisitor_findings::{Carryover, Clock, Draft, Refill, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{AlarmRule, Allowance, Axiom, Requirement};
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -158,7 +158,10 @@ impl Fridge {
 }
 
 fn delayed(minutes: u64) -> Requirement {
-    Requirement { alarm: Some(AlarmRule { delay: Some(minutes * MINUTE), hysteresis: None }), ..fridge() }
+    Requirement {
+        alarm: Some(AlarmRule { delay: Some(minutes * MINUTE), ..AlarmRule::default() }),
+        ..fridge()
+    }
 }
 
 fn pause(from: u64, until: u64, subjects: &[&str]) -> Pause {
@@ -208,7 +211,8 @@ fn hysteresis_stops_flapping() {
         "the guard band is 0.16 K"
     );
     assert_eq!(Fridge::new(fridge()).reads(&hovering(7.6)).alarms.len(), 20);
-    let wide = Requirement { alarm: Some(AlarmRule { delay: None, hysteresis: Some(0.5) }), ..fridge() };
+    let wide =
+        Requirement { alarm: Some(AlarmRule { hysteresis: Some(0.5), ..AlarmRule::default() }), ..fridge() };
     assert_eq!(Fridge::new(wide).reads(&hovering(7.6)).alarms, [(Above, 0, Some(40))]);
 }
 
@@ -277,7 +281,7 @@ fn an_alarm_that_was_carried_over_closes_under_the_new_limits_or_when_nobody_wat
 #[test]
 fn unreadable_messages_do_not_restart_a_delay() {
     let alarms = |has_losses: bool| {
-        let alarm = Some(AlarmRule { delay: Some(30 * MINUTE), hysteresis: None });
+        let alarm = Some(AlarmRule { delay: Some(30 * MINUTE), ..AlarmRule::default() });
         let mut fridge = Fridge::new(Requirement { alarm, ..fridge() });
         for minute in 0..45 {
             if has_losses && minute % 5 == 0 {
@@ -458,4 +462,196 @@ fn a_dead_sensor_is_silent_although_its_server_repeats_a_row_that_is_dated_ahead
     let mut fridge = Fridge::new(Requirement { max_gap: Some(30 * MINUTE), ..fridge() });
     (0..60).for_each(|minute| fridge.round(minute, &[(120, 5.0)]));
     assert_eq!(fridge.alarms, [(NoData, 30, None)]);
+}
+
+#[test]
+fn a_clock_that_is_set_back_does_not_prolong_a_pause() {
+    let mut fridge = Fridge::new(fridge());
+    fridge.watch.pauses.push(pause(65, 75, &[]));
+    for minute in 0..70 {
+        fridge.round(minute, &[(minute, if minute < 66 { 5.0 } else { 20.0 })]);
+    }
+    // The pause had five minutes left when the clock went back by half an hour.
+    fridge.kept.clear();
+    for minute in 40..50 {
+        fridge.round(minute, &[(minute, 20.0)]);
+    }
+    assert_eq!(fridge.alarms, [(Above, 46, None)]);
+}
+
+/// Runs the rounds of three probes in one fridge. `value` gives a probe's reading at a minute, if it has one.
+fn three_probes(asked: Requirement, minutes: u64, value: impl Fn(&str, u64) -> Option<f64>) -> Fridge {
+    let mut fridge = Fridge::new(asked.clone());
+    fridge.plan = Plan { requirements: vec![asked], ..plan(&["a", "b", "c"]) };
+    fridge.plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE));
+    for minute in 0..minutes {
+        let now = START + minute * MINUTE;
+        for id in ["a", "b", "c"] {
+            if let Some(value) = value(id, minute) {
+                let observed = of_series(id, Series { times: vec![now], ..temperatures(&[value], 0.1) });
+                fridge.kept.push((now, Observed { time: now, ..observed }));
+            }
+        }
+        fridge.round(minute, &[]);
+    }
+    fridge
+}
+
+#[test]
+fn a_probe_that_stays_apart_from_the_others_gets_an_alarm_of_its_own() {
+    let alarm = Some(AlarmRule { delay: Some(5 * MINUTE), agree_within: Some(0.5), hysteresis: None });
+    // The fridge warms slowly, so the slow probe agrees only when it is compared at the same time.
+    let value = |id: &str, minute: u64| {
+        let truth = 3.0 + minute as f64 / 20.0;
+        match id {
+            "b" if minute.is_multiple_of(2) => Some(truth),
+            "b" => None,
+            "c" if (10..13).contains(&minute) || (20..40).contains(&minute) => Some(truth + 1.0),
+            _ => Some(truth),
+        }
+    };
+    let fridge = three_probes(Requirement { alarm, ..fridge() }, 60, value);
+    assert_eq!(fridge.alarms, [(Disagrees, 25, Some(40))]);
+    assert_eq!((fridge.incidents[0].topic.subject.as_str(), fridge.incidents[0].value), ("c", Some(5.25)));
+}
+
+/// Runs the rounds of a probe `a` that reports each minute, and of a probe `b` that uploads the given minutes.
+fn live_and_buffered(value: impl Fn(&str, u64) -> f64, uploads: impl Fn(u64) -> Vec<u64>) -> Fridge {
+    let alarm = Some(AlarmRule { agree_within: Some(0.5), ..AlarmRule::default() });
+    let asked = Requirement { alarm, max_gap: Some(30 * MINUTE), ..fridge() };
+    let mut fridge = Fridge::new(asked.clone());
+    fridge.plan = Plan { requirements: vec![asked], ..plan(&["a", "b"]) };
+    fridge.plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE));
+    for minute in 0..60 {
+        let now = START + minute * MINUTE;
+        for (id, minutes) in [("a", vec![minute]), ("b", uploads(minute))] {
+            let values = Vec::from_iter(minutes.iter().map(|minute| value(id, *minute)));
+            let times = minutes.iter().map(|minute| START + *minute * MINUTE).collect();
+            let observed = of_series(id, Series { times, ..temperatures(&values, 0.1) });
+            if !minutes.is_empty() {
+                fridge.kept.push((now, Observed { time: now, ..observed }));
+            }
+        }
+        fridge.round(minute, &[]);
+    }
+    fridge
+}
+
+#[test]
+fn a_probe_is_not_compared_with_one_whose_readings_are_still_in_a_buffer() {
+    let swing = |_: &str, minute: u64| if (17..25).contains(&minute) { 7.0 } else { 4.0 };
+    let quarters = |minute: u64| match minute % 15 {
+        0 => Vec::from_iter(minute.saturating_sub(14)..=minute),
+        _ => Vec::new(),
+    };
+    assert_eq!(live_and_buffered(swing, quarters).alarms, []);
+}
+
+#[test]
+fn a_disagreement_in_a_backlog_opens_an_alarm_that_only_a_fresh_reading_closes() {
+    let value = |id: &str, minute: u64| if id == "b" && (32..34).contains(&minute) { 7.0 } else { 4.0 };
+    let backlog_last = |minute: u64| match minute {
+        30..35 => Vec::new(),
+        46 => Vec::from_iter((30..35).chain([46])),
+        _ => vec![minute],
+    };
+    let alarms = live_and_buffered(value, backlog_last).alarms;
+    assert!(matches!(alarms[..], [(Disagrees, 32, Some(36..))]), "{alarms:?}");
+}
+
+#[test]
+fn a_disagreement_ends_when_no_other_probe_is_left() {
+    let value = |id: &str, _| if id == "b" { 7.0 } else { 4.0 };
+    let before = live_and_buffered(value, |minute| vec![minute]);
+    assert_eq!(before.alarms, [(Disagrees, 0, None); 2]);
+
+    let mut after = Fridge::new(before.plan.requirements[0].clone());
+    after.watch = before.watch;
+    after.alarms = before.alarms;
+    after.round(60, &[(60, 4.0)]);
+    assert!(after.watch.standings.values().all(|standing| !standing.is_open));
+}
+
+#[test]
+fn an_estimate_leaves_out_a_probe_that_has_gone_silent() {
+    let contributors = |minutes: u64| {
+        let fridge = three_probes(fridge(), minutes, |id, minute| (id != "c" || minute < 10).then_some(5.0));
+        let finding = fridge.finding.unwrap();
+        Vec::from_iter(finding.estimates[0].contributions.iter().map(|one| one.instrument.clone()))
+    };
+    assert_eq!(contributors(12), ["a", "b", "c"]);
+    assert_eq!(contributors(15), ["a", "b"]);
+}
+
+/// Returns the verdicts before and after a refill, for a fridge whose rows of the minutes 20 to 59 came at minute 80.
+/// The series begins at the minute `kept_from`.
+fn refilled(late_value: f64, kept_from: u64) -> [Verdict; 2] {
+    let value = |minute: u64| if (20..60).contains(&minute) { late_value } else { 5.0 };
+    let mut fridge = Fridge::new(fridge()).reads(&record(80, &[(20, 40, f64::NAN)]));
+    fridge.round(80, &Vec::from_iter((20..60).chain([80]).map(|minute| (minute, value(minute)))));
+    let before = fridge.finding.as_ref().unwrap().verdict;
+    assert!(fridge.memory.late_readings() >= 40);
+
+    let mut refill = Refill::new(&fridge.memory, Carryover::default(), START);
+    for (minutes, end) in [(kept_from..50, START + 50 * MINUTE), (30..81, refill.times(&fridge.plan).end)] {
+        let times = minutes.clone().map(|minute| START + minute * MINUTE).collect();
+        let series = Series { times, ..temperatures(&Vec::from_iter(minutes.map(value)), 0.1) };
+        refill.add(&fridge.plan, &[Observed { time: end, ..of_series("a", series) }], end);
+    }
+    assert!(refill.finish(&mut fridge.memory));
+    fridge.round(81, &[(81, 5.0)]);
+    assert_eq!(fridge.memory.late_readings(), 0);
+    [before, fridge.finding.unwrap().verdict]
+}
+
+#[test]
+fn late_rows_fill_their_gap_and_count_in_the_verdict() {
+    assert_eq!(refilled(5.0, 0), [Verdict::Inconclusive, Verdict::Verified]);
+    assert_eq!(refilled(20.0, 0), [Verdict::Inconclusive, Verdict::Falsified]);
+}
+
+#[test]
+fn a_series_that_has_lost_its_start_replaces_no_summary() {
+    assert_eq!(refilled(20.0, 15), [Verdict::Inconclusive; 2]);
+}
+
+/// Refills the summary of a fridge that inherited `inherited`, and whose series has these minutes and values.
+fn refill(fridge: &mut Fridge, inherited: Carryover, series: &[(u64, f64)]) {
+    let mut refill = Refill::new(&fridge.memory, inherited, fridge.since);
+    let end = refill.times(&fridge.plan).end;
+    let times = series.iter().map(|(minute, _)| START + *minute * MINUTE).collect();
+    let series = Series { times, ..temperatures(&Vec::from_iter(series.iter().map(|row| row.1)), 0.1) };
+    refill.add(&fridge.plan, &[Observed { time: end, ..of_series("a", series) }], end);
+    assert!(refill.finish(&mut fridge.memory));
+}
+
+#[test]
+fn a_late_row_in_an_inherited_summary_still_keeps_the_verdict_open() {
+    let mut fridge = Fridge::new(fridge());
+    let mut series = Vec::from_iter((0..80).step_by(2).map(|minute| (minute, 5.0)));
+    let mut inherited = Carryover::default();
+    for &(minute, value) in &series {
+        fridge.round(minute, &[(minute, value)]);
+        if minute == 40 {
+            inherited = fridge.memory.clone();
+        }
+    }
+    fridge.round(80, &[(11, 20.0), (80, 5.0)]);
+    series.insert(6, (11, 20.0));
+    refill(&mut fridge, inherited, &series);
+    fridge.round(81, &[(81, 5.0)]);
+    assert_eq!(fridge.finding.unwrap().verdict, Verdict::Inconclusive);
+}
+
+#[test]
+fn a_backlog_fills_a_gap_in_which_the_limits_were_edited() {
+    let before = Fridge::new(fridge()).reads(&record(40, &[(10, 30, f64::NAN)]));
+    let mut after = before.edited(40, Requirement { max: Some(9.0), ..fridge() }, &[]);
+    let inherited = after.memory.clone();
+    (40..50).for_each(|minute| after.round(minute, &[]));
+    let backlog = Vec::from_iter((10..=50).map(|minute| (minute, 5.0)));
+    after.round(50, &backlog);
+    refill(&mut after, inherited, &backlog);
+    after.round(51, &[(51, 5.0)]);
+    assert_eq!(after.finding.unwrap().verdict, Verdict::Verified);
 }

@@ -4,7 +4,7 @@ use super::Rules;
 use crate::diagnostic::Code;
 use crate::path::{Key, Path};
 use crate::spec::{
-    AlarmRule, Alarms, MIN_PERIOD_HISTORY, Manifest, Receiver, Requirement, WrittenExecution,
+    AlarmRule, Alarms, Derived, MIN_PERIOD_HISTORY, Manifest, Receiver, Requirement, WrittenExecution,
     WrittenMonitoring, WrittenRoute,
 };
 use crate::tree::At;
@@ -93,6 +93,33 @@ impl Rules<'_> {
                 self.push(place, code, &path.index(index).key(field), format!("`{field}` {fault}"), None);
             }
         }
+    }
+
+    /// Checks that an alarm about disagreement has the readings of several instruments to compare.
+    pub(super) fn agreement_alarm(&mut self, body: At<'_>, requirement: At<'_>, path: &Path<'_>) {
+        let Some(at) = requirement.at(&[Requirement::ALARM, AlarmRule::AGREE_WITHIN]) else { return };
+        let quantity = requirement.get(Requirement::QUANTITY).and_then(At::text);
+        let mut formulas = body.get(Manifest::DERIVED).into_iter().flat_map(At::items);
+        let is_derived = formulas.any(|one| one.get(Derived::QUANTITY).and_then(At::text) == quantity);
+        let instruments = requirement.get(Requirement::INSTRUMENTS).or(body.get(Manifest::INSTRUMENTS));
+        let (message, help) = if is_derived {
+            ("no instrument reads a derived quantity", "compare the quantities of its formula instead")
+        } else if instruments.is_some_and(|list| list.items().count() == 1) {
+            (
+                "one instrument has nothing to disagree with",
+                "add another instrument, or remove `agree_within`",
+            )
+        } else {
+            return;
+        };
+        let path = path.field(Requirement::ALARM);
+        self.push(
+            at,
+            Code::Conflict,
+            &path.field(AlarmRule::AGREE_WITHIN),
+            message.to_owned(),
+            Some(help.to_owned()),
+        );
     }
 
     /// Checks a requirement's alarm. The hysteresis must be small enough that some value can close the alarm.

@@ -37,6 +37,7 @@ impl Rules<'_> {
             self.within(requirement, &path);
             self.warning(requirement, &path);
             self.alarm(requirement, &path);
+            self.agreement_alarm(body, requirement, &path);
             if let Some(rule) = requirement.at(&[Requirement::DECISION, Decision::RULE])
                 && DecisionRuleName::read(rule) == Some(DecisionRuleName::SimpleAcceptance)
                 && let Some(risk) = requirement.at(&[Requirement::DECISION, Decision::RISK])

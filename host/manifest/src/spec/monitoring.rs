@@ -77,6 +77,13 @@ pub struct AlarmRule {
     /// The value is in the requirement's unit.
     #[field(value = not_negative())]
     pub hysteresis: Option<f64>,
+    /// Opens an alarm for an instrument that stays farther than this from the median of all instruments at the same
+    /// time, for as long as `delay`.
+    ///
+    /// The value is in the requirement's unit.
+    #[field(value = not_negative())]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub agree_within: Option<f64>,
 }
 
 /// Divides time into days, weeks or months.

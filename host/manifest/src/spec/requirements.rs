@@ -83,6 +83,13 @@ pub struct Requirement {
     pub decision: DecisionRule,
 }
 
+impl Requirement {
+    /// Returns how far an instrument may be from the others without an alarm, if the manifest says so.
+    pub fn agree_within(&self) -> Option<f64> {
+        self.alarm?.agree_within
+    }
+}
+
 /// Limits that depend on the point of a sweep: `around` ± (`percent` % of `of` + `plus`).
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, Declared)]
 #[object(one_of(percent, plus))]

@@ -187,7 +187,7 @@ mod tests {
     async fn a_value_is_never_taken_for_an_option() {
         let options = parsed("min=-20&max=&column=--consensus%0D%0AProbe+2").await.unwrap();
         assert_eq!((options.min, options.max, options.consensus), (Some(-20.0), None, false));
-        assert_eq!(options.column, ["--consensus", "Probe 2"]);
+        assert_eq!(options.reading.column, ["--consensus", "Probe 2"]);
     }
 
     #[tokio::test]

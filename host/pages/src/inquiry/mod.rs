@@ -18,6 +18,7 @@ use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::range::is_range;
 use inquisitor_app::queries::{inquiries, pauses, periods};
 use inquisitor_findings::finding::{Finding, State};
+use inquisitor_findings::format::counted;
 use inquisitor_report::{Audience, Overview, Plot, PointTable, Summary, Times, is_judged_by_point};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::api::extract::Query;
@@ -55,6 +56,8 @@ struct Inquiry {
     last_entry: u64,
     /// If the latest data push contained no reading, the time of that push and the reason.
     empty_push: Option<(Rfc3339, String)>,
+    /// If readings arrived after the period had closed, their number in words and the range that includes them.
+    late: Option<(String, String)>,
     alarms: Vec<Alarm>,
     pauses: Vec<Pause>,
     periods: Page<Period>,
@@ -112,9 +115,15 @@ pub(super) async fn page(
     let manifest = inquiries::manifest(&app, &principal, &id).await?;
     let manifest = String::from_utf8_lossy(&manifest);
     let audience = audience::of(&details.inquiry, &manifest);
+    let mut late = None;
     let (period, answer) = match &choices.period {
         Some(name) => {
-            let PeriodDetails { period, finding } = periods::details(&app, &principal, &id, name).await?;
+            let PeriodDetails { period, finding, late_readings } =
+                periods::details(&app, &principal, &id, name).await?;
+            if late_readings > 0 {
+                let range = range_name(&period.from.to_string(), &period.until.to_string(), "");
+                late = Some((counted(late_readings, "reading"), range));
+            }
             let answer = ShownFinding::of(
                 &frame,
                 &details,
@@ -138,6 +147,7 @@ pub(super) async fn page(
         answer,
         last_entry,
         empty_push: app.caches.empty_pushes.of(&id).map(|(at, why)| (Rfc3339(at), why)),
+        late,
         alarms: alarms::of(&app, &principal, Some(&id), None).await?,
         pauses: coming_pauses(&app, &principal, &frame, &id).await?,
         periods: periods::list(&app, &principal, &id, older).await?,

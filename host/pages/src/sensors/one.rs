@@ -16,7 +16,6 @@ use inquisitor_app::queries::{chart, inquiries, pauses, range, watches};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::with_unit;
 use inquisitor_findings::numbers::Numbers;
-use inquisitor_journal::Journal as _;
 use inquisitor_manifest::spec::Calibration;
 use inquisitor_report::{Plot, reading_in_words};
 use inquisitor_server::api::auth::{Caller, Named};
@@ -85,8 +84,7 @@ pub(crate) async fn page(
     }
     // Redirect to the inquiry's page if there is no stored series to show. For example, a consensus or a
     // derived quantity has no series of its own.
-    let Some(instrument) = instrument.filter(|_| watch.inquiry.continuous && app.conductor.keeps_series())
-    else {
+    let Some(instrument) = instrument.filter(|_| watch.inquiry.continuous) else {
         return Ok(Redirect::to(&link(&format!("/inquiries/{id}"), &[("quantity", form.get("quantity"))]))
             .into_response());
     };

@@ -4,8 +4,9 @@ use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::ops::RangeInclusive;
 
-use inquisitor_findings::finding::{Decision, Estimate, Finding, PairedBy, RequirementFinding};
+use inquisitor_findings::finding::{Decision, Estimate, Finding, Gap, PairedBy, RequirementFinding};
 use inquisitor_findings::numbers::{Number, Numbers};
+use inquisitor_findings::revisions::id_of;
 use inquisitor_findings::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -95,28 +96,39 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
     }
 
     /// Selects the readings that a requirement evaluated, and the excluded readings within the requirement's
-    /// period.
+    /// period. `parts` has the requirement, or the parts into which edits have split it, oldest first.
     pub(super) fn of_requirement(
-        asked: &'a RequirementFinding,
+        parts: &[&'a RequirementFinding],
         finding: &'a Finding,
         numbers: &'a Numbers<'n>,
     ) -> Self {
-        let recorded = asked.records.iter().map(|record| record.instrument.as_str());
-        let is_all_timed = asked.records.iter().all(|record| record.max_gap.is_some());
+        let first = parts[0];
+        let last = parts[parts.len() - 1];
+        let records = || parts.iter().flat_map(|part| &part.records);
+        let subjects = parts.iter().flat_map(|part| &part.subjects).map(|one| one.subject.as_str());
+        let is_all_timed = records().all(|record| record.max_gap.is_some());
         Self {
-            quantity: asked.quantity.clone(),
-            unit: Scale::of(asked).unit().to_owned(),
-            requirements: vec![asked],
+            quantity: last.quantity.clone(),
+            unit: Scale::of(last).unit().to_owned(),
+            requirements: parts.to_vec(),
             estimate: None,
-            instruments: Some(
-                recorded.chain(asked.subjects.iter().map(|one| one.subject.as_str())).collect(),
-            ),
-            period: if is_all_timed { asked.from..=asked.until } else { Timestamp::MIN..=Timestamp::MAX },
+            instruments: Some(records().map(|record| record.instrument.as_str()).chain(subjects).collect()),
+            period: if is_all_timed { first.from..=last.until } else { Timestamp::MIN..=Timestamp::MAX },
             shows_outside: false,
             is_numbered: false,
             finding,
             numbers,
         }
+    }
+
+    /// Returns the selected parts of this requirement. There are several only if edits have split it.
+    pub(super) fn parts_of(&self, asked: &RequirementFinding) -> Vec<&'a RequirementFinding> {
+        self.requirements.iter().copied().filter(|other| id_of(&other.id) == id_of(&asked.id)).collect()
+    }
+
+    /// Returns the parts of the first requirement, whose curves and gaps the chart shows.
+    fn first_parts(&self) -> Vec<&'a RequirementFinding> {
+        self.requirements.first().map(|first| self.parts_of(first)).unwrap_or_default()
     }
 
     /// Returns whether the readings have times. If not, they are plotted by their index. The samples of a
@@ -223,7 +235,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             (if is_excluded { &mut one.excluded } else { &mut one.usable }).push(Reading { time, value });
         };
         self.readings().for_each(|one| add(one.instrument, one.time, one.value, one.is_excluded));
-        if let Some(asked) = self.requirements.first() {
+        for asked in self.first_parts() {
             let convert = self.converter(&asked.unit);
             for subject in &asked.subjects {
                 subject
@@ -252,18 +264,19 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
 
     /// Splits `series` at its gaps and returns the continuous parts.
     pub(super) fn parts<'s>(&'s self, series: &'s Series<'_>) -> impl Iterator<Item = &'s [Reading]> {
-        let asked = self.requirements.first();
-        let own =
-            asked.and_then(|asked| asked.records.iter().find(|record| record.instrument == series.name));
-        let subject =
-            asked.and_then(|asked| asked.subjects.iter().find(|subject| subject.subject == series.name));
+        let parts = self.first_parts();
+        let records =
+            parts.iter().flat_map(|part| &part.records).filter(|record| record.instrument == series.name);
+        let subjects =
+            || parts.iter().flat_map(|part| &part.subjects).filter(|one| one.subject == series.name);
         // The curve of a derived quantity is already downsampled, so only the finding knows its gaps.
-        let is_derived = subject.is_some_and(|subject| !subject.course.is_empty());
-        let max_gap = if is_derived { Some(TimeSpan::MAX) } else { own.and_then(|record| record.max_gap) };
-        let gaps = subject.map_or(&[][..], |subject| &subject.gaps);
+        let is_derived = subjects().any(|subject| !subject.course.is_empty());
+        let max_gap =
+            if is_derived { Some(TimeSpan::MAX) } else { records.filter_map(|record| record.max_gap).max() };
+        let gaps: Vec<Gap> = subjects().flat_map(|subject| &subject.gaps).copied().collect();
         let is_seen =
             move |a: &Reading, b: &Reading| !gaps.iter().any(|gap| a.time <= gap.from && gap.until <= b.time);
-        series.usable.parts(max_gap).flat_map(move |part| part.chunk_by(is_seen))
+        series.usable.parts(max_gap).flat_map(move |part| part.chunk_by(is_seen.clone()))
     }
 
     /// Gives each series a colour, in the manifest's order. If there are too few colours, only the series

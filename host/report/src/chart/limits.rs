@@ -29,6 +29,8 @@ pub(super) struct Limits<'a> {
     convert: Box<dyn Fn(f64) -> f64>,
     /// The subjects of the requirement, except instruments that the chart does not show.
     subjects: Vec<&'a SubjectFinding>,
+    /// The time in which these limits applied, if an edit has changed the requirement within the chart.
+    pub(super) times: Option<(Timestamp, Timestamp)>,
 }
 
 /// A horizontal line with its label.
@@ -51,6 +53,7 @@ impl<'a> Limits<'a> {
             scale: Scale::of(asked),
             convert: Box::new(selection.converter(&asked.unit)),
             subjects: asked.subjects.iter().filter(|subject| selection.shows(&subject.subject)).collect(),
+            times: if selection.parts_of(asked).len() > 1 { Some((asked.from, asked.until)) } else { None },
         }
     }
 
@@ -75,6 +78,27 @@ impl<'a> Limits<'a> {
         }
         levels.retain(|level| level.value.is_finite());
         levels
+    }
+
+    /// Returns the horizontal positions between which these limits applied.
+    fn ends(&self, frame: &Frame, x: &TimeAxis) -> (f64, f64) {
+        let at = |time: Timestamp| x.at(time.clamp(x.first, x.last));
+        self.times.map_or((frame.left, frame.right), |(from, until)| (at(from), at(until)))
+    }
+
+    /// Draws the lines of an edited requirement's part, over its own time only. A line gets its label above its left
+    /// end, unless `labelled` has that label already.
+    pub(super) fn draw_part(&self, frame: &mut Frame, x: &TimeAxis, labelled: &[Level]) {
+        let (left, right) = self.ends(frame, x);
+        for Level { value, label, pen } in self.levels() {
+            let y = frame.y.at(value);
+            frame.drawing.line((left, y), (right, y), pen);
+            let style = LABEL.with_ink(pen.ink).bold();
+            if labelled.iter().all(|other| other.label != label) {
+                let start = (left + 2.0).min(frame.right - style.width(&label));
+                frame.drawing.text((start, y - 3.0), Anchor::Start, style, &label);
+            }
+        }
     }
 
     fn extremes(&self) -> [Option<Extreme>; 2] {
@@ -127,20 +151,29 @@ impl<'a> Limits<'a> {
     }
 
     /// Shades the guard bands, where values are too close to a limit for a decision.
-    pub(super) fn draw_guard_bands(&self, frame: &mut Frame) {
+    pub(super) fn draw_guard_bands(&self, frame: &mut Frame, x: &TimeAxis) {
+        let (left, right) = self.ends(frame, x);
         let bands = self.subjects.iter().filter_map(|subject| subject.guard_band);
         let Some(band) = bands.reduce(f64::max).filter(|band| *band > 0.0) else { return };
         for limit in [self.asked.min, self.asked.max].into_iter().flatten() {
             let [top, bottom] = [limit + band, limit - band]
                 .map(|value| frame.y.at((self.convert)(value)).clamp(frame.top, frame.bottom));
-            frame.drawing.area((frame.left, top), (frame.right, bottom), Ink::Muted, GUARD_SHADE);
+            frame.drawing.area((left, top), (right, bottom), Ink::Muted, GUARD_SHADE);
         }
         frame.explain(Key::Area(Ink::Muted, 1.5 * GUARD_SHADE), "guard band");
     }
 
     /// Fills the area between a subject's line and a limit that the line crosses. This shows every excursion,
     /// even one that the finding does not list.
-    pub(super) fn draw_excess(&self, frame: &mut Frame, records: &Records<'_>, lines: &[Vec<Vec<Point>>]) {
+    pub(super) fn draw_excess(
+        &self,
+        frame: &mut Frame,
+        x: &TimeAxis,
+        records: &Records<'_>,
+        lines: &[Vec<Vec<Point>>],
+    ) {
+        let (left, right) = self.ends(frame, x);
+        let is_own = |point: &Point| self.times.is_none() || (left..=right).contains(&point.0);
         for (series, lines) in records.series.iter().zip(lines) {
             let Some(subject) = self.subjects.iter().find(|subject| subject.subject == series.name) else {
                 continue;
@@ -148,7 +181,8 @@ impl<'a> Limits<'a> {
             // On the drawing, a greater value has a smaller y.
             for (limit, direction) in [(self.asked.max, -1.0), (self.asked.min, 1.0)] {
                 let Some(level) = limit.map(|limit| frame.y.at((self.convert)(limit))) else { continue };
-                let areas = lines.iter().flat_map(|line| beyond(line, level, direction));
+                let own = lines.iter().flat_map(|line| line.split(|point| !is_own(point)));
+                let areas = own.flat_map(|line| beyond(line, level, direction));
                 frame.drawing.areas(areas.collect(), ink_of(subject.decision), DEEP_SHADE);
             }
         }

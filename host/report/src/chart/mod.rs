@@ -142,16 +142,16 @@ pub(crate) fn draw(
     Ok((title, drawing))
 }
 
-/// Draws the chart for a requirement's period. Returns its title and the drawing. `shows_outside` adds the
-/// readings before and after the period.
+/// Draws the chart for a requirement's period. Returns its title and the drawing. `parts` has the requirement, or the
+/// parts into which edits have split it, oldest first. `shows_outside` adds the readings before and after the period.
 pub(crate) fn draw_requirement(
-    asked: &RequirementFinding,
+    parts: &[&RequirementFinding],
     finding: &Finding,
     numbers: &Numbers<'_>,
     times: &Times,
     shows_outside: bool,
 ) -> (String, Drawing) {
-    let mut selection = Selection::of_requirement(asked, finding, numbers);
+    let mut selection = Selection::of_requirement(parts, finding, numbers);
     selection.shows_outside = shows_outside;
     let title = capitalized(&frame::with_unit(&selection.quantity, &selection.unit));
     let drawing = over_time::draw(&title, "", &selection, Mark::Lines, times);

@@ -78,7 +78,8 @@ pub(super) fn draw(
         .map(|one| one.value)
         .chain(levels.iter().map(|level| level.value));
     let values = range(values).or_else(|| range(all().map(|one| one.value))).unwrap_or_default();
-    let margin = levels.iter().map(|level| LABEL.bold().width(&level.label) + 10.0).fold(0.0, f64::max);
+    let in_margin = limits.iter().filter(|one| one.times.is_none()).flat_map(Limits::levels);
+    let margin = in_margin.map(|level| LABEL.bold().width(&level.label) + 10.0).fold(0.0, f64::max);
     let mut frame = Frame::new(title, y_name, padded(values), margin.min(200.0));
     // Pad the axis for readings without times, so that the first and the last do not lie on the frame.
     let (first, last) =
@@ -93,9 +94,9 @@ pub(super) fn draw(
         if has_times {
             one.draw_stretches(&mut frame, &x);
         }
-        one.draw_guard_bands(&mut frame);
+        one.draw_guard_bands(&mut frame, &x);
         if mark == Mark::Lines {
-            one.draw_excess(&mut frame, &records, &lines);
+            one.draw_excess(&mut frame, &x, &records, &lines);
         }
     }
     draw_excluded(&mut frame, &x, &records);
@@ -109,12 +110,24 @@ pub(super) fn draw(
         frame.drawing.dots(dots.concat(), if is_thin { DOT / 2.0 } else { DOT }, series.ink);
     }
     estimate.iter().for_each(|course| course.draw(&mut frame, &x));
-    draw_levels(&mut frame, levels);
+    draw_levels(
+        &mut frame,
+        limits.iter().filter(|one| one.times.is_none()).flat_map(Limits::levels).collect(),
+    );
+    let mut labelled = Vec::new();
+    for part in limits.iter().filter(|one| one.times.is_some()) {
+        part.draw_part(&mut frame, &x, &labelled);
+        labelled = part.levels();
+    }
     if has_times {
         if !selection.shows_outside {
             draw_period(&mut frame, &x, &timed);
         }
-        timed.iter().take(1).for_each(|one| one.draw_extremes(&mut frame, &x));
+        for (position, one) in timed.iter().enumerate() {
+            if position == 0 || one.times.is_some() {
+                one.draw_extremes(&mut frame, &x);
+            }
+        }
         frame.x_axis(&x.ticks(times), &times.name());
     } else {
         frame.x_axis(

@@ -1,7 +1,10 @@
 //! The report's sections on a requirement: its limits, its chart, its key figures and its decision rule.
 
-use inquisitor_findings::finding::{Decision, Extreme, PairedBy, RequirementFinding};
+use std::collections::HashMap;
+
+use inquisitor_findings::finding::{Decision, Extreme, Finding, PairedBy, RequirementFinding};
 use inquisitor_findings::format;
+use inquisitor_findings::revisions::id_of;
 use inquisitor_values::TimeSpan;
 
 use super::{Report, fact};
@@ -15,29 +18,78 @@ use crate::{chart, text};
 /// The maximum number of requirements that get a chart. Those with the worst answers come first.
 const MAX_CHARTS: usize = 10;
 
+/// Returns the parts into which edits have split each requirement, in the order of their times. The requirements with
+/// the worst answers come first.
+fn with_their_parts(finding: &Finding) -> Vec<Vec<&RequirementFinding>> {
+    let mut positions: HashMap<(&str, &str), usize> = HashMap::new();
+    let mut all: Vec<Vec<&RequirementFinding>> = Vec::new();
+    for asked in worst_first(finding) {
+        let position = *positions.entry((id_of(&asked.id), &asked.quantity)).or_insert(all.len());
+        if position == all.len() {
+            all.push(Vec::new());
+        }
+        all[position].push(asked);
+    }
+    for parts in &mut all {
+        parts.sort_by_key(|part| part.from);
+    }
+    all
+}
+
 impl Report<'_, '_> {
     pub(super) fn requirements(&mut self, with_charts: bool) {
         let finding = self.finding;
         let mut waveforms = Vec::new();
-        for (position, asked) in worst_first(finding).into_iter().enumerate() {
-            if finding.requirements.len() > 1 {
-                self.heading(&format!("Requirement {}: {}", asked.id, asked.decision.name()));
-            }
-            self.terms(asked);
-            if is_judged_by_point(finding, asked) {
-                if position < MAX_CHARTS {
-                    self.point_chart(asked);
+        let all = with_their_parts(finding);
+        for (position, parts) in all.iter().enumerate() {
+            let has_chart = position < MAX_CHARTS;
+            if let [asked] = parts[..] {
+                if all.len() > 1 {
+                    self.heading(&format!("Requirement {}: {}", asked.id, asked.decision.name()));
                 }
-                continue;
+                self.terms(asked);
+                if is_judged_by_point(finding, asked) {
+                    if has_chart {
+                        self.point_chart(asked);
+                    }
+                    continue;
+                }
+                if with_charts && has_chart {
+                    self.requirement_chart(asked, &mut waveforms);
+                }
+                self.key_figures(asked);
+            } else {
+                self.edited_requirement(parts, with_charts && has_chart);
             }
-            if with_charts && position < MAX_CHARTS {
-                self.requirement_chart(asked, &mut waveforms);
-            }
-            let scale = Scale::of(asked);
-            match KeyFigures::of(asked, &scale).as_slice() {
-                [only] => self.figures_of_one(asked, &scale, only),
-                several => self.figures_of_several(asked, &scale, several),
-            }
+        }
+    }
+
+    /// Adds one chart for all parts of an edited requirement, and then the terms and figures of each part.
+    fn edited_requirement(&mut self, parts: &[&RequirementFinding], has_chart: bool) {
+        let worst = parts.iter().map(|part| part.decision).max().unwrap_or_default();
+        self.heading(&format!("Requirement {}: {}", id_of(&parts[0].id), worst.name()));
+        if has_chart {
+            let (title, drawing) =
+                chart::draw_requirement(parts, self.finding, self.numbers, self.times, false);
+            self.blocks.push(Block::Chart { title, file: None, drawing });
+        }
+        for part in parts {
+            self.heading(&format!(
+                "{} from {}: {}",
+                id_of(&part.id),
+                self.times.at(part.from),
+                part.decision.name()
+            ));
+            self.terms(part);
+            self.key_figures(part);
+        }
+    }
+
+    fn key_figures(&mut self, asked: &RequirementFinding) {
+        let scale = Scale::of(asked);
+        match KeyFigures::of(asked, &scale).as_slice() {
+            [only] => self.figures_of_one(asked, &scale, only),
+            several => self.figures_of_several(asked, &scale, several),
         }
     }
 
@@ -66,7 +118,7 @@ impl Report<'_, '_> {
                 // continuous. In a continuous inquiry, those readings belong to other reports.
                 let is_finished = !self.input.plan.is_continuous();
                 let (title, drawing) =
-                    chart::draw_requirement(asked, finding, self.numbers, self.times, is_finished);
+                    chart::draw_requirement(&[asked], finding, self.numbers, self.times, is_finished);
                 self.blocks.push(Block::Chart { title, file: file_of(&asked.quantity), drawing });
             }
         }

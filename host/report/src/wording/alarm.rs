@@ -1,6 +1,6 @@
 //! Short descriptions of alarms.
 
-use inquisitor_findings::alarm::{Alarm, Incident, Progress};
+use inquisitor_findings::alarm::{Alarm, AlarmCause, Incident, Progress};
 use inquisitor_findings::format;
 
 /// Describes the incident that raised an alarm, such as `temperature 9.4 °C, above 8 °C`. The peak and the
@@ -22,7 +22,12 @@ fn incident(incident: &Incident) -> String {
         Some((reading, limit)) => {
             format!("{quantity} {}, {side} {}", value(incident, reading), value(incident, limit))
         }
-        None => format!("no reading of {quantity}"),
+        None => match incident.value {
+            Some(reading) if incident.topic.cause == AlarmCause::Disagrees => {
+                format!("{quantity} {}, which disagrees with the other instruments", value(incident, reading))
+            }
+            _ => format!("no reading of {quantity}"),
+        },
     }
 }
 

@@ -104,6 +104,20 @@ pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -
              reading before the period"
                 .to_owned()
         }
+        Remark::ClockSet { from, to } => format!(
+            "the host's clock was set {} by {}, from {} to {}; readings without a date of their own follow that clock",
+            if to < from { "back" } else { "forward" },
+            // A step is measured only to some milliseconds, so round it.
+            elapsed((from.abs_diff(*to) + TimeSpan::SECOND / 2).round_down(TimeSpan::SECOND)),
+            reader.time(*from),
+            reader.time(*to)
+        ),
+        Remark::Imported { readings, from, until } => format!(
+            "imported from an earlier system: {} from {} to {}, judged by the first limits of the watch and without its calibrations",
+            counted(*readings, "reading"),
+            reader.time(*from),
+            reader.time(*until)
+        ),
         Remark::StrayReadings { readings, from, until } => format!(
             "{} from {} to {} could not be judged, because the time lies in a closed period, before the inquiry or in the future; \
              `inquisitor period readings` lists them with this period",

@@ -14,6 +14,7 @@ mod consistency;
 mod download;
 mod events;
 pub mod extract;
+mod imports;
 mod inquiries;
 mod json;
 mod keys;
@@ -86,6 +87,7 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(alarms::routes())
         .merge(pauses::routes())
         .merge(receivers::routes())
+        .merge(imports::routes())
         .merge(periods::routes())
         .merge(events::routes())
         .merge(ledger::routes())

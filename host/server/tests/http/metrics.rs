@@ -233,8 +233,8 @@ fn served(text: &str) -> BTreeSet<String> {
     families
 }
 
-/// The metric family that has series only in a cluster, and none on a single member.
-const IN_A_CLUSTER: &str = "inquisitor_raft_peer_lag_entries";
+/// The prefix of the metric families that have series only in a cluster, and none on a single member.
+const IN_A_CLUSTER: &str = "inquisitor_raft_peer_";
 
 /// Returns the name, type and labels of the metric families that the manual lists. Each row of its tables has
 /// a name, a type, labels and a meaning. `is_measured` selects either the families of measurements, which
@@ -251,7 +251,8 @@ fn documented(is_measured: bool) -> BTreeSet<String> {
         let labels: BTreeSet<&str> =
             labels.split('`').filter(|part| part.contains(char::is_alphabetic)).collect();
         let is_asked = labels.contains("tenant") == is_measured;
-        (is_metric && is_asked && name != IN_A_CLUSTER).then(|| format!("{name} {kind} {labels:?}"))
+        (is_metric && is_asked && !name.starts_with(IN_A_CLUSTER))
+            .then(|| format!("{name} {kind} {labels:?}"))
     });
     rows.collect()
 }

@@ -93,17 +93,12 @@ async fn rows_of_every_form_are_read_once() {
             (&json!(3.5), &json!("m"), "2026-12-18T06:00:02"),
         ]
     );
-    // Later rounds do not read the same rows again.
-    let later = host.get(&format!("/v1/inquiries/{id}")).await.body["step_details"][0]["round"].clone();
-    let further = async {
-        while host.get(&format!("/v1/inquiries/{id}")).await.body["step_details"][0]["round"] == later {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    };
-    tokio::time::timeout(PATIENCE, further).await.unwrap();
-    assert_eq!(values(&host, &id, 3).await.len(), 3);
     let since = host.get(&format!("/v1/inquiries/{id}/readings?since=2026-12-18T07:00:01%2B01:00")).await;
     assert_eq!(since.body["items"].as_array().unwrap().len(), 2);
+    // A later round does not read the same rows again.
+    let csv = "site,level,time\r\nnorth,4.5,2026-12-18T06:00:03Z\r\n";
+    assert_eq!(TestResponse::of(rows(&host, &id, "text/csv", csv)).await.status, 200);
+    assert_eq!(values(&host, &id, 4).await[3]["value"], 4.5);
 
     // Errors use InfluxDB's format.
     let error = |answer: &TestResponse| (answer.status, answer.body["code"].as_str().unwrap().to_owned());

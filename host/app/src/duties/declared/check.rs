@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_journal::Journal as _;
 use inquisitor_manifest::{
     Code, Diagnostic, Diagnostics, Parsed, Severity, Style, Validated, parse_bytes, render,
 };
@@ -95,19 +94,12 @@ pub(super) async fn validate(
 
 pub(super) async fn check(app: &Arc<App>, file: &str, text: Bytes) -> Result<Checked> {
     let registry = app.conductor.registry().version;
-    let keeps_series = app.conductor.keeps_series();
     let validation = validate(app, &principal(), file, text.clone()).await;
     let file = file.to_owned();
-    off_thread(move || summarize(&file, &text, registry, keeps_series, validation)).await
+    off_thread(move || summarize(&file, &text, registry, validation)).await
 }
 
-fn summarize(
-    file: &str,
-    text: &Bytes,
-    registry: u64,
-    keeps_series: bool,
-    validation: Result<Validation>,
-) -> Checked {
+fn summarize(file: &str, text: &Bytes, registry: u64, validation: Result<Validation>) -> Checked {
     let procedure = validation.as_ref().ok().and_then(|validation| procedure(file, text, validation));
     let missing_input = validation.as_ref().ok().and_then(Validation::missing_input).map(str::to_owned);
     let (parsed, diagnostics, wanted, progress) = match validation {
@@ -115,7 +107,7 @@ fn summarize(
             let wanted = plan.map(|plan| Wanted {
                 tenant,
                 continuous: plan.is_continuous(),
-                takes_over: plan.monitoring.is_some() || (keeps_series && plan.is_continuous()),
+                takes_over: plan.monitoring.is_some() || plan.is_continuous(),
                 needs_operator: missing_input.is_some(),
                 manifest_id: plan.manifest_id,
                 digest: plan.manifest_digest,

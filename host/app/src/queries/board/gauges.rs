@@ -4,7 +4,9 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
-use inquisitor_findings::finding::{Finding, Remark, RequirementFinding, Spot, State, SubjectFinding};
+use inquisitor_findings::finding::{
+    Finding, InstrumentSummary, Remark, RequirementFinding, Spot, State, SubjectFinding,
+};
 use inquisitor_findings::format;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::units::Converter;
@@ -58,20 +60,23 @@ pub struct Gauge {
 /// Returns a gauge for each subject of each requirement, followed by a gauge for each other numeric value
 /// that an instrument reports.
 pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: Timestamp, now: Timestamp) -> Vec<Gauge> {
+    let instruments = finding.instruments.iter().map(|one| (one.instrument.as_str(), one)).collect();
     let mut gauges = Vec::new();
     for asked in &finding.requirements {
-        let scale = Scale::of(asked);
+        let requirement = Requirement::new(asked);
         for subject in &asked.subjects {
-            gauges.push(watched(inquiry, finding, asked, &scale, subject).unless_outdated(drawn, now));
+            let gauge = watched(inquiry, finding, &instruments, &requirement, subject);
+            gauges.push(gauge.unless_outdated(drawn, now));
         }
     }
     let records = finding.requirements.iter().flat_map(|asked| &asked.records);
     let watched: HashSet<(&String, &String)> =
         records.map(|record| (&record.instrument, &record.quantity)).collect();
+    let covered: HashSet<&String> = watched.iter().map(|(instrument, _)| *instrument).collect();
+    let silent: HashSet<&String> = finding.silent.iter().map(|silence| &silence.instrument).collect();
     for instrument in &finding.instruments {
-        let is_silent = finding.silent.iter().any(|silence| silence.instrument == instrument.instrument);
-        let is_unwatched =
-            !finding.requirements.is_empty() && watched.iter().all(|(id, _)| **id != instrument.instrument);
+        let is_silent = silent.contains(&instrument.instrument);
+        let is_unwatched = !finding.requirements.is_empty() && !covered.contains(&instrument.instrument);
         let others = instrument
             .latest
             .iter()
@@ -103,26 +108,43 @@ pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: Timestamp, no
     gauges
 }
 
+/// What the gauges of one requirement share. It is computed once, because a requirement can have many subjects.
+struct Requirement<'a> {
+    asked: &'a RequirementFinding,
+    scale: Scale,
+    limits: String,
+    /// The position of each instrument's first record.
+    positions: HashMap<&'a str, usize>,
+}
+
+impl<'a> Requirement<'a> {
+    fn new(asked: &'a RequirementFinding) -> Self {
+        let mut positions = HashMap::new();
+        for (position, record) in asked.records.iter().enumerate() {
+            positions.entry(record.instrument.as_str()).or_insert(position);
+        }
+        Self { asked, scale: Scale::of(asked), limits: answer::limits(asked), positions }
+    }
+}
+
 fn watched(
     inquiry: &Arc<Summary>,
     finding: &Finding,
-    asked: &RequirementFinding,
-    scale: &Scale,
+    instruments: &HashMap<&str, &InstrumentSummary>,
+    requirement: &Requirement<'_>,
     subject: &SubjectFinding,
 ) -> Gauge {
-    let own = asked.records.iter().position(|record| record.instrument == subject.subject);
-    let records = own.map_or(&asked.records[..], |at| &asked.records[at..=at]);
+    let Requirement { asked, scale, limits, positions } = requirement;
+    let own = positions.get(subject.subject.as_str());
+    let records = own.map_or(&asked.records[..], |&at| &asked.records[at..=at]);
     let read = records.iter().filter_map(|record| {
-        let instrument = finding.instruments.iter().find(|one| one.instrument == record.instrument)?;
+        let instrument = instruments.get(record.instrument.as_str())?;
         Some(instrument.latest.iter().find(|latest| latest.quantity == record.quantity)?.usable?.time)
     });
     let estimate =
         finding.estimates.iter().find(|one| one.quantity == asked.quantity && subject.subject == "consensus");
     let is_paused = subject.paused.iter().any(|paused| asked.until < paused.until);
-    let own = finding
-        .instruments
-        .iter()
-        .filter(|one| records.iter().any(|record| record.instrument == one.instrument));
+    let own = records.iter().filter_map(|record| instruments.get(record.instrument.as_str()));
     let mut notes = Vec::new();
     if is_paused {
         notes.push("Alarms are paused".to_owned());
@@ -152,7 +174,7 @@ fn watched(
         is_paused,
         value: subject.latest.map(|value| (scale.number(value), format::unit(scale.unit()))),
         read: subject.latest_time.or(read.max()),
-        limits: Some(answer::limits(asked)),
+        limits: Some(limits.clone()),
         unit: asked.unit.clone(),
         min: asked.min,
         max: asked.max,

@@ -108,10 +108,15 @@ pub async fn present(
 /// Returns the instruments that have been silent for longer than their requirements tolerate. Shorter
 /// silences are normal, because a logger may push less often than it is observed.
 pub fn overdue(finding: &Finding, submitted: Timestamp, now: Timestamp) -> Vec<Silence> {
+    let mut shortest_gaps: BTreeMap<&str, TimeSpan> = BTreeMap::new();
+    for record in finding.requirements.iter().flat_map(|asked| &asked.records) {
+        if let Some(max_gap) = record.max_gap {
+            let shortest = shortest_gaps.entry(&record.instrument).or_insert(max_gap);
+            *shortest = max_gap.min(*shortest);
+        }
+    }
     let is_overdue = |silence: &&Silence| {
-        let records = finding.requirements.iter().flat_map(|asked| &asked.records);
-        let own = records.filter(|record| record.instrument == silence.instrument);
-        let tolerated = own.filter_map(|record| record.max_gap).min().unwrap_or(TimeSpan::ZERO);
+        let tolerated = shortest_gaps.get(silence.instrument.as_str()).copied().unwrap_or(TimeSpan::ZERO);
         now.abs_diff(silence.since.unwrap_or(submitted)) > tolerated
     };
     finding.silent.iter().filter(is_overdue).cloned().collect()

@@ -8,6 +8,7 @@ use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_codec::archive::{Entry, Provenance};
 use inquisitor_engine::{Revisions, SeriesReader};
+use inquisitor_findings::revisions::imported;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_resources::shares::Share;
@@ -153,7 +154,7 @@ fn item_of(Entry { shape, time, provenance, value, uncertainty }: &Entry<'_>) ->
     let (value, value_type) = json(value);
     ReadingItem {
         step: shape.step.clone(),
-        instrument: shape.instrument.clone(),
+        instrument: if shape.is_imported() { imported(&shape.instrument) } else { shape.instrument.clone() },
         round: provenance.round,
         index: provenance.index as usize,
         quantity: shape.quantity.clone(),

@@ -162,11 +162,20 @@ fn led_by(raft: &Raft) -> String {
 
 fn members(raft: &Raft) -> String {
     let number = |number: Option<u64>| number.map(|number| number.to_string()).unwrap_or_default();
-    let mut table =
-        Table::new(&["NAME", "ROLE", "ADDRESS", "LAG", "HEARD MS AGO", "READS FORMAT", "PROBLEM"])
-            .right(3)
-            .right(4)
-            .right(5);
+    let mut table = Table::new(&[
+        "NAME",
+        "ROLE",
+        "ADDRESS",
+        "LAG",
+        "HEARD MS AGO",
+        "READS FORMAT",
+        "CLOCK MS AHEAD",
+        "PROBLEM",
+    ])
+    .right(3)
+    .right(4)
+    .right(5)
+    .right(6);
     for member in &raft.members {
         let role = match (member.leader, member.voter) {
             (true, _) => "leader",
@@ -177,7 +186,8 @@ fn members(raft: &Raft) -> String {
         let heard = number(member.last_contact_ms);
         let problem = member.problem.as_deref().unwrap_or_default();
         let format = number(member.newest_format.map(u64::from));
-        table.row([&member.name, role, &member.address, &lag, &heard, &format, problem]);
+        let clock = member.clock_offset_ms.map(|offset| offset.to_string()).unwrap_or_default();
+        table.row([&member.name, role, &member.address, &lag, &heard, &format, &clock, problem]);
     }
     table.text("no members are known yet")
 }
@@ -219,6 +229,7 @@ mod tests {
             last_contact_ms: None,
             problem: None,
             newest_format: None,
+            clock_offset_ms: None,
         }
     }
 

@@ -13,6 +13,8 @@ pub(crate) struct Contacts(Mutex<State>);
 struct State {
     leader: Option<Instant>,
     members: BTreeMap<u64, Contact>,
+    /// How many milliseconds each member's clock is ahead of this member's.
+    clock_offsets: BTreeMap<u64, i64>,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -53,6 +55,14 @@ impl Contacts {
 
     pub(crate) fn of(&self, id: u64) -> Contact {
         self.lock().members.get(&id).cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn set_clock_offsets(&self, offsets: BTreeMap<u64, i64>) {
+        self.lock().clock_offsets = offsets;
+    }
+
+    pub(crate) fn clock_offset(&self, id: u64) -> Option<i64> {
+        self.lock().clock_offsets.get(&id).copied()
     }
 
     /// Forgets members that have left the cluster.

@@ -2,16 +2,17 @@
 //!
 //! Rows are numbered in commit order. The last row that a round reads is determined when the round is leased.
 //! So every attempt sees all rows that were acknowledged before it began. The rows count as read once the
-//! round produces readings. Rows that all steps have read are removed.
+//! round produces readings. Rows that all steps have read are removed. A step that has caught up counts a push as
+//! read at once if the push has no route to it.
 //!
 //! A round may fail because it has too many rows. So after a failed round, the next round reads only the
 //! first half of the unread rows. After each successful round, the next one reads 50 % more, until the step
 //! has caught up. If a round reads only a single push and the instrument rejects it, the step skips that
 //! push. Otherwise the step would never get past that push, and would miss every violation in later rows.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_journal::Refusal;
+use inquisitor_journal::{Refusal, Route};
 use inquisitor_values::InquiryId;
 
 use super::effect::{Effect, done, no_such_inquiry, refused};
@@ -19,6 +20,7 @@ use super::inquiries::inquiry_row;
 use crate::error::Result;
 use crate::raft::TRACKS_UNREAD_ROWS;
 use crate::state::keys::{inquiry_prefix, numbered_key};
+use crate::state::pushes;
 use crate::state::record::{Backlog, InquiryStage, PushCursorRow};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
@@ -27,7 +29,13 @@ use crate::state::table::Table;
 /// stores them.
 const MAX_UNREAD: u64 = 16 << 20;
 
-pub(super) fn push(rows: &mut RowWriter, inquiry: &InquiryId, pushed: &[u8], format: u16) -> Result<Effect> {
+pub(super) fn push(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    lines: &[u8],
+    routes: Option<&[Route]>,
+    format: u16,
+) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     // Refuse a push if the inquiry has ended or is being cancelled. After a cancellation, the last round may
     // already have begun, so no step would read these rows.
@@ -44,13 +52,26 @@ pub(super) fn push(rows: &mut RowWriter, inquiry: &InquiryId, pushed: &[u8], for
             PushCursorRow { next: 0, unread: 0, steps, behind: BTreeMap::new() }
         }
     };
+    let pushed = pushes::stored(lines, routes)?;
     let bytes = pushed.len() as u64;
     if reading.unread + bytes > MAX_UNREAD {
         return refused(Refusal::RowsUnread { limit: MAX_UNREAD });
     }
-    rows.put(Table::Pushed, &numbered_key(&[inquiry], reading.next), pushed)?;
+    let number = reading.next;
     reading.next += 1;
-    reading.unread += bytes;
+    if let Some(routes) = routes {
+        let readers: BTreeSet<u32> = routes.iter().flat_map(|route| &route.steps).copied().collect();
+        for (step, from, until) in &mut reading.steps {
+            if *from == number && !readers.contains(step) {
+                *from = reading.next;
+                *until = reading.next;
+            }
+        }
+    }
+    if routes.is_none() || reading.steps.iter().any(|(_, from, _)| *from <= number) {
+        rows.put(Table::Pushed, &numbered_key(&[inquiry], number), &pushed)?;
+        reading.unread += bytes;
+    }
     put_reading(rows, inquiry, &reading)?;
     done()
 }

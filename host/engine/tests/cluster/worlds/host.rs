@@ -1,21 +1,20 @@
 //! Lets the real engine watch a world, and notes what it shows.
 
-use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use inquisitor_engine::{Drive, Engine};
+use inquisitor_engine::{Drive, Engine, Revisions, SeriesReader};
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_findings::alarm::{Alarm, AlarmCause, Pause, Signature};
-use inquisitor_findings::finding::State;
+use inquisitor_findings::finding::{State, Verdict};
 use inquisitor_findings::reading::{Observation, Series};
 use inquisitor_journal::events::{Event as Emitted, Observer};
 use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
-use inquisitor_journal::lineage::{LineageChange, Takeover};
+use inquisitor_journal::lineage::{Chunks, LineageChange, Takeover};
 use inquisitor_journal::{
-    AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
+    Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Route, StepRecord, StepResult,
 };
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Substrate;
@@ -23,7 +22,7 @@ use inquisitor_runtime::Runtime;
 use inquisitor_values::{Digest, Failure, InquiryId, Timestamp};
 use tokio::time::Instant;
 
-use super::oracle::{Alarms, Look, Observed};
+use super::oracle::{Alarms, Look, Observed, Record};
 use super::world::{END, Event, MAX_GAP, MINUTE, Row, START, World};
 use crate::bridge::Bridge;
 use crate::support::submit;
@@ -36,8 +35,9 @@ struct Surroundings {
     world: Arc<World>,
     plan: Plan,
     start: Instant,
-    /// The pushed rows that the host has not fetched yet.
-    pushes: Mutex<VecDeque<(i64, Row)>>,
+    journal: Arc<Bridge>,
+    /// The inquiry that the latest edit has made.
+    newest: Mutex<InquiryId>,
     fetched: Mutex<Vec<(i64, Row)>>,
     shows_ok: AtomicBool,
 }
@@ -48,7 +48,9 @@ impl Surroundings {
     }
 
     fn calendar(&self) -> Timestamp {
-        let within_second = Duration::from_nanos(self.start.elapsed().subsec_nanos().into());
+        // A real clock that is set back never shows the same nanosecond twice, so this one drifts a little.
+        let drift = self.start.elapsed().as_secs();
+        let within_second = Duration::from_nanos(u64::from(self.start.elapsed().subsec_nanos()) + drift);
         Timestamp::from_secs(self.world.calendar(self.time())) + within_second.into()
     }
 
@@ -57,7 +59,7 @@ impl Surroundings {
     }
 
     /// Returns the rows of a round, or `None` if the fridge does not answer a poll.
-    fn fetch(&self) -> Option<Vec<Row>> {
+    async fn fetch(&self, assignment: &Assignment) -> Option<Vec<Row>> {
         let time = self.time();
         let mut rows = Vec::new();
         if self.world.is_polled {
@@ -70,12 +72,31 @@ impl Surroundings {
                 value: self.world.temperature(time),
             });
         } else {
-            let mut pushes = self.pushes.lock().unwrap();
-            let arrived = pushes.partition_point(|(arrives, _)| *arrives <= time);
-            rows.extend(pushes.drain(..arrived).map(|(_, row)| row));
+            let lines = self.journal.pushed(&assignment.inquiry, assignment.step).await.unwrap().concat();
+            for line in String::from_utf8(lines).unwrap().lines() {
+                let (taken, date, value) = serde_json::from_str(line).unwrap();
+                rows.push(Row { taken, date, value });
+            }
         }
         self.fetched.lock().unwrap().extend(rows.iter().map(|row| (time, *row)));
         Some(rows)
+    }
+
+    /// Pushes the sender's requests. Each also has a row of another sensor, which has no route.
+    async fn push(&self) {
+        let observing = self.plan.steps.iter().position(|step| self.plan.only_reads_pushed_rows(step));
+        let Some(step) = observing else { return };
+        for request in self.world.pushes().chunk_by(|a, b| a.0 == b.0) {
+            self.until(request[0].0).await;
+            let mut rows = "another sensor\n".to_owned();
+            for (_, row) in request {
+                rows += &format!("[{}, {}, {:?}]\n", row.taken, row.date, row.value);
+            }
+            let route = Route { steps: vec![step as u32], lines: (1..=request.len() as u32).collect() };
+            let inquiry = self.newest.lock().unwrap().clone();
+            let push = Command::Push { inquiry, rows, routes: Some(vec![route]), at: self.calendar() };
+            assert_eq!(self.journal.propose(push).await.unwrap(), Applied::Done);
+        }
     }
 
     fn observation(&self, rows: &[Row]) -> Observation {
@@ -101,7 +122,7 @@ impl Executor for Surroundings {
     async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
         let mut result = StepResult::Inline(Observation::default());
         if matches!(self.plan.steps[assignment.step].action, Action::Observe { .. }) {
-            result = match self.fetch() {
+            result = match self.fetch(assignment).await {
                 Some(rows) => StepResult::Inline(self.observation(&rows)),
                 None => StepResult::Failed(Failure::Failed { message: "no answer".to_owned() }),
             };
@@ -133,6 +154,7 @@ fn plan(world: &World, blob: &Digest) -> Plan {
     for instrument in plan.instruments.values_mut() {
         instrument.digest.clone_from(blob);
         if !world.is_polled {
+            instrument.plugin = "table".to_owned();
             instrument.source = Some(Substrate::Push { parameters: Default::default() });
         }
     }
@@ -165,6 +187,7 @@ impl Host {
             *takeover = predecessor.map(|id| Takeover { predecessor: id.clone(), changes: Vec::new() });
         }
         self.journal.propose(submission).await.unwrap();
+        *self.surroundings.newest.lock().unwrap() = InquiryId::new(&id);
         InquiryId::new(id)
     }
 
@@ -220,6 +243,27 @@ impl Host {
         panic!("the watch has ended: {ended:?}");
     }
 
+    /// Reads the series, and the stored finding of the newest inquiry.
+    async fn record(&self) -> Record {
+        let journal = self.journal.as_ref();
+        let id = self.surroundings.newest.lock().unwrap().clone();
+        let always = Timestamp::MIN..Timestamp::MAX;
+        let revisions = Revisions::of(journal, &id, &always).await.unwrap();
+        let reader =
+            SeriesReader::open(journal, &revisions, Chunks::Touching(always.clone()), None).await.unwrap();
+        let series = reader.read(journal, always, u64::MAX).await.unwrap();
+        let finding = journal.inquiry(&id).await.unwrap().unwrap().interim.unwrap().finding;
+        Record {
+            series: series
+                .entries()
+                .map(|entry| (entry.time.as_secs(), entry.value.as_f64().unwrap()))
+                .collect(),
+            is_verified: finding.verdict == Verdict::Verified,
+            is_falsified: finding.verdict == Verdict::Falsified,
+            gaps: finding.requirements[0].subjects[0].gap_count,
+        }
+    }
+
     async fn look(&self, id: &InquiryId) -> Vec<Look> {
         let mut looks = Vec::new();
         for time in (LOOKS_AT..END).step_by(MINUTE as usize) {
@@ -257,7 +301,8 @@ pub(super) async fn watch(
     let blob = journal.put_blob(b"manifest and component".to_vec()).await.unwrap();
     let surroundings = Arc::new(Surroundings {
         plan: plan(&world, &blob),
-        pushes: Mutex::new(world.pushes().into()),
+        journal: journal.clone(),
+        newest: Mutex::new(InquiryId::new("")),
         world,
         start,
         fetched: Mutex::default(),
@@ -267,9 +312,9 @@ pub(super) async fn watch(
     let id = host.submit(None).await;
     host.plan_pause(&id).await;
     let looks = tokio::select! {
-        looks = host.look(&id) => looks,
+        (looks, ()) = async { tokio::join!(host.look(&id), host.surroundings.push()) } => looks,
         () = host.live(id.clone()) => unreachable!(),
     };
     let fetched = host.surroundings.fetched.lock().unwrap().clone();
-    Observed { fetched, looks }
+    Observed { fetched, looks, record: host.record().await }
 }

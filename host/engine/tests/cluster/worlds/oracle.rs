@@ -31,6 +31,18 @@ pub(super) struct Observed {
     /// Each row that the host fetched, with the time of that.
     pub(super) fetched: Vec<(i64, Row)>,
     pub(super) looks: Vec<Look>,
+    pub(super) record: Record,
+}
+
+/// What the host had stored at the end.
+#[derive(Default)]
+pub(super) struct Record {
+    /// The date and the value of each reading.
+    pub(super) series: Vec<(i64, f64)>,
+    /// The verdict and the number of gaps since the last edit.
+    pub(super) is_verified: bool,
+    pub(super) is_falsified: bool,
+    pub(super) gaps: usize,
 }
 
 /// A reading that has arrived for the first time.
@@ -68,6 +80,9 @@ pub(super) fn check(world: &World, observed: &Observed) -> Checked {
     let oracle = Oracle { world, readings, looks: &observed.looks };
     oracle.each_excursion_is_told()?;
     oracle.there_is_no_flood()?;
+    oracle.each_pushed_row_is_read()?;
+    oracle.each_reading_is_stored_once(observed)?;
+    oracle.the_verdict_has_all_readings(&observed.record)?;
     for pair in observed.looks.windows(2) {
         let rules = [
             Oracle::the_host_goes_on_reading,
@@ -184,6 +199,55 @@ impl Oracle<'_> {
         demand(
             alarms <= self.world.warm.len() + self.clock_steps() + buffers.count(),
             "There are more alarms than excursions.",
+        )
+    }
+
+    fn each_pushed_row_is_read(&self) -> Checked {
+        for (pushed, row) in self.world.pushes() {
+            let due = pushed + REACTION + self.downtime(pushed..=pushed + REACTION);
+            let is_read = self.arrived_in(0..=due).any(|one| one.taken == row.taken);
+            let breach = format!("The row that was pushed at {} was not read in time.", clock(pushed));
+            demand(is_read || due > END || self.world.is_polled, &breach)?;
+        }
+        Ok(())
+    }
+
+    /// A repeated row counts once.
+    fn each_reading_is_stored_once(&self, observed: &Observed) -> Checked {
+        for (arrived, row) in observed.fetched.iter().filter(|(arrived, _)| *arrived < END - REACTION) {
+            let times =
+                observed.record.series.iter().filter(|stored| **stored == (row.date, row.value)).count();
+            demand(
+                times == 1,
+                &format!("The row that arrived at {} is stored {times} times.", clock(*arrived)),
+            )?;
+        }
+        Ok(())
+    }
+
+    /// A late row fills its gap, and counts in the verdict.
+    fn the_verdict_has_all_readings(&self, record: &Record) -> Checked {
+        // With a wrong clock, the dates do not say which readings belong to the verdict.
+        if self.clock_steps() > 0 {
+            return Ok(());
+        }
+        let last_edit = self.world.events.iter().rfind(|(_, event)| *event == Event::Edit);
+        let since = last_edit.map_or(0, |(time, _)| *time);
+        let mut own: Vec<&Reading> = self.readings.iter().filter(|one| one.taken > since).collect();
+        own.sort_by_key(|one| one.taken);
+        let was_warm = own.iter().any(|one| one.is_warm);
+        demand(
+            record.is_falsified || !was_warm,
+            "The verdict is not FALSIFIED although the fridge was warm.",
+        )?;
+        let gaps = own.windows(2).filter(|pair| pair[1].taken - pair[0].taken > MAX_GAP).count();
+        demand(!record.is_verified || gaps == 0, "The verdict is VERIFIED although there is a gap.")?;
+        // The first reading may also end a gap, which began before the edit.
+        let may_begin_with_gap = own[0].taken > MAX_GAP;
+        let expected = gaps..=gaps + usize::from(may_begin_with_gap);
+        demand(
+            expected.contains(&record.gaps),
+            &format!("The finding has {} gaps, and the readings {gaps}.", record.gaps),
         )
     }
 

@@ -33,6 +33,8 @@ pub(super) enum Order {
     /// New readings go on while the buffer is sent.
     OldestFirst,
     NewestFirst,
+    /// The buffer is sent in one request, a quarter of an hour after new readings have begun.
+    Afterwards,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -101,7 +103,12 @@ impl Dice {
             2 => SenderFault::Reorders,
             3..=5 => SenderFault::Buffers {
                 rows: self.one_of(&[4, 100]),
-                order: self.one_of(&[Order::AtOnce, Order::OldestFirst, Order::NewestFirst]),
+                order: self.one_of(&[
+                    Order::AtOnce,
+                    Order::OldestFirst,
+                    Order::NewestFirst,
+                    Order::Afterwards,
+                ]),
             },
             _ => SenderFault::Clock {
                 offset: self.one_of(&[-850_000_000, -HOUR, -20 * MINUTE, HOUR, 10 * MINUTE]),
@@ -181,6 +188,9 @@ impl World {
             match *fault {
                 SenderFault::Dead => {}
                 SenderFault::Buffers { order: Order::AtOnce, .. } => pushes.push((during.end, row)),
+                SenderFault::Buffers { order: Order::Afterwards, .. } => {
+                    pushes.push((during.end + 15 * MINUTE, row));
+                }
                 SenderFault::Buffers { rows, order } => {
                     let before_it = if order == Order::OldestFirst { earlier } else { later };
                     pushes.push((during.end + (2 + before_it / rows as i64) * MINUTE, row));
@@ -190,6 +200,7 @@ impl World {
                 SenderFault::Clock { offset } => pushes.push((taken, Row { date: row.date + offset, ..row })),
             }
         }
+        pushes.retain(|(arrives, _)| *arrives < END);
         pushes.sort_by_key(|(arrives, _)| *arrives);
         pushes
     }

@@ -9,11 +9,10 @@ use inquisitor_app::admission::admit_bytes;
 use inquisitor_app::error::{AppError, Mistake};
 use inquisitor_app::gate::{Action, Permit, Principal};
 use inquisitor_app::metrics::PushOutcome;
-use inquisitor_app::queries::plan::from_plan;
+use inquisitor_app::queries::pushes;
 use inquisitor_conductor::MAX_PUSH_BYTES;
-use inquisitor_journal::Command;
+use inquisitor_journal::{AttemptStore as _, Command};
 use inquisitor_manifest::ParameterProblem;
-use inquisitor_manifest::spec::Substrate;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_substrate::file::TextFormat;
 use inquisitor_substrate::message::{self, Decoded, Decoder, Message, Refused};
@@ -82,37 +81,44 @@ pub(super) async fn keep(
     (tenant, inquiry): (&str, &InquiryId),
     sent: Sent,
 ) -> Result<Pushed> {
-    let substrate = from_plan(app, inquiry, |plan| plan.pushed_source().cloned()).await?;
-    let Some(Substrate::Push { parameters }) = substrate.flatten() else {
+    let Some(target) = pushes::target(app, inquiry).await? else {
         return Err(HttpError::conflict(
             "the inquiry takes no rows: its substrate is not of the type `push`",
         ));
     };
+    let format = app.conductor.format();
     let at = Timestamp::now();
     let decode = move || {
-        let Sent { body, format, precision } = sent;
-        let decoder = Decoder::new(&parameters)
+        let Sent { body, format: text_format, precision } = sent;
+        let decoder = Decoder::new(&target.parameters)
             .map_err(|problems| HttpError::conflict(ParameterProblem::list(&problems)))?;
-        let message =
-            Message { format, precision: Some(precision as i64), ..Message::new(&body, at.as_nanos()) };
-        decoder.decode(&message).map_err(|refused| match refused {
+        let message = Message {
+            format: text_format,
+            precision: Some(precision as i64),
+            ..Message::new(&body, at.as_nanos())
+        };
+        let decoded = decoder.decode(&message).map_err(|refused| match refused {
             Refused::TooLarge => HttpError::App(AppError::TooLarge(refused.to_string())),
             Refused::BrokenGzip(_) => HttpError::bad_request(refused.to_string()),
-        })
+        })?;
+        let routes = target.routes(&decoded.lines, format);
+        Ok::<_, HttpError>((decoded, routes))
     };
     let note = |outcome: PushOutcome, why: Option<String>| {
         app.metrics.pushed(outcome);
         app.caches.empty_pushes.note(inquiry, why.map(|why| (at, why)));
     };
     let decoded = app.in_turn(principal, decode).await?;
-    let Decoded { lines, rows, ignored, unreadable, faults, notice, is_line_protocol, .. } =
+    let (Decoded { lines, rows, ignored, unreadable, faults, notice, is_line_protocol, .. }, routes) =
         decoded.inspect_err(|error| note(PushOutcome::Refused, Some(error.detail().to_owned())))?;
     let faults: Vec<String> = faults.iter().map(|fault| cause_in_words(fault, Audience::Manifest)).collect();
     if !lines.is_empty() {
         // Reserve memory for the converted rows, because they may be much larger than the request body.
         let _memory = reserve(&app.budgets.bodies, Some(tenant), lines.len())?;
         admit_bytes(app, principal, Action::InquiryPush, tenant, lines.len()).await?;
-        app.gate.commit(permit, Command::Push { inquiry: inquiry.to_owned(), rows: lines, at }).await?;
+        app.gate
+            .commit(permit, Command::Push { inquiry: inquiry.to_owned(), rows: lines, routes, at })
+            .await?;
     }
     match (faults.first(), rows) {
         (None, _) if notice.is_some() => note(PushOutcome::NoReading, notice.clone()),

@@ -130,6 +130,17 @@ impl Decoder {
         self.schema.stored.clone()
     }
 
+    /// Returns whether the rows have a time. Only then does an equal row repeat another.
+    pub fn has_times(&self) -> bool {
+        self.schema.time.is_some()
+    }
+
+    /// Returns whether a column has exactly this name, and holds texts or integers.
+    pub fn is_label(&self, name: &str) -> bool {
+        let mut columns = self.schema.columns.iter().map(|column| &column.info);
+        columns.any(|info| info.name == name && matches!(info.kind, ColumnType::Text | ColumnType::Integer))
+    }
+
     /// Reads all rows of a message.
     ///
     /// # Errors

@@ -18,7 +18,7 @@ use inquisitor_values::{InquiryId, Timestamp};
 pub(super) use self::alarms::left_open;
 use self::links::stored_link;
 pub(super) use self::links::{may_take_over, remove, remove_readings, take_over};
-use super::effect::{Effect, already_done, no_such_inquiry, refused};
+use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
 use super::gathered;
 use super::inquiries::inquiry_row;
 use crate::error::Result;
@@ -68,9 +68,13 @@ pub(super) fn change(
         }
         LineageChange::Append { batch, archived, chunk } => {
             if link.batches == *batch {
-                series::append(rows, &link.lineage, &row.tenant, chunk, at)?;
+                series::append(rows, &link.lineage, &row.tenant, chunk, at, None)?;
             }
             periods::archive(rows, inquiry, link, *batch, archived, None)
+        }
+        LineageChange::Import { instrument, chunk, .. } => {
+            series::append(rows, &link.lineage, &row.tenant, chunk, at, Some(instrument))?;
+            done()
         }
         LineageChange::Seal { numbers, chunk } => series::seal(rows, &link.lineage, numbers, chunk),
         LineageChange::ClosePeriod(closed) => periods::close(rows, &link.lineage, closed),

@@ -11,20 +11,23 @@ use crate::state::rows::{ReadRows as _, RowWriter};
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
 
+/// Adds a chunk. An imported chunk is never merged with others.
 pub(super) fn append(
     rows: &mut RowWriter,
     id: &str,
     tenant: &str,
     chunk: &Chunk,
     archived: Timestamp,
+    imported_for: Option<&str>,
 ) -> Result<()> {
     let mut lineage = lineages::lineage(rows, id)?;
     let row = SeriesChunk {
         number: lineage.next_chunk,
         tenant: tenant.to_owned(),
         archived,
-        is_sealed: false,
+        is_sealed: imported_for.is_some(),
         chunk: chunk.clone(),
+        imported_for: imported_for.map(str::to_owned),
     };
     lineage.next_chunk += 1;
     rows.put_row(Table::Series, &numbered_key(&[id], row.number), &row)?;

@@ -1,10 +1,15 @@
 //! Rows that clients push to a running inquiry. The server decodes each request, and the journal keeps the result until a round has read it.
 
+mod router;
+
+use std::collections::HashSet;
+
 use async_trait::async_trait;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_substrate::message::Decoder;
 
+pub use self::router::Router;
 use crate::connector::{Connector, Kind, Output, Registration};
 use crate::context::{Context, Request, Wanted};
 use crate::failure::{ReadError, problems, unavailable};
@@ -26,16 +31,46 @@ impl Connector for Push {
     }
 
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, ReadError> {
-        let parameters = Decoder::new(&context.parameters()?).map_err(problems)?.stored_parameters();
+        let decoder = Decoder::new(&context.parameters()?).map_err(problems)?;
+        let parameters = decoder.stored_parameters();
         let Request { inquiry, step, wanted, .. } = context.request;
         let position = inquiry.plan.steps.iter().position(|planned| planned.name == step);
-        let batches = match (wanted, position) {
+        let mut batches = match (wanted, position) {
             (Wanted::Rows(_), Some(position)) => {
                 context.host.store.pushed(&inquiry.id, position).await.map_err(unavailable)?
             }
             _ => Vec::new(),
         };
+        batches.retain(|batch| !batch.is_empty());
+        if decoder.has_times() && batches.len() > 1 {
+            batches = without_repeats(&batches);
+        }
         let file = spool_parts(&context.host.threads, batches, 0).await?;
         Ok(Output::Spooled { file, name: "the pushed rows", parameters, losses: Vec::new() })
+    }
+}
+
+/// Leaves out the lines that an earlier request has brought. The engine leaves out those of earlier rounds, but it
+/// cannot tell the requests of one round apart.
+fn without_repeats(requests: &[Vec<u8>]) -> Vec<Vec<u8>> {
+    let mut earlier: HashSet<&[u8]> = HashSet::new();
+    let mut kept = Vec::new();
+    for request in requests {
+        let lines = request.split_inclusive(|byte| *byte == b'\n');
+        let new: Vec<&[u8]> = lines.filter(|line| !earlier.contains(line)).collect();
+        kept.push(new.concat());
+        earlier.extend(new);
+    }
+    kept
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_repeats_only_one_of_an_earlier_request() {
+        let requests = ["a\na\nb\n", "b\nc\nc\n", "a\n"].map(|request| request.as_bytes().to_vec());
+        assert_eq!(without_repeats(&requests).concat(), b"a\na\nb\nc\nc\n");
     }
 }
