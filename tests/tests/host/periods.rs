@@ -137,7 +137,9 @@ fn a_changed_manifest_takes_over_with_the_open_alarm_and_the_pushed_rows() {
         .map(|one| json!([one["id"], one["max"], one["subjects"][0]["readings"]]));
     assert_eq!(Value::from_iter(parts), json!([["storage", 7.0, 2], ["storage (before edit 1)", 8.0, 1]]));
     assert!(
-        finding["remarks"].to_string().contains("bootstrap: requirements.storage.max: 8 → 7\""),
+        finding["remarks"]
+            .to_string()
+            .contains("bootstrap: the upper limit of storage went from 8 °C to 7 °C\""),
         "{finding:#}"
     );
     let proved = verify(&export(&server, &new, &["--period", name]), &[]);

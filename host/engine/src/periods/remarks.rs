@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use inquisitor_codec::archive::{Archive, Shape};
-use inquisitor_findings::finding::{Editor, Finding, Remark};
+use inquisitor_findings::finding::{Editor, Finding, MovedLimit, Remark};
 use inquisitor_findings::legacy::changes::is_about;
 use inquisitor_journal::LineageStore;
 use inquisitor_journal::lineage::Takeover;
@@ -43,7 +43,10 @@ pub(super) async fn edits(
             let at = inquiry.submitted.round_down(TimeSpan::SECOND);
             remarks.push(match number {
                 0 => Remark::PeriodBeginsWithEdit { predecessor: predecessor.to_string(), editor, changes },
-                _ => Remark::Edit { number, at, editor, changes },
+                _ => {
+                    let limits = moved_limits(&span.revisions.earlier[number - 1].plan, &inquiry.plan);
+                    Remark::Edit { number, at, editor, changes, limits }
+                }
             });
         }
         if let Some(successor) = link.successor.filter(|_| number == span.revisions.earlier.len())
@@ -53,6 +56,27 @@ pub(super) async fn edits(
         }
     }
     Ok(remarks)
+}
+
+/// Returns the limits that have another value after an edit, in the same unit.
+fn moved_limits(before: &Plan, after: &Plan) -> Vec<MovedLimit> {
+    let mut moved = Vec::new();
+    for new in &after.requirements {
+        let old = before.requirements.iter().find(|old| old.id == new.id && old.unit == new.unit);
+        let (Some(old), Some(unit)) = (old, &new.unit) else { continue };
+        for (is_upper, values) in [(false, old.min.zip(new.min)), (true, old.max.zip(new.max))] {
+            if let Some((from, to)) = values.filter(|(from, to)| from != to) {
+                moved.push(MovedLimit {
+                    requirement: new.id.clone(),
+                    is_upper,
+                    from,
+                    to,
+                    unit: unit.clone(),
+                });
+            }
+        }
+    }
+    moved
 }
 
 /// Returns the plan's instruments and requirements under the names that descriptions of edits use:

@@ -204,6 +204,9 @@ pub enum Remark {
         editor: Editor,
         /// The changes, as the ledger lists them.
         changes: Vec<String>,
+        /// Those of the changes that moved a limit.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        limits: Vec<MovedLimit>,
     },
     /// The period ends early, because another inquiry took over.
     TakenOver {
@@ -217,6 +220,21 @@ pub enum Remark {
         /// The sentence.
         text: String,
     },
+}
+
+/// A limit that an edit has given another value.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct MovedLimit {
+    /// The id of the requirement.
+    pub requirement: String,
+    /// Whether the limit is `max`. Otherwise it is `min`.
+    pub is_upper: bool,
+    /// The value before the edit.
+    pub from: f64,
+    /// The value after the edit.
+    pub to: f64,
+    /// The UCUM code of both values.
+    pub unit: String,
 }
 
 /// The start or the end of a record that is shorter than its requirement's period.

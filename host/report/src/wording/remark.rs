@@ -1,7 +1,8 @@
 //! The remarks of a finding.
 
-use inquisitor_findings::finding::{Editor, Finding, RecordEnd, Remark};
-use inquisitor_findings::format::{counted, counted_as, elapsed, plain};
+use inquisitor_findings::finding::{Editor, Finding, MovedLimit, RecordEnd, Remark};
+use inquisitor_findings::format::{counted, counted_as, elapsed, plain, with_unit};
+use inquisitor_findings::legacy::changes::is_about;
 use inquisitor_findings::loss::{Cause, LostData};
 use inquisitor_values::{Parameter, Setting, TimeSpan};
 
@@ -130,8 +131,8 @@ pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -
             name_of(editor),
             list_of(changes, reader)
         ),
-        Remark::Edit { number, at, editor, changes } => {
-            format!("edit {number}, at {} by {}: {}", reader.time(*at), name_of(editor), list_of(changes, reader))
+        Remark::Edit { number, at, editor, changes, limits } => {
+            format!("edit {number}, at {} by {}: {}", reader.time(*at), name_of(editor), edit_in_words(changes, limits, reader))
         }
         Remark::TakenOver { successor } => format!("this period ends early, because inquiry {successor} took over"),
         Remark::Sentence { text } => reader.stored_sentence(text),
@@ -161,6 +162,22 @@ fn name_of(editor: &Editor) -> String {
         Editor::File { file } => format!("a change of the file {file}"),
         Editor::LocalUser => "a user of the host".to_owned(),
     }
+}
+
+/// Describes the moved limits in words, and lists the other changes as the ledger does.
+fn edit_in_words(changes: &[String], limits: &[MovedLimit], reader: Reader<'_>) -> String {
+    let mut others = changes.to_vec();
+    let mut parts = Vec::new();
+    for MovedLimit { requirement, is_upper, from, to, unit } in limits {
+        let (side, field) = if *is_upper { ("upper", "max") } else { ("lower", "min") };
+        let [from, to] = [from, to].map(|value| with_unit(&plain(*value), unit));
+        parts.push(format!("the {side} limit of {requirement} went from {from} to {to}"));
+        others.retain(|line| !is_about(line, &format!("requirements.{requirement}.{field}")));
+    }
+    if parts.is_empty() || !others.is_empty() {
+        parts.push(list_of(&others, reader));
+    }
+    parts.join("; ")
 }
 
 fn list_of(changes: &[String], reader: Reader<'_>) -> String {
