@@ -107,7 +107,7 @@ def test_the_life_of_two_fridges_behind_one_gateway(visitor, host, tenant):
     reports = [
         page.request.get(f"/v1{watch}/periods/1d..@Fridge {number}/artifacts/compliance_report.html").text() for number in [1, 2]
     ]
-    assert [("Compliance report" in one, "8 → 7" in one, "was stopped" in one) for one in reports] == [
+    assert [("Compliance report" in one, "8 °C to 7 °C" in one, "was stopped" in one) for one in reports] == [
         (True, False, False),
         (True, True, False),
     ]
