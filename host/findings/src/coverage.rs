@@ -20,10 +20,15 @@ const NORMAL_FROM: f64 = 1e7;
 /// need the same few factors repeatedly.
 static FACTORS: LazyLock<Vec<f64>> =
     LazyLock::new(|| (0..=128).map(|dof| quantile(1.0 - (1.0 - LEVEL) / 2.0, f64::from(dof))).collect());
+/// The coverage factor for infinite degrees of freedom, which every stated accuracy has.
+static NORMAL_FACTOR: LazyLock<f64> = LazyLock::new(|| quantile(1.0 - (1.0 - LEVEL) / 2.0, NORMAL_FROM));
 
 /// Returns the coverage factor k for [`LEVEL`]. With less than half a degree of freedom nothing is known, so
 /// the factor is infinite.
 pub fn factor(degrees_of_freedom: f64) -> f64 {
+    if degrees_of_freedom >= NORMAL_FROM {
+        return *NORMAL_FACTOR;
+    }
     if degrees_of_freedom.fract() == 0.0 && (0.0..=128.0).contains(&degrees_of_freedom) {
         // The cast is safe, because the range was just checked.
         #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]

@@ -287,7 +287,7 @@ fn with_unknown_accuracy(inputs: &[Input]) -> Vec<Input> {
 /// consistent subset that remains.
 fn consistent(method: Method, inputs: &[Input], liars: usize) -> Result<Combined, Refusal> {
     let mut honest: Vec<usize> = (0..inputs.len()).collect();
-    loop {
+    while inputs.len() - honest.len() < liars {
         let left: Vec<Input> = honest.iter().map(|i| inputs[*i]).collect();
         if left.len() < 3 || left.iter().any(|input| input.weighing().is_none()) {
             break;
