@@ -60,14 +60,31 @@ pub(crate) async fn spool_parts(
     parts: Vec<Vec<u8>>,
     start: usize,
 ) -> Result<File, Failure> {
-    let written = threads.spawn_blocking(move || {
-        let mut file = tempfile::tempfile()?;
+    let bytes: usize = parts.iter().map(Vec::len).sum();
+    let fill = move |mut file: File| {
         for part in parts {
             file.write_all(part.get(start..).unwrap_or_default())?;
         }
         file.rewind().map(|()| file)
-    });
+    };
+    // Most rounds have a few rows. A file on disk would cost each of them a page, and a switch of threads.
+    if bytes < CHUNK
+        && let Some(file) = file_in_memory()
+    {
+        return fill(file).map_err(unavailable);
+    }
+    let written = threads.spawn_blocking(move || fill(tempfile::tempfile()?));
     written.await.map_err(unavailable)?.map_err(unavailable)
+}
+
+#[cfg(target_os = "linux")]
+fn file_in_memory() -> Option<File> {
+    rustix::fs::memfd_create("rows", rustix::fs::MemfdFlags::CLOEXEC).ok().map(File::from)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn file_in_memory() -> Option<File> {
+    None
 }
 
 /// Fails if the disk that holds `file` is almost full.
