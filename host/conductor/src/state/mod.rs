@@ -12,6 +12,7 @@
 //!   tenant has stored.
 
 pub(crate) mod apply;
+mod cursors;
 #[cfg(test)]
 mod determinism_tests;
 pub(crate) mod file;

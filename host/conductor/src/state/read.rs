@@ -18,6 +18,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use crate::error::{ConductorError, Result};
+use crate::state::cursors::{Cursor, Cursors};
 use crate::state::head::Head;
 use crate::state::keys::{
     LOWEST_STORED_LEVEL, inquiry_prefix, node_key, number_of, numbered_key, prefix_end, record_key,
@@ -230,9 +231,8 @@ pub(crate) fn record(
 /// The pushed rows that the current round of a step reads.
 pub(crate) fn pushed(store: &StateStore, id: &InquiryId, position: u32) -> Result<Vec<Vec<u8>>> {
     let view = View::new(store)?;
-    let row: Option<PushCursorRow> = view.row(Table::PushCursor, id.as_bytes())?;
-    let step = row.and_then(|row| row.steps.into_iter().find(|(known, ..)| *known == position));
-    let Some((_, from, until)) = step else { return Ok(Vec::new()) };
+    let Some(cursors) = Cursors::read(&view, id)? else { return Ok(Vec::new()) };
+    let Cursor { from, until } = cursors.get(&view, position)?;
     let from = numbered_key(&[id], from);
     let until = numbered_key(&[id], until);
     let rows = view.range(Table::Pushed, &from, &until, usize::MAX, false)?;
@@ -241,9 +241,9 @@ pub(crate) fn pushed(store: &StateStore, id: &InquiryId, position: u32) -> Resul
 
 /// Returns the indexes of the steps that have not read all pushes.
 pub(crate) fn steps_with_rows(store: &StateStore, id: &InquiryId) -> Result<BTreeSet<usize>> {
-    let row: Option<PushCursorRow> = View::new(store)?.row(Table::PushCursor, id.as_bytes())?;
-    let Some(PushCursorRow { next, steps, .. }) = row else { return Ok(BTreeSet::new()) };
-    Ok(steps.into_iter().filter(|(_, from, _)| *from < next).map(|(step, ..)| step as usize).collect())
+    let view = View::new(store)?;
+    let Some(cursors) = Cursors::read(&view, id)? else { return Ok(BTreeSet::new()) };
+    cursors.steps_with_rows(&view)
 }
 
 /// Returns the inquiry that was created with the idempotency key that has this hash.

@@ -171,7 +171,8 @@ pub(crate) struct PushCursorRow {
     /// The total size in bytes of the pushed rows that are still stored.
     pub(crate) unread: u64,
     /// One entry for each step that reads pushed rows: the step's index, the number of its first unread push,
-    /// and the exclusive end of the pushes that its current round reads.
+    /// and the exclusive end of the pushes that its current round reads. Empty once these entries have
+    /// [rows of their own](crate::state::cursors).
     pub(crate) steps: Vec<(u32, u64, u64)>,
     /// The backlog of each step that failed to read pushed rows, by step index.
     #[serde(deserialize_with = "default_at_end", skip_serializing_if = "BTreeMap::is_empty")]

@@ -365,3 +365,67 @@ async fn a_step_gets_only_the_lines_of_its_route_and_has_no_rows_without_one() {
     assert_eq!(read_round(&conductor, 0, readings(1.0)).await, ("a\nc\n".to_owned(), false));
     assert!(conductor.steps_with_rows(&id).await.unwrap().is_empty());
 }
+
+/// The first pushes have no routes, as before the switch to data format 10, so the cursors change their layout.
+#[tokio::test]
+async fn each_step_reads_its_pushes_once_and_in_order_however_pushes_and_rounds_interleave() {
+    const STEPS: u32 = 3;
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = open(&dir.path().join("data")).await;
+    let manifest = manifest(&conductor).await;
+    let mut plan = continuous(10, &conductor.put_blob(b"component".to_vec()).await.unwrap());
+    plan.steps = vec![plan.steps[0].clone(); STEPS as usize];
+    done(&conductor, submit("q", &manifest, plan)).await;
+    let id = InquiryId::new("q");
+
+    let mut dice = 7_u64;
+    let mut below = |end: u32| {
+        dice = dice.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+        (dice >> 40) as u32 % end
+    };
+    let mut sent = vec![String::new(); STEPS as usize];
+    let mut read = sent.clone();
+    let mut rounds = [0; STEPS as usize];
+    let mut leases = [None; STEPS as usize];
+    for turn in 0..600 {
+        let step = below(STEPS) as usize;
+        if turn < 400 && below(3) == 0 {
+            let is_routed = turn > 40 && below(5) > 0;
+            let steps = Vec::from_iter((0..STEPS).filter(|_| !is_routed || below(2) == 0));
+            let rows = format!("{turn}\n");
+            steps.iter().for_each(|step| sent[*step as usize] += &rows);
+            let routes = if is_routed { Some(vec![Route { steps, lines: vec![0] }]) } else { None };
+            done(&conductor, Command::Push { inquiry: id.clone(), rows, routes, at: Timestamp::EPOCH }).await;
+        } else if let Some(token) = leases[step].take() {
+            let mut record = failed("silent");
+            if turn >= 400 || below(4) > 0 {
+                read[step] += str::from_utf8(&conductor.pushed(&id, step).await.unwrap().concat()).unwrap();
+                record = readings(1.0);
+            }
+            done(&conductor, record_round("q", step, rounds[step], token, record, true)).await;
+            rounds[step] += 1;
+        } else {
+            let lease = lease_round("q", step, rounds[step], rounds[step] + 1);
+            let Applied::Leased(token) = conductor.propose(lease).await.unwrap() else { panic!("no lease") };
+            leases[step] = Some(token);
+        }
+        let with_rows = conductor.steps_with_rows(&id).await.unwrap();
+        assert!(sent[step].starts_with(&read[step]), "turn {turn}");
+        assert!(sent[step] == read[step] || with_rows.contains(&step), "turn {turn}");
+    }
+    assert_eq!(read, sent);
+    assert!(conductor.steps_with_rows(&id).await.unwrap().is_empty());
+    assert!(conductor.behind(&id).await.unwrap().is_empty());
+
+    // Pushes that were read are removed, so the limit of 16 MiB for unread rows is never reached.
+    if let Some(token) = leases[0] {
+        done(&conductor, record_round("q", 0, rounds[0], token, readings(1.0), true)).await;
+        rounds[0] += 1;
+    }
+    for round in rounds[0]..rounds[0] + 20 {
+        let routes = Some(vec![Route { steps: vec![0], lines: vec![0] }]);
+        let rows = "x".repeat(1_000_000);
+        done(&conductor, Command::Push { inquiry: id.clone(), rows, routes, at: Timestamp::EPOCH }).await;
+        read_round(&conductor, round, readings(1.0)).await;
+    }
+}

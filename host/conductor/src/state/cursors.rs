@@ -1,0 +1,147 @@
+//! How far each step has read the rows that were pushed to an inquiry.
+//!
+//! The cursors have one of two layouts. At first, one row lists the cursors of all steps. The first push with routes,
+//! which needs data format 10, gives each cursor a row of its own. From then on, a step that has read everything has
+//! no row, and the cost of a round does not depend on the number of steps.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+
+use inquisitor_values::InquiryId;
+
+use crate::error::Result;
+use crate::state::keys::{inquiry_prefix, step_key};
+use crate::state::record::PushCursorRow;
+use crate::state::rows::{ReadRows, RowWriter};
+use crate::state::table::Table;
+use crate::storage::encoding::decode;
+
+/// The pushes that a step's current round reads: from `from` up to, but not including, `until`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Cursor {
+    pub(crate) from: u64,
+    pub(crate) until: u64,
+}
+
+/// The cursors of one inquiry. Changes must end with [`Self::write`].
+pub(crate) struct Cursors<'a> {
+    inquiry: &'a InquiryId,
+    pub(crate) head: PushCursorRow,
+    /// The number of separate cursors that begin at each push. `None` while `head` lists the cursors.
+    readers: Option<BTreeMap<u64, u32>>,
+}
+
+impl<'a> Cursors<'a> {
+    /// Returns the cursors of these steps before the first push.
+    pub(crate) fn new(inquiry: &'a InquiryId, steps: impl Iterator<Item = u32>) -> Self {
+        let steps = steps.map(|step| (step, 0, 0)).collect();
+        let head = PushCursorRow { next: 0, unread: 0, steps, behind: BTreeMap::new() };
+        Self { inquiry, head, readers: None }
+    }
+
+    /// Returns `None` if nothing was pushed to the inquiry.
+    pub(crate) fn read(rows: &impl ReadRows, inquiry: &'a InquiryId) -> Result<Option<Self>> {
+        let Some(head) = rows.row(Table::PushCursor, inquiry.as_bytes())? else { return Ok(None) };
+        let readers = rows.row(Table::PushCursor, &inquiry_prefix(inquiry))?;
+        Ok(Some(Self { inquiry, head, readers }))
+    }
+
+    pub(crate) fn write(&self, rows: &mut RowWriter) -> Result<()> {
+        if let Some(readers) = &self.readers {
+            rows.put_row(Table::PushCursor, &inquiry_prefix(self.inquiry), readers)?;
+        }
+        rows.put_row(Table::PushCursor, self.inquiry.as_bytes(), &self.head)
+    }
+
+    pub(crate) fn delete(self, rows: &mut RowWriter) -> Result<()> {
+        rows.delete_starting_with(Table::PushCursor, &inquiry_prefix(self.inquiry))?;
+        rows.delete(Table::PushCursor, self.inquiry.as_bytes())
+    }
+
+    /// Changes to the layout with a row for each cursor.
+    pub(crate) fn separate(&mut self, rows: &mut RowWriter) -> Result<()> {
+        self.readers.get_or_insert_default();
+        for (step, from, until) in std::mem::take(&mut self.head.steps) {
+            self.set(rows, step, Cursor { from, until })?;
+        }
+        Ok(())
+    }
+
+    /// Counts a new push, which `readers` must read. Returns the number of the push.
+    pub(crate) fn add_push(
+        &mut self,
+        rows: &mut RowWriter,
+        readers: impl IntoIterator<Item = u32>,
+    ) -> Result<u64> {
+        let number = self.head.next;
+        self.head.next += 1;
+        if self.readers.is_some() {
+            for step in readers {
+                if self.separate_cursor(rows, step)?.is_none() {
+                    self.set(rows, step, Cursor { from: number, until: number })?;
+                }
+            }
+        }
+        Ok(number)
+    }
+
+    /// Returns the cursor of a step. A step that has no cursor has nothing to read.
+    pub(crate) fn get(&self, rows: &impl ReadRows, step: u32) -> Result<Cursor> {
+        let stored = if self.readers.is_some() {
+            self.separate_cursor(rows, step)?
+        } else {
+            let listed = self.head.steps.iter().find(|(own, ..)| *own == step);
+            listed.map(|&(_, from, until)| Cursor { from, until })
+        };
+        Ok(stored.unwrap_or(Cursor { from: self.head.next, until: self.head.next }))
+    }
+
+    pub(crate) fn set(&mut self, rows: &mut RowWriter, step: u32, cursor: Cursor) -> Result<()> {
+        if let Some(listed) = self.head.steps.iter_mut().find(|(own, ..)| *own == step) {
+            *listed = (step, cursor.from, cursor.until);
+            return Ok(());
+        }
+        let before = self.separate_cursor(rows, step)?;
+        let Some(readers) = &mut self.readers else { return Ok(()) };
+        let key = step_key(self.inquiry, step);
+        if let Some(before) = before {
+            if let Entry::Occupied(mut count) = readers.entry(before.from) {
+                *count.get_mut() -= 1;
+                if *count.get() == 0 {
+                    count.remove();
+                }
+            }
+            rows.delete(Table::PushCursor, &key)?;
+        }
+        if cursor.from < self.head.next {
+            *readers.entry(cursor.from).or_default() += 1;
+            rows.put_row(Table::PushCursor, &key, &(step, cursor.from, cursor.until))?;
+        }
+        Ok(())
+    }
+
+    fn separate_cursor(&self, rows: &impl ReadRows, step: u32) -> Result<Option<Cursor>> {
+        let row: Option<(u32, u64, u64)> = rows.row(Table::PushCursor, &step_key(self.inquiry, step))?;
+        Ok(row.map(|(_, from, until)| Cursor { from, until }))
+    }
+
+    /// Returns the number of the oldest push that a step still has to read, or else that of the next push.
+    pub(crate) fn oldest_unread(&self) -> u64 {
+        match &self.readers {
+            Some(readers) => readers.keys().next().copied().unwrap_or(self.head.next),
+            None => self.head.steps.iter().map(|(_, from, _)| *from).min().unwrap_or(0),
+        }
+    }
+
+    /// Returns the steps that have not read all pushes.
+    pub(crate) fn steps_with_rows(&self, rows: &impl ReadRows) -> Result<BTreeSet<usize>> {
+        let mut cursors = self.head.steps.clone();
+        let first = step_key(self.inquiry, 0);
+        let end = step_key(self.inquiry, u32::MAX);
+        for (_, row) in rows.range(Table::PushCursor, &first, &end, usize::MAX, false)? {
+            cursors.push(decode("a cursor", &row)?);
+        }
+        cursors.retain(|(_, from, _)| *from < self.head.next);
+        Ok(cursors.into_iter().map(|(step, ..)| step as usize).collect())
+    }
+}
