@@ -78,7 +78,9 @@ pub(super) fn follow(
             each(&sample);
         }
     }
-    if was_lost || !is_seen(&cursors) {
+    // Just after an edit, no instrument has a record yet. The summary's last value then holds for `max_gap`.
+    let is_handed_over = tallies.all.last.is_some() && groups.iter().all(|group| group.records.is_empty());
+    if was_lost || !(is_handed_over || is_seen(&cursors)) {
         tallies.all.gap(period.until);
     }
 }
