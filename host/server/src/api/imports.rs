@@ -33,7 +33,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
     responses(
         (status = 200, description = "What became of the readings.", body = Imported),
-        (status = 409, description = "The inquiry has ended, or is not continuous.", body = Problem, content_type = "application/problem+json"),
+        (status = 409, description = "The inquiry has ended or is not continuous, or an earlier import has another value for one of the times.", body = Problem, content_type = "application/problem+json"),
         (status = 413, description = "The body is too large.", body = Problem, content_type = "application/problem+json"),
         (status = 415, description = "The body is not JSON.", body = Problem, content_type = "application/problem+json"),
         OfSomething,
