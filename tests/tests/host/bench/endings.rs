@@ -56,7 +56,8 @@ fn end_local_sweeps(seed: Option<u64>) {
         let hangs = matches!(ending, Ending::Timeout | Ending::FailedStep);
         let text = manifest(&bench, Some(ending));
         connect(&bench, 0.125, Some(at));
-        bench.with(|state| state.is_stall_final = hangs);
+        // Commands that a killed run has already sent must not arrive among those of the next run.
+        bench.with(|state| state.is_stall_final = hangs || ending == Ending::Crash);
         let mut first = desk.start(&text, "A");
         if !hangs {
             bench.until(&story, |state| state.commands.len() > at);
