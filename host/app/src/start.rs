@@ -8,6 +8,7 @@ use inquisitor_engine::Engine;
 use inquisitor_engine::dispatch::{DispatchConfig, Dispatcher};
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_executor::{ExecutorConfig, LeaseWorker, LocalExecutor};
+use inquisitor_journal::PresentSource;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::Worker;
 use inquisitor_peer::Tunnel;
@@ -94,6 +95,8 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
     let executor =
         Arc::new(LocalExecutor::new(conductor.clone(), runtime.clone(), catalogue.clone(), executor));
     let engine = Arc::new(Engine::new(conductor.clone(), executor.clone(), Some(artifacts)));
+    let present_source: Arc<dyn PresentSource> = engine.clone();
+    conductor.serve_present_findings(&present_source);
     let observer = Arc::new(Observers { metrics: metrics.clone(), hub: hub.clone() });
     let leased = LeaseWorker::new(executor.clone(), metrics.clone());
     let worker: Arc<dyn Worker> = leased.clone();

@@ -16,7 +16,8 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use inquisitor_journal::{
-    Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, Outline,
+    Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, Outline, Present,
+    PresentSource,
 };
 use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use parking_lot::Mutex;
@@ -269,6 +270,17 @@ impl Conductor {
     /// dropped. Only the first call has an effect.
     pub fn serve_workers(&self, handler: &Arc<dyn WorkerHandler>) {
         self.node.worker_handler.get_or_init(|| Arc::downgrade(handler));
+    }
+
+    /// Sets the source of present findings while this member leads. Only the first call has an effect.
+    pub fn serve_present_findings(&self, source: &Arc<dyn PresentSource>) {
+        self.node.present_source.get_or_init(|| Arc::downgrade(source));
+    }
+
+    /// Returns the present finding of a running inquiry, which the leader computes on request. Returns `None` if the
+    /// leader does not answer in time, or does not drive the inquiry.
+    pub fn present_finding<'a>(&'a self, id: &'a InquiryId) -> BoxFuture<'a, Option<Present>> {
+        Box::pin(crate::cluster::present::ask(&self.node, id))
     }
 
     /// Keeps `pool` up to date with the other voters that accept attempts. The leader runs this. The future

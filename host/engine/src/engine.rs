@@ -3,16 +3,17 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use futures::future::BoxFuture;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::Observer;
-use inquisitor_journal::{Inquiry, Journal};
+use inquisitor_journal::{Inquiry, Journal, Present, PresentSource};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Bounds, Origin};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::clock::Clock;
-use crate::conclude::{Concluder, Present, Presents};
+use crate::conclude::Concluder;
 use crate::drive::{Drive, Driver};
 use crate::error::EngineError;
 use crate::files::{FileProblem, check_files};
@@ -24,7 +25,6 @@ use crate::submit::{Intake, Submission, Submitted};
 /// Accepts inquiries and runs them.
 pub struct Engine {
     intake: Intake,
-    presents: Presents,
     pub(crate) driver: Driver,
 }
 
@@ -52,7 +52,7 @@ impl Engine {
 
     fn around(concluder: Concluder) -> Self {
         let intake = Intake::new(concluder.journal.clone(), concluder.executor.catalogue().clone());
-        Self { intake, presents: Presents::new(&concluder), driver: Driver::new(concluder) }
+        Self { intake, driver: Driver::new(concluder) }
     }
 
     /// The journal that this engine records in.
@@ -125,20 +125,6 @@ impl Engine {
         Box::pin(asked::range(&self.driver.concluder, revisions, range, purpose))
     }
 
-    /// Computes an up-to-date finding for a running continuous inquiry. `stored` is the time of the inquiry's
-    /// stored finding. Returns `None` if that finding is recent enough. Any member can do this, and nothing
-    /// is stored.
-    ///
-    /// # Errors
-    /// If the journal cannot be read.
-    pub fn present<'a>(
-        &'a self,
-        id: &'a InquiryId,
-        stored: Timestamp,
-    ) -> BoxFuture<'a, Result<Option<Present>, EngineError>> {
-        Box::pin(self.presents.get(&self.driver.concluder, id, stored))
-    }
-
     /// Runs an inquiry from its current state to its end, and returns it. An inquiry that is handed back or has already ended is
     /// returned as it is. If this future is dropped, the inquiry can be driven again.
     ///
@@ -152,5 +138,12 @@ impl Engine {
         drive: Drive,
     ) -> BoxFuture<'a, Result<Inquiry, EngineError>> {
         Box::pin(self.driver.drive(id, observer, drive))
+    }
+}
+
+#[async_trait]
+impl PresentSource for Engine {
+    async fn present(&self, id: &InquiryId) -> Option<Present> {
+        self.driver.inboxes.ask(id).await
     }
 }

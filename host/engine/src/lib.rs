@@ -45,13 +45,16 @@ mod submit;
 #[cfg(test)]
 mod testing;
 
-pub use self::conclude::{Present, outcomes};
+pub use self::conclude::outcomes;
 pub use self::drive::Drive;
 pub use self::engine::Engine;
 pub use self::error::EngineError;
 pub use self::files::FileProblem;
 pub use self::history::load::outcome as observed_in;
-pub use self::periods::{DrawnPeriod, PeriodWithReport, Purpose, SeriesRange, observed_for};
+pub use self::periods::{DrawnPeriod, PeriodWithReport, Purpose, SeriesRange};
 pub use self::run::{Holder, device_holder, next_attempt};
-pub use self::series::{ImportedChunk, Revisions, SERIES_FORMAT, SeriesReader, imported_chunk, read_chunk};
+pub use self::series::{
+    Depth, ImportedChunk, LatestReadings, RecordedRounds, Revisions, SERIES_FORMAT, SeriesReader,
+    imported_chunk, observed_for, read_chunk,
+};
 pub use self::submit::{Submission, Submitted};

@@ -94,7 +94,7 @@ pub fn once(plan: &Plan, mut records: FinalRecords) -> Result<Option<Redrawn>, R
         finding,
         plan: plan.clone(),
         edits: Edits::NONE,
-        observed: history.observed.into(),
+        observed: history.into_observed(),
         needs_summary: false,
     }))
 }

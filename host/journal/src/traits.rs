@@ -169,6 +169,14 @@ pub trait LineageStore: Send + Sync {
         first: u32,
     ) -> Result<Vec<(u32, StepRecord)>, JournalError>;
 
+    /// The records of the last `count` attempts at a step, newest first.
+    async fn latest_records(
+        &self,
+        inquiry: &InquiryId,
+        step: usize,
+        count: usize,
+    ) -> Result<Vec<StepRecord>, JournalError>;
+
     /// Returns the chunks of archived readings that `wanted` selects.
     async fn chunks(&self, inquiry: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError>;
 

@@ -104,6 +104,15 @@ impl LineageStore for MemoryJournal {
         Ok(rounds)
     }
 
+    async fn latest_records(
+        &self,
+        id: &InquiryId,
+        step: usize,
+        count: usize,
+    ) -> Result<Vec<StepRecord>, JournalError> {
+        Ok(self.rounds(id, step, 0).await?.into_iter().rev().take(count).map(|(_, record)| record).collect())
+    }
+
     async fn chunks(&self, id: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError> {
         let (link, lineage) = self.lineage(id).await?;
         let mut chunks: Vec<Chunk> = self.series_of(id).chunks.into_iter().map(|one| one.chunk).collect();

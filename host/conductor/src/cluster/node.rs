@@ -4,6 +4,7 @@
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use inquisitor_journal::PresentSource;
 use inquisitor_peer::WorkerHandler;
 use openraft::ServerState;
 use parking_lot::{Mutex, MutexGuard};
@@ -83,6 +84,8 @@ pub(crate) struct Node {
     pub(crate) worker: Slot,
     /// Answers the workers that connect to this member.
     pub(crate) worker_handler: OnceLock<Weak<dyn WorkerHandler>>,
+    /// Computes the present findings of the inquiries that this member drives.
+    pub(crate) present_source: OnceLock<Weak<dyn PresentSource>>,
     /// Set when the conductor must be reopened, so that the member can rejoin its cluster with a cleared
     /// disk.
     pub(crate) must_rejoin: SetOnce<()>,
@@ -113,6 +116,7 @@ impl Node {
             links,
             worker: Slot::default(),
             worker_handler: OnceLock::new(),
+            present_source: OnceLock::new(),
             must_rejoin: SetOnce::new(),
             changing_members: tokio::sync::Mutex::default(),
             sweeping: Arc::default(),

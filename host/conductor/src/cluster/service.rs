@@ -16,7 +16,7 @@ use crate::cluster::network::links::Links;
 use crate::cluster::network::wire::{self, ProposeReply, SnapshotPiece, SnapshotReply};
 use crate::cluster::node::{Node, Running};
 use crate::cluster::receiving::Receiver;
-use crate::cluster::{steps, switch};
+use crate::cluster::{present, steps, switch};
 use crate::command::logged::Logged;
 use crate::raft::TypeConfig;
 
@@ -107,6 +107,7 @@ impl Service {
             wire::SWITCH_FORMAT => encode(&switch::switch(&self.node, running, message(rest)?).await),
             wire::BACKFILL => encode(&crate::cluster::members::fetch_missing(&self.node, &self.links).await),
             wire::CLOCK => encode(&Timestamp::now()),
+            wire::PRESENT => encode(&present::answer(&self.node, &message(rest)?).await),
             wire::STEP_OFFER => encode(&steps::answer::offer(&self.node, running, from)),
             wire::STEP_PORTS => encode(&steps::answer::serial_ports(&self.node)),
             wire::STEP_RUN => steps::answer::begin(&self.node, running, from, message(rest)?),

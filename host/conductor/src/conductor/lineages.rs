@@ -115,6 +115,16 @@ impl LineageStore for Conductor {
         Ok(attempts.into_iter().filter(|one| one.is_final).map(|one| (one.round, one.record)).collect())
     }
 
+    async fn latest_records(
+        &self,
+        id: &InquiryId,
+        step: usize,
+        count: usize,
+    ) -> Result<Vec<StepRecord>, JournalError> {
+        let attempts = self.attempts(id, step, 0..=u32::MAX, count, true).await?;
+        Ok(attempts.into_iter().map(|one| one.record).collect())
+    }
+
     async fn chunks(&self, inquiry: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError> {
         self.of_inquiry(inquiry, move |view, id| series::chunks(view, id, &wanted)).await
     }

@@ -24,6 +24,7 @@ use crate::commit::{commit, load};
 use crate::error::EngineError;
 use crate::history::load::{add_rounds, behind, read_history, readings_memory};
 use crate::history::{HistoryLocation, Occasion};
+use crate::series::spans::{Calendars, OpenPeriods};
 use crate::signals::{Signals, Stop};
 
 /// The longest time that computing a finding may take. No partial finding is produced on a timeout, because a
@@ -41,6 +42,7 @@ pub(crate) struct Concluder {
     pub(crate) clock: Clock,
     /// Locked during the refill of a running inquiry. After an outage, all watches of a site need one at the same time.
     pub(crate) refills: tokio::sync::Mutex<()>,
+    calendars: Calendars,
 }
 
 impl Concluder {
@@ -53,7 +55,20 @@ impl Concluder {
         // Guarantee each tenant one slot, because another tenant's finding may take minutes.
         let slots = Shares::with_least((2 * executor.host().threads.processors()).max(4), 1);
         let destinations = Destinations::new(executor.host(), artifact_root);
-        Self { journal, executor, destinations, slots, clock, refills: tokio::sync::Mutex::default() }
+        Self {
+            journal,
+            executor,
+            destinations,
+            slots,
+            clock,
+            refills: tokio::sync::Mutex::default(),
+            calendars: Calendars::default(),
+        }
+    }
+
+    /// Returns the periods of an inquiry's lineage that are not closed yet.
+    pub(crate) async fn open_periods(&self, id: &InquiryId) -> Result<OpenPeriods, EngineError> {
+        self.calendars.open_periods(self.journal.as_ref(), id).await
     }
 
     /// Returns the folder to which this host confines report files, or `None` if it does not confine them.
@@ -156,9 +171,10 @@ impl Concluder {
                 steps: &outcomes,
                 log: log.as_ref(),
             };
-            let done = render(&input, &Numbers::new(&plan, history.observed(), stop), |_| true, &rendered);
-            let done =
-                done.and_then(|()| history.basis.iter().try_for_each(|basis| send_basis(basis, &rendered)));
+            let basis = history.basis.take();
+            let observed = history.into_observed();
+            let done = render(&input, &Numbers::new(&plan, &observed, stop), |_| true, &rendered);
+            let done = done.and_then(|()| basis.iter().try_for_each(|basis| send_basis(basis, &rendered)));
             (!stop.load(Ordering::Relaxed)).then(|| done.map(|()| finding))
         };
         let keep = reports::store(self.journal.as_ref(), reports);

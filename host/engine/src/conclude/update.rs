@@ -9,7 +9,7 @@ use inquisitor_findings::Refill;
 use inquisitor_findings::alarm::Transition;
 use inquisitor_findings::finding::{Decision, Finding, State, SubjectState, Verdict};
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_journal::{Command, Inquiry, JournalError};
+use inquisitor_journal::{Command, Inquiry, JournalError, Present};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio_util::sync::CancellationToken;
@@ -28,12 +28,27 @@ const STORE_AGAIN: (u64, TimeSpan, TimeSpan) = (60, TimeSpan::MINUTE, TimeSpan::
 /// the last rounds of the previous inquiry.
 const PREDECESSOR: (TimeSpan, Duration) = (TimeSpan::from_secs(10), Duration::from_millis(50));
 
+/// The inputs of an update.
+#[derive(Default)]
+pub(crate) struct Update {
+    /// The history, or `None` if it must be read from the journal.
+    pub(crate) history: Option<Box<History>>,
+    /// The latest interim finding that the caller has stored.
+    pub(crate) last: Option<Arc<Updated>>,
+    /// A refill that has finished.
+    pub(crate) refill: Option<Refill>,
+    /// Whether the caller wants the finding, even if it is not stored.
+    pub(crate) wants_present: bool,
+}
+
 /// The result of an update.
 pub(crate) struct UpdateOutcome {
     /// The history, if it is in memory.
     pub(crate) history: Option<Box<History>>,
     /// The finding that the update stored, or `None` if it stored none.
     pub(crate) updated: Option<Arc<Updated>>,
+    /// The finding, if the caller wanted it and it could be computed, and the time that this took without waiting.
+    pub(crate) present: Option<(Present, Duration)>,
 }
 
 /// An interim finding that was committed.
@@ -65,21 +80,18 @@ impl ChangeKey {
 }
 
 impl Concluder {
-    /// Evaluates the new rounds of the history. If `history` is `None`, it is read from the journal. `last`
-    /// is the latest interim finding that the caller has stored, and `refill` a finished refill. Returns an [`UpdateOutcome`] with the
-    /// history, or the reason why the inquiry has to end.
+    /// Evaluates the new rounds of the history. Returns an [`UpdateOutcome`] with the history, or the reason why the
+    /// inquiry has to end.
     pub(crate) async fn update(
         &self,
         inquiry: &Inquiry,
         plan: Arc<Plan>,
-        mut history: Option<Box<History>>,
-        last: Option<Arc<Updated>>,
-        refill: Option<Refill>,
+        Update { mut history, last, refill, wants_present }: Update,
         stop: CancellationToken,
     ) -> Result<Result<UpdateOutcome, Stop>, EngineError> {
         let journal = self.journal.as_ref();
         let tenant = &inquiry.bounds.tenant;
-        let unchanged = |history| Ok(Ok(UpdateOutcome { history, updated: None }));
+        let unchanged = |history| Ok(Ok(UpdateOutcome { history, updated: None, present: None }));
         let (intervals, least, most) = STORE_AGAIN;
         let fresh = (plan.longest_interval() * intervals).clamp(least, most);
         // If the last finding was stored recently, an unchanged finding need not be stored again.
@@ -89,6 +101,7 @@ impl Concluder {
         let behind = behind(journal, self.executor.sources(), inquiry, false).await?;
         if let Some(own) = history.take_if(|own| {
             recent.is_some()
+                && !wants_present
                 && behind.is_empty()
                 && refill.is_none()
                 && own.has_valid_finding(self.clock.now())
@@ -118,6 +131,7 @@ impl Concluder {
             Ok(held) => held,
             Err(stop) => return Ok(Err(stop)),
         };
+        let began = tokio::time::Instant::now();
         let mut history = match history {
             Some(history) => history,
             None => {
@@ -133,30 +147,34 @@ impl Concluder {
             // waiting, because the thread uses the memory until then.
             let _held = held;
             let finding = history.update(&plan, occasion, stop);
-            (history, finding)
+            let json = if wants_present {
+                finding.as_ref().and_then(|one| serde_json::to_vec(one).ok())
+            } else {
+                None
+            };
+            (history, finding, json)
         };
-        let (mut history, finding) = self.draw(draw, stop.cancelled()).await?;
+        let (mut history, finding, json) = self.draw(draw, stop.cancelled()).await?;
+        let took = began.elapsed();
 
         // Commit the alarm transitions before the history's summary can be stored. A host that resumes the
         // inquiry replays only the readings after the summary, so it would not find these transitions again.
         self.commit_alarms(&inquiry.id, std::mem::take(&mut history.transitions)).await?;
         let Some(finding) = finding else { return unchanged(Some(history)) };
+        let at = self.clock.now();
+        let present = json.map(|json| (Present { json: json.into(), at }, took));
         let key = ChangeKey::of(&finding);
         if recent.is_some_and(|last| last.key == key) {
-            return unchanged(Some(history));
+            return Ok(Ok(UpdateOutcome { history: Some(history), updated: None, present }));
         }
-        let updated = Updated {
-            verdict: finding.verdict,
-            at: self.clock.now(),
-            states: finding.states().collect(),
-            key,
-        };
+        let updated = Updated { verdict: finding.verdict, at, states: finding.states().collect(), key };
         let command =
             Command::Update { inquiry: inquiry.id.clone(), finding: Box::new(finding), at: updated.at };
         match commit(journal, "keeping a finding", command).await {
             Err(EngineError::Journal(JournalError::Invalid(message))) => Ok(Err(Stop::NoFinding { message })),
-            accepted => accepted
-                .map(|_| Ok(UpdateOutcome { history: Some(history), updated: Some(Arc::new(updated)) })),
+            accepted => accepted.map(|_| {
+                Ok(UpdateOutcome { history: Some(history), updated: Some(Arc::new(updated)), present })
+            }),
         }
     }
 
@@ -185,11 +203,7 @@ impl Concluder {
     }
 
     /// Collects the current time, alarm states and pauses for computing a running inquiry's finding.
-    pub(super) async fn occasion(
-        &self,
-        inquiry: &Inquiry,
-        behind: Vec<usize>,
-    ) -> Result<Occasion, EngineError> {
+    async fn occasion(&self, inquiry: &Inquiry, behind: Vec<usize>) -> Result<Occasion, EngineError> {
         let watch = read_watch(self.journal.as_ref(), inquiry, self.clock.now()).await?;
         let pauses = watch.as_ref().map(|watch| watch.pauses.clone()).unwrap_or_default();
         let instant = Some(tokio::time::Instant::now());

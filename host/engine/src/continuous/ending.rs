@@ -175,12 +175,7 @@ async fn read_last_rows(
     };
     readers.retain(|position| !is_blocked(&plan.steps[*position]));
     let with_rows = run.journal.steps_with_rows(&run.inquiry.id).await?;
-    readers.retain(|position| {
-        let is_idle = plan.only_reads_pushed_rows(&plan.steps[*position])
-            && !with_rows.contains(position)
-            && progress.done.contains_key(position);
-        !is_idle
-    });
+    readers.retain(|position| !progress.is_idle(plan, *position, &with_rows));
     for _ in 0..MAX_DRAIN_ROUNDS {
         let mut rounds = Vec::new();
         for &position in &readers {

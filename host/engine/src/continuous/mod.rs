@@ -2,6 +2,7 @@
 
 mod ending;
 mod observe;
+mod present;
 mod refills;
 mod schedule;
 mod succession;
@@ -14,9 +15,10 @@ use std::sync::Arc;
 use futures::FutureExt as _;
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::present::Inboxes;
 pub(crate) use self::succession::Successions;
 use self::updates::Updates;
-use crate::conclude::{Concluder, Notices};
+use crate::conclude::{Concluder, Notices, Update};
 use crate::error::EngineError;
 use crate::periods::Keeper;
 use crate::run::{Progress, Run};
@@ -30,12 +32,13 @@ pub(crate) async fn work(
     progress: &mut Progress,
     concluder: &Concluder,
     notices: &Notices<'_>,
+    inboxes: &Inboxes,
     request: tokio::sync::oneshot::Receiver<succession::Request>,
 ) -> Result<Option<Stop>, EngineError> {
     let archiver = Archiver::new(concluder, run.inquiry).await?;
     let keeper = Keeper { concluder, inquiry: run.inquiry, archiver: &archiver };
     let first_rounds = run.ready_steps(progress, |step| !step.is_final());
-    let updates = Updates::new(run, concluder, notices);
+    let updates = Updates::new(run, concluder, notices, inboxes.open(&run.inquiry.id));
     let stop = tokio::select! {
         biased;
         stop = observe::observe(run, progress, first_rounds, updates, &archiver).boxed() => stop?,
@@ -58,7 +61,7 @@ pub(crate) async fn work(
         // cannot be computed, the final finding fails too and reports the reason.
         let plan = Arc::new(run.inquiry.plan.clone());
         let _ =
-            concluder.update(run.inquiry, plan, None, None, None, CancellationToken::new()).boxed().await?;
+            concluder.update(run.inquiry, plan, Update::default(), CancellationToken::new()).boxed().await?;
     }
     if stop != Some(Stop::HandedBack) {
         archiver.finish().boxed().await?;

@@ -7,7 +7,7 @@ use inquisitor_sources::keeps_listening;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::error::EngineError;
-use crate::run::{Done, Progress, Run};
+use crate::run::{Progress, Run};
 
 /// The longest time between two looks at the sleeping steps. The system clock may be adjusted while a timer runs,
 /// which changes when the next round is due.
@@ -116,11 +116,7 @@ impl<'a> Schedule<'a> {
         for position in sleeping {
             if matches!(self.due(position, progress, now), Due::Now(_)) {
                 let so_far = progress.of_step(position);
-                let is_idle = inquiry.plan.only_reads_pushed_rows(&inquiry.plan.steps[position])
-                    && !with_rows.contains(&position)
-                    && !so_far.is_unrecorded
-                    // A failure blocks the steps that need this one, until a round succeeds.
-                    && progress.done.get(&position) == Some(&Done::Well);
+                let is_idle = progress.is_idle(&inquiry.plan, position, &with_rows);
                 if !is_idle || (needs_record && self.ready.is_empty()) {
                     self.ready.push_back(position);
                     continue;

@@ -11,8 +11,9 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_values::TimeSpan;
 use tokio_util::sync::CancellationToken;
 
+use super::present::Readers;
 use super::refills::Refills;
-use crate::conclude::{Concluder, Notices, UpdateOutcome, Updated};
+use crate::conclude::{Concluder, Notices, Update, UpdateOutcome, Updated};
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::history::load::keep_history;
@@ -21,6 +22,10 @@ use crate::signals::Stop;
 
 /// The shortest time between two findings of one inquiry.
 const MIN_UPDATE: Duration = Duration::from_secs(1);
+
+/// How long an update waits after a round, for the other rounds of the same commit. Instruments that were read
+/// together are then judged together.
+const SAME_COMMIT: Duration = Duration::from_millis(100);
 
 /// Limits the share of time that updates take. The next update starts no sooner than this factor times the
 /// duration of the last update. This prevents a long history from keeping a processor and the log busy.
@@ -53,6 +58,9 @@ pub(super) struct Updates<'a> {
     pub(super) is_early: bool,
     drawing: Option<Drawing<'a>>,
     refills: Refills<'a>,
+    readers: Readers,
+    /// Whether the running update computes a finding for `readers`.
+    is_for_readers: bool,
     /// Whether the next update is needed although no round may have been recorded.
     is_wanted: bool,
     /// Cancelled when the finding that is being computed is not needed any more.
@@ -68,7 +76,12 @@ pub(super) struct Updates<'a> {
 }
 
 impl<'a> Updates<'a> {
-    pub(super) fn new(run: &'a Run<'a>, concluder: &'a Concluder, notices: &'a Notices<'a>) -> Self {
+    pub(super) fn new(
+        run: &'a Run<'a>,
+        concluder: &'a Concluder,
+        notices: &'a Notices<'a>,
+        readers: Readers,
+    ) -> Self {
         let plan = Arc::new(run.inquiry.plan.clone());
         let now = tokio::time::Instant::now();
         let shortest =
@@ -83,6 +96,8 @@ impl<'a> Updates<'a> {
             last: None,
             drawing: None,
             refills: Refills::new(concluder, run.inquiry),
+            readers,
+            is_for_readers: false,
             is_wanted: false,
             stop: CancellationToken::new(),
             begun: now,
@@ -96,6 +111,9 @@ impl<'a> Updates<'a> {
 
     /// Notes that a round of this step was recorded.
     pub(super) fn note(&mut self, position: usize) {
+        if self.unseen.is_empty() {
+            self.next = self.next.max(tokio::time::Instant::now() + SAME_COMMIT);
+        }
         *self.unseen.entry(position).or_default() += 1;
     }
 
@@ -111,6 +129,9 @@ impl<'a> Updates<'a> {
 
     /// Starts computing the finding if it is due.
     pub(super) fn begin(&mut self, progress: &mut Progress) {
+        if self.is_early {
+            self.readers.dismiss();
+        }
         let now = tokio::time::Instant::now();
         if self.possible().is_none_or(|possible| now < possible) {
             return;
@@ -122,15 +143,15 @@ impl<'a> Updates<'a> {
         self.unseen.clear();
         self.is_wanted = false;
         self.begun = now;
-        let update = self.concluder.update(
-            self.run.inquiry,
-            self.plan.clone(),
+        self.is_for_readers = self.readers.are_waiting();
+        let update = Update {
             history,
-            self.last.clone(),
-            self.refills.finished.take(),
-            self.stop.clone(),
-        );
-        let update = Box::pin(update);
+            last: self.last.clone(),
+            refill: self.refills.finished.take(),
+            wants_present: self.is_for_readers,
+        };
+        let update =
+            Box::pin(self.concluder.update(self.run.inquiry, self.plan.clone(), update, self.stop.clone()));
         let notices = self.notices;
         self.drawing = Some(Box::pin(async move {
             let outcome = update.await?;
@@ -142,7 +163,7 @@ impl<'a> Updates<'a> {
     }
 
     /// Waits until the running update is committed or abandoned, emits its events, and takes the history
-    /// back. Also returns when a refill ends. Returns `Some` with the reason if the inquiry has to end.
+    /// back. Also returns when a refill ends or a reader asks. Returns `Some` with the reason if the inquiry has to end.
     pub(super) async fn drawn(&mut self, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
         let run = self.run;
         let update = async {
@@ -157,13 +178,20 @@ impl<'a> Updates<'a> {
                 self.is_wanted = true;
                 return Ok(None);
             }
+            () = self.readers.accept() => return Ok(None),
         };
         self.drawing = None;
 
-        let UpdateOutcome { history, updated } = match drawn? {
+        let UpdateOutcome { history, updated, present } = match drawn? {
             Ok(drawn) => drawn,
             Err(stop) => return Ok(Some(stop)),
         };
+        self.readers.expire(updated.is_some());
+        match present {
+            Some((present, took)) => self.readers.answer(present, took),
+            None if self.is_for_readers => self.readers.dismiss(),
+            None => {}
+        }
         // If the next update will probably only check the latest rounds, use the smaller factor for the
         // delay, even if this update was slow.
         let looks = history.as_ref().is_some_and(|history| history.has_valid_finding(run.clock.now()));
@@ -216,9 +244,11 @@ impl<'a> Updates<'a> {
     }
 
     /// Returns when the next finding may be computed, or `None` if it is too early or an update is running.
-    /// The finding is due at once if so many rounds are waiting that further rounds would soon be blocked.
+    /// The finding is due at once if a reader waits for it, or if so many rounds are waiting that further rounds would
+    /// soon be blocked.
     pub(super) fn possible(&self) -> Option<tokio::time::Instant> {
-        let is_urgent = self.unseen.values().any(|unseen| *unseen >= self.max_unseen.div_ceil(2));
+        let is_urgent = self.readers.are_waiting()
+            || self.unseen.values().any(|unseen| *unseen >= self.max_unseen.div_ceil(2));
         (!self.is_early && self.drawing.is_none()).then(|| {
             match (is_urgent, self.unseen.is_empty() && !self.is_wanted) {
                 (true, _) => self.begun,

@@ -65,6 +65,7 @@ pub(crate) struct Driver {
     holds: Holds,
     log_lines: LogLines,
     successions: continuous::Successions,
+    pub(crate) inboxes: continuous::Inboxes,
 }
 
 impl Driver {
@@ -75,6 +76,7 @@ impl Driver {
             holds: Holds::default(),
             log_lines: LogLines::default(),
             successions: Default::default(),
+            inboxes: Default::default(),
         }
     }
 
@@ -326,7 +328,9 @@ impl Driver {
         // Boxed, because the compiler limits how deeply futures nest.
         let stop = match request {
             Some(request) => {
-                continuous::work(run, progress, &self.concluder, notices, request).boxed().await?
+                continuous::work(run, progress, &self.concluder, notices, &self.inboxes, request)
+                    .boxed()
+                    .await?
             }
             None => {
                 run.executor.sources().leave(&run.inquiry.id, Leaving::ForGood);

@@ -2,13 +2,11 @@
 //! so do not do it on an async thread.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::alarm::{Pause, Transition, Watch, mark_pauses};
 use inquisitor_findings::finding::{Finding, Verdict};
-use inquisitor_findings::reading::Observed;
-use inquisitor_findings::watching::{Conditions, Outcome, Round, Status, Summary, without_repeats};
+use inquisitor_findings::watching::{Conditions, Outcome, Status, Summary, without_repeats};
 use inquisitor_findings::{Carryover, Clock, conclude_unless, summarize};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::word;
@@ -16,7 +14,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use tokio::time::Instant;
 
 use super::{History, LastFinding};
-use crate::basis::{JudgedRound, RoundsBasis};
+use crate::basis::RoundsBasis;
 use crate::clock::ClockStep;
 
 /// The number of steps of the host's clock that the findings of one inquiry mention.
@@ -67,26 +65,11 @@ impl Occasion {
     }
 }
 
-fn rounds_of<'h>(
-    observed: &'h VecDeque<Observed>,
-    calls: &VecDeque<(Timestamp, Timestamp)>,
-) -> Vec<Round<'h>> {
-    observed
-        .iter()
-        .zip(calls)
-        .map(|(observed, &(started, ended))| Round { observed, started, ended })
-        .collect()
-}
-
 impl History {
-    /// Computes the finding, and changes no summary. Returns `None` if `stop` was set.
+    /// Computes the final finding. Returns `None` if `stop` was set.
     pub(crate) fn conclude(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<Finding> {
         self.note_unread(plan, &occasion.behind);
-        let mut status = None;
-        if let Some(since) = self.since.filter(|_| !occasion.has_ended) {
-            status = Some(self.ask_judge(plan, since, &occasion, stop)?.status);
-        }
-        Some(self.draw(plan, occasion, status.as_ref(), stop)?.0)
+        Some(self.draw(plan, occasion, None, stop)?.0)
     }
 
     fn note_unread(&mut self, plan: &Plan, behind: &[usize]) {
@@ -94,24 +77,15 @@ impl History {
         self.memory.recoverable = self.recoverable();
     }
 
-    fn ask_judge(
-        &mut self,
-        plan: &Plan,
-        since: Timestamp,
-        occasion: &Occasion,
-        stop: &AtomicBool,
-    ) -> Option<Outcome> {
-        let summary = self.judge.get_or_insert_with(|| Summary::new(since, &self.memory));
-        let conditions = occasion.conditions(summary, self.judged_at, &self.memory);
-        summary.advance(plan, &rounds_of(&self.observed, &self.calls), conditions, stop)
-    }
-
     /// Lets the judge see the new rounds, and returns the present states. The alarm transitions are added to
     /// `self.transitions`. Returns `None` if `stop` was set.
     fn advance_judge(&mut self, plan: &Plan, occasion: &Occasion, stop: &AtomicBool) -> Option<Status> {
         self.note_unread(plan, &occasion.behind);
+        let since = self.since?;
+        let before = self.judge.get_or_insert_with(|| Summary::new(since, &self.memory));
+        let conditions = occasion.conditions(before, self.judged_at, &self.memory);
         let Outcome { summary, status, transitions, clock_set } =
-            self.ask_judge(plan, self.since?, occasion, stop)?;
+            before.advance(plan, &self.kept.by_step(), conditions, stop)?;
 
         // The next driver could not work out such an event from the rounds alone.
         let opens_or_closes = transitions.iter().any(|one| !matches!(one, Transition::GoOn(..)));
@@ -141,26 +115,22 @@ impl History {
         let Occasion { now, has_ended, pauses, .. } = occasion;
         let failures = self.failures(plan);
         let clock = self.since.map(|since| Clock { since, now, has_ended });
-        let all = &*self.observed.make_contiguous();
-        let observed = if clock.is_some() { without_repeats(plan, all) } else { Cow::Borrowed(all) };
-        let (mut draft, next) = conclude_unless(stop, plan, &observed, &failures, clock, &self.memory)?;
+        let (mut draft, next) = self.kept.with_observed(|all| {
+            let observed = if clock.is_some() { without_repeats(plan, all) } else { Cow::Borrowed(all) };
+            conclude_unless(stop, plan, &observed, &failures, clock, &self.memory)
+        })?;
         if let Some(status) = status {
             status.show_in(&mut draft);
         }
         let mut finding = word(draft);
         mark_pauses(&mut finding, &pauses);
-        self.basis = clock.filter(|_| has_ended).map(|clock| {
-            let judged = self.rounds.iter().zip(&self.observed);
-            let rounds =
-                judged.map(|(&(step, round), one)| JudgedRound { step, round, time: one.time }).collect();
-            RoundsBasis {
-                rounds,
-                failures,
-                clock,
-                summary: self.memory.clone().into(),
-                counts_repeats_once: true,
-                pauses,
-            }
+        self.basis = clock.filter(|_| has_ended).map(|clock| RoundsBasis {
+            rounds: self.kept.listed(),
+            failures,
+            clock,
+            summary: self.memory.clone().into(),
+            counts_repeats_once: true,
+            pauses,
         });
         Some((finding, next))
     }
@@ -179,14 +149,12 @@ impl History {
         // A third is large enough to keep journal writes rare, and small enough that every round is
         // summarized before the history drops it. In a short history, a larger fraction might never be
         // reached.
-        let mut oldest: BTreeMap<usize, Timestamp> = BTreeMap::new();
-        for ((step, _), observed) in self.rounds.iter().zip(&self.observed) {
-            oldest.entry(*step).and_modify(|time| *time = observed.time.min(*time)).or_insert(observed.time);
-        }
+        let oldest =
+            self.kept.steps.values().filter_map(|step| step.observed.iter().map(|one| one.time).min());
         // These differences are signed, because they are negative after the clock was set back.
         let signed =
             |later: Timestamp, earlier: Timestamp| later.as_nanos().saturating_sub(earlier.as_nanos());
-        let third = signed(now, oldest.into_values().max().unwrap_or(since)) / 3;
+        let third = signed(now, oldest.max().unwrap_or(since)) / 3;
         // Measure how far the new summary reaches beyond the end of the current summary. The oldest round is
         // not a good reference, because its time jumps to the present when a silent instrument comes back.
         let more = signed(next.settled().unwrap_or(since), self.memory.settled().unwrap_or(since));
@@ -219,7 +187,7 @@ impl History {
     pub(crate) fn note_late_readings(&mut self, plan: &Plan, now: Timestamp) {
         let Some(since) = self.since.filter(|_| self.memory.has_courses()) else { return };
         let clock = Clock { since, now, has_ended: false };
-        let next = summarize(plan, self.observed.make_contiguous(), clock, &self.memory);
+        let next = self.kept.with_observed(|all| summarize(plan, all, clock, &self.memory));
         if next.late_readings() > self.memory.late_readings() {
             self.memory = next;
         }
@@ -239,7 +207,7 @@ impl History {
             || plan.falsification.axioms.iter().any(|axiom| axiom.quantity().is_none());
 
         let rules = (plan.requirements.len() + plan.falsification.axioms.len()).max(1);
-        !has_formulas && self.memory_of_readings.saturating_mul(rules) <= FEW
+        !has_formulas && self.kept.bytes_in_use.saturating_mul(rules) <= FEW
     }
 
     /// Advances the judge, and returns whether the decisions and the states are those of the last finding. The
@@ -261,12 +229,11 @@ impl History {
 
         let judge = self.judge.unwrap_or_else(|| Summary::new(since, &self.memory));
         let conditions = occasion.conditions(&judge, None, &self.memory);
-        let judge =
-            judge.handed_over((before, after), at, &rounds_of(&self.observed, &self.calls), conditions);
+        let judge = judge.handed_over((before, after), at, &self.kept.by_step(), conditions);
         // Set the clock ahead by the plan's settling time, so that the summary covers all readings up to the
         // takeover.
         let clock = Clock { since, now: at + before.settling(), has_ended: false };
-        let memory = summarize(before, self.observed.make_contiguous(), clock, &self.memory);
+        let memory = self.kept.with_observed(|all| summarize(before, all, clock, &self.memory));
         (memory.handed_over(before, after), judge)
     }
 }

@@ -65,8 +65,8 @@ fn reported(plan: &Plan, step: &PlannedStep, record: &StepRecord, number: u32) -
 pub(crate) fn keep_history(memory: &Shares, tenant: &str, mut history: Box<History>) -> HistoryLocation {
     // Release the old memory share first, because it was sized for fewer readings.
     history._share = None;
-    history.kept_with = history.at_rest;
-    let size = history.at_rest >> 10;
+    history.kept_with = history.kept.bytes_at_rest;
+    let size = history.kept.bytes_at_rest >> 10;
     if size > memory.whole() {
         return HistoryLocation::Stored;
     }
@@ -178,25 +178,6 @@ fn inherit<'a>(
         }
         Ok(())
     })
-}
-
-/// Adds the rounds that were recorded since the history was read.
-pub(crate) async fn catch_up(
-    journal: &dyn Journal,
-    inquiry: &Inquiry,
-    history: &mut History,
-) -> Result<(), EngineError> {
-    for (position, _) in inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
-        while let rounds @ [_, ..] =
-            journal.rounds(&inquiry.id, position, history.next_round(position)).await?.as_slice()
-        {
-            for (number, record) in rounds {
-                history.adopt_summaries(record);
-                history.push(round(journal, &inquiry.plan, position, *number, record).await?);
-            }
-        }
-    }
-    Ok(())
 }
 
 /// Returns the memory in bytes that the recorded readings of all steps take while a finding is computed from

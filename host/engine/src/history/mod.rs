@@ -1,6 +1,7 @@
 //! Holds the readings that a finding is computed from, for as many rounds as the inquiry keeps.
 
 mod draw;
+mod kept;
 pub(crate) mod load;
 mod losses;
 mod reread;
@@ -9,8 +10,7 @@ mod summaries;
 mod tests;
 
 use std::cmp::Reverse;
-use std::collections::hash_map::Entry;
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::BTreeMap;
 
 use inquisitor_findings::alarm::Transition;
 use inquisitor_findings::loss::Losses;
@@ -22,6 +22,7 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::shares::Share;
 use inquisitor_values::Timestamp;
 
+use kept::{Call, KeptRounds, MAX_KEPT, StepRounds};
 use losses::{Reported, StepLosses};
 use reread::{Beginning, is_read_again};
 use tokio::time::Instant;
@@ -29,11 +30,6 @@ use tokio::time::Instant;
 pub(crate) use self::draw::Occasion;
 pub(crate) use self::summaries::Summaries;
 use crate::basis::RoundsBasis;
-
-/// The maximum memory, in bytes, of the readings that a finding is computed from. This is about a million
-/// readings. Beyond the limit the oldest rounds are forgotten, but never the last round of a step. An inquiry
-/// that runs once therefore keeps all its readings.
-const MAX_KEPT: usize = 256_000_000;
 
 /// The maximum memory, in bytes, of the new rounds that are held until the next finding. Beyond the limit,
 /// the next finding waits for memory and then reads the rounds from the journal.
@@ -68,15 +64,9 @@ pub(crate) enum Added {
     InJournal,
 }
 
-/// The rounds that are kept for computing a finding. The rounds of each step are ordered oldest first.
+/// The rounds that are kept for computing a finding, and the summaries of the earlier ones.
 pub(crate) struct History {
-    /// The step position and the round number of each element of `observed`.
-    rounds: VecDeque<(usize, u32)>,
-    /// The readings of each round. This is a separate list because the finding is computed from a slice.
-    pub(crate) observed: VecDeque<Observed>,
-    /// The start and the end of the call that first gave each element of `observed`.
-    calls: VecDeque<(Timestamp, Timestamp)>,
-    failed: Vec<(usize, u32, String)>,
+    kept: KeptRounds,
     /// The message of each step that only sets a device, and that failed or was skipped.
     failed_settings: BTreeMap<usize, String>,
     /// For each step, the number of its last round plus one.
@@ -98,21 +88,9 @@ pub(crate) struct History {
     /// was replaced by a new file.
     mended: BTreeMap<usize, bool>,
     losses: BTreeMap<usize, StepLosses>,
-    /// For each step, the time of the latest forgotten round that had readings.
-    forgotten: BTreeMap<usize, Timestamp>,
-    /// For each timestamp, the number of rounds in `observed` that have it.
-    times: HashMap<Timestamp, usize>,
-    /// How many rounds of each step are kept.
-    kept: BTreeMap<usize, usize>,
     /// For each step, whether each of its rounds reads the whole source.
     rereads: Vec<bool>,
-    /// The maximum number of rounds that are kept for one step.
-    depth: usize,
-    /// The memory, in bytes, that the readings take while a finding is computed. The next field, `at_rest`,
-    /// is the memory that they take between findings.
-    memory_of_readings: usize,
-    at_rest: usize,
-    /// The value of `at_rest` when `keep_history` last reserved memory for this history.
+    /// The bytes that the readings took at rest when `keep_history` last reserved memory for them.
     kept_with: usize,
     /// When a continuous inquiry began; `None` if every step runs once.
     since: Option<Timestamp>,
@@ -144,31 +122,22 @@ impl History {
     pub(crate) fn new(plan: &Plan, since: Option<Timestamp>) -> Self {
         let depth = usize::try_from(plan.execution.history).unwrap_or(usize::MAX).max(1);
         Self {
-            rounds: VecDeque::new(),
-            observed: VecDeque::new(),
-            calls: VecDeque::new(),
+            kept: KeptRounds::new(depth),
             next: BTreeMap::new(),
             judge: None,
             judged_at: None,
             has_judge_news: false,
             last_finding: None,
             rounds_since_summary: BTreeMap::new(),
-            failed: Vec::new(),
             failed_settings: BTreeMap::new(),
             broken: BTreeMap::new(),
             mended: BTreeMap::new(),
             losses: BTreeMap::new(),
-            forgotten: BTreeMap::new(),
-            times: HashMap::new(),
-            kept: BTreeMap::new(),
             rereads: plan
                 .steps
                 .iter()
                 .map(|step| plan.source_of_step(step).is_some_and(Substrate::is_read_again))
                 .collect(),
-            depth,
-            memory_of_readings: 0,
-            at_rest: 0,
             kept_with: 0,
             since,
             memory: Carryover::default(),
@@ -214,7 +183,7 @@ impl History {
     }
 
     fn is_many(&self, rounds_since_summary: usize) -> bool {
-        rounds_since_summary > self.depth / 2
+        rounds_since_summary > self.kept.depth / 2
     }
 
     /// Returns the summaries that the journal does not have yet.
@@ -233,10 +202,9 @@ impl History {
 
     pub(crate) fn push(&mut self, round: Round) {
         let Round { position, number, outcome, broken_at, ended, reported } = round;
-        let mut call = (reported.started, ended);
         self.next.insert(position, number.saturating_add(1));
         let observation = outcome.as_ref().ok().map(|observed| &observed.observation);
-        let lost = self.losses.entry(position).or_default().next(&reported, observation, self.depth);
+        let lost = self.losses.entry(position).or_default().next(&reported, observation, self.kept.depth);
         self.is_news |= self.memory.losses.add_all(&reported.instrument, lost);
         let rounds_since_summary = self.rounds_since_summary.entry(position).or_default();
         *rounds_since_summary += 1;
@@ -251,8 +219,7 @@ impl History {
         {
             self.last_finding = None;
         }
-        let before = rereads.then(|| self.rounds.iter().rposition(|(step, _)| *step == position));
-        let before = before.flatten().map(|index| &self.observed[index]);
+        let before = if rereads { self.kept.last(position) } else { None };
         if let Some(time) = broken_at {
             let (_, beginning) = self.broken.entry(position).or_insert((time, Beginning::default()));
             if let Some(before) = before {
@@ -269,42 +236,15 @@ impl History {
                 {
                     observed.time = before.time;
                 }
-                // An unchanged file is read again in every round. Those reads count as one observation.
-                let is_same = |known: &Observed| {
-                    known.time == observed.time
-                        && known.instrument == observed.instrument
-                        && known.observation == observed.observation
-                };
-                if self.times.contains_key(&observed.time)
-                    && let Some(index) = self.observed.iter().rposition(is_same)
-                {
-                    if let Some(kept) = self.kept.get_mut(&self.rounds[index].0) {
-                        *kept -= 1;
-                    }
-                    call = self.calls[index];
-                    self.forget(index);
-                }
-                self.calls.push_back(call);
-                self.memory_of_readings += observed.observation.memory();
-                self.at_rest += observed.observation.memory_at_rest();
-                *self.times.entry(observed.time).or_default() += 1;
-                self.rounds.push_back((position, number));
                 // More readings could make the history drop rounds that its summary does not cover yet.
                 self.last_finding.take_if(|last| {
                     last.memory_since += observed.observation.memory();
                     last.memory_since > MAX_KEPT / 4
                 });
-                self.observed.push_back(observed);
+                self.kept.push(position, Call { round: number, started: reported.started, ended }, observed);
             }
-            Err(message) => self.failed.push((position, number, message)),
+            Err(message) => self.kept.push_failure(position, number, message),
         }
-        let kept = self.kept.entry(position).or_default();
-        if *kept < self.depth {
-            *kept += 1;
-        } else {
-            self.forget_first(position);
-        }
-        while self.memory_of_readings > MAX_KEPT && self.forget_oldest() {}
     }
 
     /// Returns whether a round has a reading in the time that the summary covers.
@@ -346,66 +286,13 @@ impl History {
         self.next.get(&position).copied().unwrap_or(0)
     }
 
-    /// Removes the oldest round of a step from the history.
-    fn forget_first(&mut self, position: usize) {
-        let observed = self.rounds.iter().position(|(step, _)| *step == position);
-        let failed = self.failed.iter().position(|(step, ..)| *step == position);
-        match (observed, failed) {
-            (Some(index), Some(failed)) if self.failed[failed].1 < self.rounds[index].1 => {
-                self.failed.remove(failed);
-            }
-            (Some(index), _) => self.forget(index),
-            (None, Some(failed)) => {
-                self.failed.remove(failed);
-            }
-            (None, None) => {}
-        }
-    }
-
-    /// Forgets the oldest round that is not the latest round of its step. Returns false if there is no such
-    /// round.
-    fn forget_oldest(&mut self) -> bool {
-        let last: BTreeMap<usize, u32> = self.rounds.iter().copied().collect();
-        let oldest = (0..self.rounds.len())
-            .filter(|index| {
-                let (position, number) = self.rounds[*index];
-                last.get(&position) != Some(&number)
-            })
-            .min_by_key(|index| self.observed[*index].time);
-        let Some(index) = oldest else { return false };
-        if let Some(kept) = self.kept.get_mut(&self.rounds[index].0) {
-            *kept -= 1;
-        }
-        self.forget(index);
-        true
-    }
-
-    fn forget(&mut self, index: usize) {
-        let Some(((position, _), forgotten)) = self.rounds.remove(index).zip(self.observed.remove(index))
-        else {
-            return;
-        };
-        self.calls.remove(index);
-        if !forgotten.observation.is_empty() {
-            self.forgotten.insert(position, forgotten.time);
-        }
-        self.memory_of_readings -= forgotten.observation.memory();
-        self.at_rest -= forgotten.observation.memory_at_rest();
-        if let Entry::Occupied(mut of_time) = self.times.entry(forgotten.time) {
-            *of_time.get_mut() -= 1;
-            if *of_time.get() == 0 {
-                of_time.remove();
-            }
-        }
-    }
-
     /// Returns the memory that computing the finding takes, in MiB.
     pub(crate) fn weight(&self) -> usize {
-        self.memory_of_readings >> 20
+        self.kept.bytes_in_use >> 20
     }
 
-    pub(crate) fn observed(&mut self) -> &[Observed] {
-        self.observed.make_contiguous()
+    pub(crate) fn into_observed(self) -> Vec<Observed> {
+        self.kept.into_observed()
     }
 
     fn recoverable(&self) -> Losses {
@@ -440,11 +327,11 @@ impl History {
         let settled = self.memory.settled();
         let mut lost = Vec::new();
         let mut unread = Vec::new();
-        for step in self.forgotten.keys().chain(self.broken.keys()) {
+        for (step, rounds) in &self.kept.steps {
             let Some(source) = plan.steps.get(*step).and_then(|step| plan.source_of_step(step)) else {
                 continue;
             };
-            let is_too_early = self.forgotten.get(step).is_some_and(|time| Some(*time) > settled);
+            let is_too_early = rounds.forgotten > settled;
             let is_broken = self.broken.contains_key(step);
             match source {
                 Substrate::Push { .. } | Substrate::Stream { .. } if is_too_early => lost.push(step),
@@ -465,22 +352,13 @@ impl History {
     /// Returns one failure for each step that has failed rounds. If the step has several rounds, the message
     /// says how many failed.
     fn failures(&self, plan: &Plan) -> Vec<StepFailure> {
-        let mut by_step: BTreeMap<usize, Vec<&str>> = BTreeMap::new();
-        for (position, _, message) in &self.failed {
-            by_step.entry(*position).or_default().push(message);
-        }
-        let failure = |(position, messages): (usize, Vec<&str>)| {
-            let step = plan.steps.get(position)?;
-            let last = *messages.last()?;
-            let well = self.rounds.iter().filter(|(step, _)| *step == position).count();
-            let message = match (messages.len(), well) {
-                (1, 0) => last.to_owned(),
-                (failed, well) => {
-                    format!(
-                        "{failed} of {} rounds brought no readings; of the last of them: {last}",
-                        failed + well
-                    )
-                }
+        let failure = |(position, rounds): (&usize, &StepRounds)| {
+            let step = plan.steps.get(*position)?;
+            let (_, last) = rounds.failed.back()?;
+            let failed = rounds.failed.len();
+            let message = match failed + rounds.observed.len() {
+                1 => last.clone(),
+                all => format!("{failed} of {all} rounds brought no readings; of the last of them: {last}"),
             };
             let instrument = step.action.instrument()?.to_owned();
             Some(StepFailure { instrument, step: step.name.clone(), message })
@@ -490,8 +368,9 @@ impl History {
             let instrument = step.action.instrument().unwrap_or_default().to_owned();
             Some(StepFailure { instrument, step: step.name.clone(), message: message.clone() })
         };
-        by_step
-            .into_iter()
+        self.kept
+            .steps
+            .iter()
             .filter_map(failure)
             .chain(self.failed_settings.iter().filter_map(of_setting))
             .collect()
@@ -518,7 +397,7 @@ impl HistoryLocation {
             (_, Added::InJournal) => usize::MAX,
             (Self::Here(history), Added::Round(round)) => {
                 history.push(*round);
-                history.at_rest.saturating_sub(history.kept_with)
+                history.kept.bytes_at_rest.saturating_sub(history.kept_with)
             }
             (Self::Drawing(meanwhile), Added::Round(round)) => {
                 meanwhile.push(*round);

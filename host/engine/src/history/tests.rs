@@ -7,7 +7,12 @@ use super::*;
 const READING: usize = 256;
 
 fn history(depth: usize) -> History {
-    History { depth, ..History::new(&inquisitor_testing::plan("", ""), None) }
+    History { kept: KeptRounds::new(depth), ..History::new(&inquisitor_testing::plan("", ""), None) }
+}
+
+/// Returns the step and the number of each completed round that is kept.
+fn rounds(history: &History) -> Vec<(usize, u32)> {
+    history.kept.listed().iter().map(|one| (one.step, one.round)).collect()
 }
 
 fn round(position: usize, number: u32, time: Timestamp, readings: usize) -> Round {
@@ -61,9 +66,9 @@ fn each_step_keeps_its_last_rounds_failed_ones_included() {
             round(0, number, Timestamp::from_nanos(i64::from(number)), 2)
         });
     }
-    assert_eq!(history.rounds, [(7, 0), (0, 2), (0, 4)]);
-    assert_eq!(history.failed, [(0, 3, "gone".to_owned())]);
-    assert_eq!((history.memory_of_readings, history.observed.len()), (5 * READING, 3));
+    assert_eq!(rounds(&history), [(0, 2), (0, 4), (7, 0)]);
+    assert_eq!(history.kept.steps[&0].failed, [(3, "gone".to_owned())]);
+    assert_eq!((history.kept.bytes_in_use, rounds(&history).len()), (5 * READING, 3));
 }
 
 #[test]
@@ -72,9 +77,9 @@ fn data_that_did_not_change_are_observed_once() {
     for (position, number) in [(0, 0), (0, 1), (0, 2), (0, 3), (0, 4), (1, 0)] {
         history.push(round(position, number, Timestamp::from_nanos(7), 2));
     }
-    assert_eq!((history.rounds.clone(), history.memory_of_readings), ([(1, 0)].into(), 2 * READING));
+    assert_eq!((rounds(&history), history.kept.bytes_in_use), ([(1, 0)].into(), 2 * READING));
     history.push(round(1, 1, Timestamp::from_nanos(8), 2));
-    assert_eq!(history.rounds, [(1, 0), (1, 1)], "written anew");
+    assert_eq!(rounds(&history), [(1, 0), (1, 1)], "written anew");
 }
 
 #[test]
@@ -84,11 +89,11 @@ fn past_the_bound_the_oldest_rounds_of_all_steps_go_first_and_the_last_of_each_s
     history.push(round(0, 0, Timestamp::from_nanos(10), half));
     history.push(round(1, 0, Timestamp::from_nanos(5), 1));
     history.push(round(1, 1, Timestamp::from_nanos(20), half - 1));
-    assert_eq!(history.memory_of_readings, MAX_KEPT);
+    assert_eq!(history.kept.bytes_in_use, MAX_KEPT);
     history.push(round(1, 2, Timestamp::from_nanos(30), 1));
-    assert_eq!(history.rounds, [(0, 0), (1, 1), (1, 2)], "round 0 of the second step is the oldest");
+    assert_eq!(rounds(&history), [(0, 0), (1, 1), (1, 2)], "round 0 of the second step is the oldest");
     history.push(round(1, 3, Timestamp::from_nanos(40), MAX_KEPT / READING));
-    assert_eq!(history.rounds, [(0, 0), (1, 3)]);
+    assert_eq!(rounds(&history), [(0, 0), (1, 3)]);
 }
 
 #[test]
@@ -157,7 +162,7 @@ fn rows_without_times_that_come_again_are_no_new_measurements() {
         let mut history = History { rereads: vec![true], ..history(9) };
         history.push(counting(round(0, 0, Timestamp::from_nanos(1), readings), 0));
         history.push(counting(round(0, 1, Timestamp::from_nanos(2), readings), 0));
-        assert_eq!(history.observed.iter().map(|one| one.time.as_nanos()).collect::<Vec<_>>(), times);
+        assert_eq!(history.into_observed().iter().map(|one| one.time.as_nanos()).collect::<Vec<_>>(), times);
     }
 }
 

@@ -13,7 +13,7 @@ use tokio::sync::mpsc;
 use super::draw::{Drawing, DrawnPeriod, Extent, draw};
 use crate::conclude::Concluder;
 use crate::error::EngineError;
-use crate::series::spans::{Span, Spans};
+use crate::series::spans::Span;
 use crate::series::{Revisions, SeriesReader};
 
 /// A selection from the readings of an inquiry and its predecessors: a range of time, and optionally one
@@ -50,13 +50,13 @@ pub(crate) async fn running_period(
 ) -> Result<Option<PeriodWithReport>, EngineError> {
     let journal = concluder.journal.as_ref();
     let now = concluder.clock.now();
-    let mut spans = Spans::of(journal, id).await?.peekable();
-    let Some(open_from) = spans.peek().map(|first| first.from) else { return Ok(None) };
-    let Some(span) =
-        spans.find(|span| span.until > now).filter(|span| span.revisions.newest.status == Status::Running)
-    else {
+    let mut periods = concluder.open_periods(id).await?.peekable();
+    let Some(open_from) = periods.peek().map(|first| first.from) else { return Ok(None) };
+    let Some(period) = periods.find(|period| period.until > now) else { return Ok(None) };
+    let span = period.span(journal, id).await?;
+    if span.revisions.newest.status != Status::Running {
         return Ok(None);
-    };
+    }
     let reader = SeriesReader::open(journal, &span.revisions, Chunks::Open, None).await?;
     let times = span.from..now.max(span.from + TimeSpan::NANOSECOND);
     let remark = Some(Remark::PeriodOpen);

@@ -11,6 +11,8 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
 use inquisitor_values::{TimeSpan, Timestamp};
 
+use crate::series::observed_for;
+
 pub(crate) struct Judged {
     /// The finding, without the host's remarks on the bounds of the period.
     pub(crate) draft: Draft,
@@ -68,19 +70,7 @@ pub(crate) fn judge(
     stop: &AtomicBool,
 ) -> Option<Judged> {
     lead.extend(lead_in_of(&question.plan, span, span.end, readings));
-    let own = observed(own, question);
-    let longer = observed(lead.filtered(|_| true), question);
+    let own = observed_for(own, question);
+    let longer = observed_for(lead.filtered(|_| true), question);
     Some(Judged { draft: conclude_period(stop, question, &own, &longer, unread)?, own })
-}
-
-/// Converts the archive to observations that have the instrument ids of the combined plan `question`. Late
-/// readings from instruments that are not in that plan are left out.
-pub fn observed(archive: Archive, question: &Combined) -> Vec<Observed> {
-    let archive =
-        question.renamed.iter().fold(archive, |archive, (id, until, name)| archive.renamed(id, *until, name));
-    archive
-        .into_observed()
-        .into_iter()
-        .filter(|one| question.plan.instruments.contains_key(&one.instrument))
-        .collect()
 }

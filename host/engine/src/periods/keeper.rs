@@ -13,7 +13,7 @@ use super::close::{close, deliver};
 use super::draw::max_readings;
 use crate::conclude::Concluder;
 use crate::error::EngineError;
-use crate::series::spans::{Span, Spans};
+use crate::series::spans::Span;
 use crate::series::{Archiver, Revisions, SeriesReader};
 
 /// The longest time that the keeper sleeps. The limit is needed because the system clock may be adjusted
@@ -70,14 +70,15 @@ impl Keeper<'_> {
         let store = self.concluder.journal.as_ref();
         let id = &self.inquiry.id;
         let (link, lineage) = store.lineage(id).await?;
-        let Some(mut span) =
-            Spans::of(self.concluder.journal.as_ref(), id).await?.next().filter(|_| link.successor.is_none())
-        else {
-            return Ok(MAX_SLEEP);
-        };
+        let next = self.concluder.open_periods(id).await?.next();
+        let Some(period) = next.filter(|_| link.successor.is_none()) else { return Ok(MAX_SLEEP) };
+        let most = max_readings(self.concluder);
+        if now < period.until && lineage.open_readings <= most {
+            return Ok(Duration::from(period.until.since(now)).min(MAX_SLEEP));
+        }
+        let mut span = period.span(store, id).await?;
         let settling = span.revisions.newest.plan.settling();
         let settled = now - settling;
-        let most = max_readings(self.concluder);
         let mut remark = None;
         if lineage.open_readings > most && (span.from + settling..span.until).contains(&settled) {
             span = span.ending_at(settled);
@@ -134,7 +135,8 @@ impl Keeper<'_> {
             return Ok(());
         }
         let end = successor.map_or_else(|| self.concluder.clock.now(), |successor| successor.submitted);
-        for span in Spans::of(self.concluder.journal.as_ref(), id).await?.take_while(|span| span.from < end) {
+        for period in self.concluder.open_periods(id).await?.take_while(|period| period.from < end) {
+            let span = period.span(store, id).await?;
             for other in span.revisions.iter().filter(|one| one.id != *id) {
                 while self.concluder.journal.outline(&other.id).await?.is_some_and(|one| one.running) {
                     tokio::time::sleep(PREDECESSOR).await;

@@ -21,5 +21,4 @@ mod remarks;
 
 pub use self::asked::{PeriodWithReport, Purpose, SeriesRange};
 pub use self::draw::DrawnPeriod;
-pub use self::judge::observed as observed_for;
 pub(crate) use self::keeper::Keeper;

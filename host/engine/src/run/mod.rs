@@ -19,7 +19,7 @@ pub(crate) use self::context::{Inherited, Run};
 pub(crate) use self::holds::Holds;
 pub use self::holds::{Holder, device_holder};
 pub(crate) use self::log_lines::LogLines;
-pub(crate) use self::progress::{Done, Progress, Recorded};
+pub(crate) use self::progress::{Progress, Recorded};
 pub(crate) use self::schedule::{ReadySteps, RunningSteps, broken, skip_reason};
 pub(crate) use self::settings::FailedSettings;
 pub use self::step::next_attempt;

@@ -1,10 +1,10 @@
 //! The progress of each step of an inquiry. The driver reads it from the journal once, and then keeps it up
 //! to date.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_journal::{Inquiry, KeptState, StepRecord, StepResult};
-use inquisitor_manifest::plan::{Action, PlannedStep};
+use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_values::Timestamp;
 
 use crate::history::{Added, HistoryLocation};
@@ -128,6 +128,15 @@ impl Progress {
         };
         self.steps.insert(recorded.position, so_far);
         self.history.add(std::mem::replace(&mut recorded.added, Added::Nothing));
+    }
+
+    /// Returns whether a round of this step would have nothing to do. `with_rows` has the steps with unread pushes.
+    pub(crate) fn is_idle(&self, plan: &Plan, position: usize, with_rows: &BTreeSet<usize>) -> bool {
+        plan.only_reads_pushed_rows(&plan.steps[position])
+            && !with_rows.contains(&position)
+            && !self.of_step(position).is_unrecorded
+            // A failure blocks the steps that need this one, until a round succeeds.
+            && self.done.get(&position) == Some(&Done::Well)
     }
 
     /// Returns the position of the first dependency of `step` that failed or was skipped.

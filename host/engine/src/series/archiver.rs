@@ -142,8 +142,11 @@ impl<'a> Archiver<'a> {
         let Collected { archive, is_complete } =
             collect(journal, self.inquiry, None, &mut archived, &lineage, batch as u32).await?;
         if archived != link.archived {
-            let archive =
-                if may_repeat(&self.inquiry.plan) { unstored(journal, id, archive).await? } else { archive };
+            let archive = if may_repeat(&self.inquiry.plan) {
+                unstored(journal, id, archive, |_| ()).await?
+            } else {
+                archive
+            };
             let change = self.change(batch, archived, archive).await?;
             drop(slot);
             self.concluder.change(id, "archiving rounds", change).await?;

@@ -12,6 +12,7 @@ use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::text::bounded;
 use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
 
+use super::rounds::RecordedRounds;
 use crate::error::EngineError;
 use crate::history::counts;
 use crate::history::load::outcome;
@@ -97,53 +98,50 @@ impl StepRounds<'_> {
         let step = &inquiry.plan.steps[position];
         let is_read_again = inquiry.plan.source_of_step(step).is_some_and(Substrate::is_read_again);
         let done = archived.get(&position).copied();
-        let mut first = match done {
+        let first = match done {
             Some(done) if is_read_again => self.start_of_comparison(done).await?,
             Some(done) => done.saturating_add(1),
             None => 0,
         };
         let mut previous: Option<Archive> = None;
         let mut readings = 0;
-        loop {
-            let rounds = journal.rounds(&inquiry.id, position, first).await?;
-            let Some((last, _)) = rounds.last() else { return Ok(true) };
-            first = last.saturating_add(1);
-            for (number, record) in rounds {
-                let mut round = Archive::default();
-                let provenance = Provenance { submitted: inquiry.submitted, round: number, index: 0, batch };
-                match outcome(journal, step, &record).await? {
-                    Ok(observed) if is_read_again => {
-                        round.add_round(observed, provenance, true);
-                        let all = round.filtered(|_| true);
-                        round = match &previous {
-                            Some(previous) => all.without(previous),
-                            None => all.filtered(|time| time >= open_from),
-                        };
-                        if !all.is_empty() {
-                            previous = Some(all);
-                        }
-                    }
-                    Ok(observed) => round.add_round(observed, provenance, false),
-                    Err(_)
-                        if matches!(
-                            &record.result,
-                            StepResult::Skipped { reason: SkipReason::InquiryStopped }
-                        ) => {}
-                    Err(message) => {
-                        let instrument = step.action.instrument().unwrap_or_default();
-                        round.add_failure(instrument, &step.name, record.started, bounded(message));
+        let mut rounds = RecordedRounds::new(&inquiry.id, position, first);
+        while let Some((number, record)) = rounds.next(journal).await? {
+            let mut round = Archive::default();
+            let provenance = Provenance { submitted: inquiry.submitted, round: number, index: 0, batch };
+            match outcome(journal, step, &record).await? {
+                Ok(observed) if is_read_again => {
+                    round.add_round(observed, provenance, true);
+                    let all = round.filtered(|_| true);
+                    round = match &previous {
+                        Some(previous) => all.without(previous),
+                        None => all.filtered(|time| time >= open_from),
+                    };
+                    if !all.is_empty() {
+                        previous = Some(all);
                     }
                 }
-                if Some(number) > done {
-                    readings += round.readings();
-                    self.archive.extend(round);
-                    archived.insert(position, number);
-                    if readings > most {
-                        return Ok(false);
-                    }
+                Ok(observed) => round.add_round(observed, provenance, false),
+                Err(_)
+                    if matches!(
+                        &record.result,
+                        StepResult::Skipped { reason: SkipReason::InquiryStopped }
+                    ) => {}
+                Err(message) => {
+                    let instrument = step.action.instrument().unwrap_or_default();
+                    round.add_failure(instrument, &step.name, record.started, bounded(message));
+                }
+            }
+            if Some(number) > done {
+                readings += round.readings();
+                self.archive.extend(round);
+                archived.insert(position, number);
+                if readings > most {
+                    return Ok(false);
                 }
             }
         }
+        Ok(true)
     }
 }
 
@@ -152,11 +150,13 @@ pub(super) fn may_repeat(plan: &Plan) -> bool {
     plan.sources().any(|source| source.is_read_again() || source.is_read_once())
 }
 
-/// Returns the entries of `new` that the series of this inquiry's watch does not have yet.
+/// Returns the entries of `new` that the series of this inquiry's watch does not have yet. `inspect` sees each
+/// chunk that is read for that.
 pub(super) async fn unstored(
     journal: &dyn Journal,
     id: &InquiryId,
     mut new: Archive,
+    mut inspect: impl FnMut(&Archive),
 ) -> Result<Archive, EngineError> {
     let times = new.times();
     let Some((&first, &last)) = times.first().zip(times.last()) else { return Ok(new) };
@@ -165,6 +165,7 @@ pub(super) async fn unstored(
         let (from, until) = chunk.span().unwrap_or((first, last));
         if times.get(times.partition_point(|time| *time < from)).is_some_and(|time| *time <= until) {
             let stored = read_chunk(journal, &chunk, None).await?;
+            inspect(&stored);
             let work = move || new.without(&stored.filtered(|time| (first..=last).contains(&time)));
             new = spawn_blocking(work).await.map_err(problem)?;
         }

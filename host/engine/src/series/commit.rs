@@ -5,7 +5,6 @@ use inquisitor_codec::archive::{Archive, Commitment};
 use inquisitor_journal::Inquiry;
 
 use super::chunks::problem;
-use super::spans::Spans;
 use crate::conclude::Concluder;
 use crate::error::EngineError;
 
@@ -19,12 +18,14 @@ pub(super) async fn prepare(
     inquiry: &Inquiry,
     batch: Archive,
 ) -> Result<(Archive, Vec<Commitment>), EngineError> {
-    let journal = concluder.journal.as_ref();
     let Some((_, last)) = batch.span() else {
         return Ok((batch, Vec::new()));
     };
-    let spans =
-        Spans::of(journal, &inquiry.id).await?.take_while(move |span| span.from <= last).take(MAX_PERIODS);
+    let spans = concluder
+        .open_periods(&inquiry.id)
+        .await?
+        .take_while(move |span| span.from <= last)
+        .take(MAX_PERIODS);
     let work = move || {
         let parts =
             spans.flat_map(|span| batch.filtered(|time| (span.from..span.until).contains(&time)).batches());

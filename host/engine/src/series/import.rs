@@ -1,14 +1,16 @@
 //! Stores readings from before a watch began as a chunk of its series.
 
-use inquisitor_codec::archive::{Archive, Provenance};
+use std::collections::BTreeSet;
+
+use inquisitor_codec::archive::{Archive, Provenance, Shape};
 use inquisitor_findings::reading::{IMPORTED, Observed, Value};
 use inquisitor_journal::Journal;
-use inquisitor_journal::lineage::{Chunk, Chunks};
+use inquisitor_journal::lineage::Chunk;
 use inquisitor_resources::blocking::spawn_blocking;
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::SERIES_FORMAT;
-use super::chunks::{Encoded, problem, read_chunk, unstored};
+use super::chunks::{Encoded, problem, unstored};
 use crate::error::EngineError;
 
 /// What an import would add to a series.
@@ -36,35 +38,27 @@ pub async fn imported_chunk(
     let mut archive = Archive::default();
     // Exports often overlap, so equal rows count once.
     archive.add_round(observed, Provenance::default(), true);
-    let new = unstored(journal, id, archive).await?;
+    let shape = archive.numeric().next().cloned();
+    let mut imported_before = BTreeSet::new();
+    let note_imports = |stored: &Archive| {
+        for entry in stored.entries().filter(|entry| entry.shape.is_imported()) {
+            let is_alike = |own: &Shape| {
+                own.instrument == entry.shape.instrument && own.quantity == entry.shape.quantity
+            };
+            if shape.as_ref().is_some_and(is_alike) {
+                imported_before.insert(entry.time);
+            }
+        }
+    };
+    let new = unstored(journal, id, archive, note_imports).await?;
     if new.is_empty() {
         return Ok(ImportedChunk::Known);
     }
-    if let Some(time) = first_taken(journal, id, &new).await? {
+    if let Some(time) = new.times().into_iter().find(|time| imported_before.contains(time)) {
         return Ok(ImportedChunk::Differs(time));
     }
     let encoded = spawn_blocking(move || Encoded::of(&new.filtered(|_| true), SERIES_FORMAT))
         .await
         .map_err(problem)??;
     encoded.store(journal).await.map(ImportedChunk::New)
-}
-
-/// Returns a time in `new` for which the series already has a reading of the same instrument and quantity.
-async fn first_taken(
-    journal: &dyn Journal,
-    id: &InquiryId,
-    new: &Archive,
-) -> Result<Option<Timestamp>, EngineError> {
-    let Some((shape, (first, last))) = new.numeric().next().zip(new.span()) else { return Ok(None) };
-    let times = new.times();
-    for chunk in journal.chunks(id, Chunks::Touching(first..last + TimeSpan::NANOSECOND)).await?.chunks {
-        let stored = read_chunk(journal, &chunk, Some(&shape.instrument)).await?;
-        for entry in stored.entries() {
-            let is_alike = entry.shape.is_imported() && entry.shape.quantity == shape.quantity;
-            if is_alike && times.binary_search(&entry.time).is_ok() {
-                return Ok(Some(entry.time));
-            }
-        }
-    }
-    Ok(None)
 }

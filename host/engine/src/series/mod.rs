@@ -6,16 +6,20 @@
 //! | `commit` | the digests by which the ledger commits to a batch |
 //! | `import` | stores the history of an earlier system |
 //! | `spans` | where the next period begins and ends, and whose plans judge it |
+//! | `latest` | the last few rounds of each instrument, across edits |
 //! | `reader` | the readings of any range of time, from chunks and from the latest rounds |
 //! | `revisions` | the inquiries of a lineage that cover a range |
 //! | `chunks` | turns rounds into chunks, and chunks into readings |
+//! | `rounds` | walks over the recorded rounds of a step |
 
 mod archiver;
 pub(crate) mod chunks;
 mod commit;
 mod import;
+mod latest;
 mod reader;
 mod revisions;
+mod rounds;
 pub(crate) mod spans;
 
 use inquisitor_values::DataFormat;
@@ -23,8 +27,10 @@ use inquisitor_values::DataFormat;
 pub(crate) use self::archiver::Archiver;
 pub use self::chunks::read_chunk;
 pub use self::import::{ImportedChunk, imported_chunk};
-pub use self::reader::SeriesReader;
+pub use self::latest::{Depth, LatestReadings};
+pub use self::reader::{SeriesReader, observed_for};
 pub use self::revisions::Revisions;
+pub use self::rounds::RecordedRounds;
 
 /// The oldest data format that stores series and the queue of notices. A watch runs only in this format or a later one.
 pub const SERIES_FORMAT: DataFormat = DataFormat::V9;

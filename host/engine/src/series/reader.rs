@@ -4,6 +4,8 @@ use std::ops::Range;
 
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
 use inquisitor_codec::archive::Archive;
+use inquisitor_findings::reading::Observed;
+use inquisitor_findings::revisions::Combined;
 use inquisitor_journal::Journal;
 use inquisitor_journal::lineage::{Chunk, Chunks, StoredReadings};
 use inquisitor_resources::blocking::spawn_blocking;
@@ -169,4 +171,16 @@ impl SeriesReader {
         }
         within(all).await
     }
+}
+
+/// Converts the archive to observations that have the instrument ids of the combined plan `question`. Late
+/// readings from instruments that are not in that plan are left out.
+pub fn observed_for(archive: Archive, question: &Combined) -> Vec<Observed> {
+    let archive =
+        question.renamed.iter().fold(archive, |archive, (id, until, name)| archive.renamed(id, *until, name));
+    archive
+        .into_observed()
+        .into_iter()
+        .filter(|one| question.plan.instruments.contains_key(&one.instrument))
+        .collect()
 }

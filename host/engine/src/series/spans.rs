@@ -1,15 +1,21 @@
 //! Finds where the next period begins and ends. An edit of the manifest ends a period only if it changes the
 //! plan's calendar.
 
-use std::sync::Arc;
+use std::num::NonZeroUsize;
 
-use inquisitor_journal::{Inquiry, Journal};
+use inquisitor_journal::Journal;
+use inquisitor_manifest::spec::Calendar;
 use inquisitor_values::{InquiryId, Timestamp};
+use lru::LruCache;
+use parking_lot::Mutex;
 
-use super::Revisions;
+use super::revisions::Revisions;
 use crate::error::EngineError;
 
-/// A period that has not been closed yet.
+/// The number of inquiries whose calendars are remembered.
+const MAX_REMEMBERED: NonZeroUsize = NonZeroUsize::new(10_000).unwrap();
+
+/// A period or a range, with the inquiries that judge it.
 #[derive(Clone)]
 pub(crate) struct Span {
     pub(crate) name: String,
@@ -33,54 +39,85 @@ impl Span {
     }
 }
 
+/// A period that has not been closed yet.
+pub(crate) struct OpenPeriod {
+    name: String,
+    pub(crate) from: Timestamp,
+    /// The end of the period (exclusive).
+    pub(crate) until: Timestamp,
+}
+
+impl OpenPeriod {
+    /// Loads the inquiries that ran during the period. `id` is the inquiry for which the period was listed.
+    pub(crate) async fn span(self, journal: &dyn Journal, id: &InquiryId) -> Result<Span, EngineError> {
+        let revisions = Revisions::of(journal, id, &(self.from..self.until)).await?;
+        Ok(Span { name: self.name, from: self.from, until: self.until, revisions })
+    }
+}
+
+/// Each calendar that a lineage has had, with the time from which it applied, oldest first.
+type CalendarChanges = Vec<(Timestamp, Calendar)>;
+
+/// Remembers the calendars up to each inquiry. They never change, so an edit loads only its own definition, however
+/// many edits the open period has had.
+pub(crate) struct Calendars(Mutex<LruCache<InquiryId, CalendarChanges>>);
+
+impl Default for Calendars {
+    fn default() -> Self {
+        Self(Mutex::new(LruCache::sparse(MAX_REMEMBERED)))
+    }
+}
+
+impl Calendars {
+    /// Returns the periods of the lineage up to and including the inquiry `id`. There are none if that inquiry has no
+    /// calendar.
+    pub(crate) async fn open_periods(
+        &self,
+        journal: &dyn Journal,
+        id: &InquiryId,
+    ) -> Result<OpenPeriods, EngineError> {
+        let last = journal.lineage(id).await?.1.closed;
+        let mut calendars = CalendarChanges::new();
+        let mut next = Some(id.to_owned());
+        while let Some(id) = next.take() {
+            if let Some(known) = self.0.lock().get(&id) {
+                calendars.splice(0..0, known.iter().cloned());
+                break;
+            }
+            let Some(inquiry) = journal.definition(&id).await? else { break };
+            let Some(calendar) = inquiry.plan.calendar() else { break };
+            calendars.insert(0, (inquiry.submitted, calendar.clone()));
+            if last.as_ref().is_none_or(|(_, until)| *until < inquiry.submitted) {
+                next = journal.lineage(&id).await?.0.takeover.map(|takeover| takeover.predecessor);
+            }
+        }
+        calendars.dedup_by(|(_, later), (_, earlier)| later == earlier);
+        if !calendars.is_empty() {
+            self.0.lock().put(id.to_owned(), calendars.clone());
+        }
+        Ok(OpenPeriods { calendars, last })
+    }
+}
+
 /// An endless iterator over the periods of a lineage that are not closed yet.
-pub(crate) struct Spans {
-    /// The inquiries that ran after the last closed period and whose plans have periods, oldest first.
-    inquiries: Vec<Arc<Inquiry>>,
+pub(crate) struct OpenPeriods {
+    calendars: CalendarChanges,
     /// The name and the end time of the previous period.
     last: Option<(String, Timestamp)>,
 }
 
-impl Spans {
-    /// Returns the spans of the lineage up to and including the inquiry `id`. The iterator is empty if the
-    /// inquiry has no periods.
-    pub(crate) async fn of(journal: &dyn Journal, id: &InquiryId) -> Result<Self, EngineError> {
-        let last = journal.lineage(id).await?.1.closed;
-        let mut inquiries = Vec::new();
-        let mut next = Some(id.to_owned());
-        while let Some(id) = next.take() {
-            let Some(inquiry) = journal.definition(&id).await?.filter(|one| one.plan.calendar().is_some())
-            else {
-                break;
-            };
-            if last.as_ref().is_none_or(|(_, until)| *until < inquiry.submitted) {
-                next = journal.lineage(&id).await?.0.takeover.map(|takeover| takeover.predecessor);
-            }
-            inquiries.insert(0, Arc::new(inquiry));
-        }
-        Ok(Self { inquiries, last })
-    }
-}
+impl Iterator for OpenPeriods {
+    type Item = OpenPeriod;
 
-impl Iterator for Spans {
-    type Item = Span;
-
-    fn next(&mut self) -> Option<Span> {
-        let first = self.inquiries.first()?.submitted;
+    fn next(&mut self) -> Option<OpenPeriod> {
+        let (first, _) = *self.calendars.first()?;
         let from = self.last.as_ref().map_or(first, |(_, until)| first.max(*until));
-        let position = self.inquiries.iter().rposition(|inquiry| inquiry.submitted <= from)?;
-        let calendar = self.inquiries[position].plan.calendar()?;
-        let (date, end) = calendar.period_at(from);
-        let goes_on = |next: &&Arc<Inquiry>| next.submitted < end && next.plan.calendar() == Some(calendar);
-        let last = position + self.inquiries[position + 1..].iter().take_while(goes_on).count();
-        let until = self.inquiries.get(last + 1).map_or(end, |successor| end.min(successor.submitted));
-        let revisions = Revisions {
-            earlier: self.inquiries[position..last].to_vec(),
-            newest: self.inquiries[last].clone(),
-        };
+        let position = self.calendars.iter().rposition(|(since, _)| *since <= from)?;
+        let (date, end) = self.calendars[position].1.period_at(from);
+        let until = self.calendars.get(position + 1).map_or(end, |(changed, _)| end.min(*changed));
         let name = numbered(date, self.last.as_ref().map(|(name, _)| name.as_str()));
         self.last = Some((name.clone(), until));
-        (from < until).then_some(Span { name, from, until, revisions })
+        if from < until { Some(OpenPeriod { name, from, until }) } else { None }
     }
 }
 

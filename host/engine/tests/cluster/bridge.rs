@@ -29,6 +29,13 @@ pub(crate) async fn on<T: Send + 'static>(
 pub(crate) struct Bridge {
     pub(crate) real: Handle,
     pub(crate) member: Arc<Conductor>,
+    pub(crate) wiretap: Option<Arc<dyn Wiretap>>,
+}
+
+/// Sees each command before it is proposed.
+pub(crate) trait Wiretap: Send + Sync {
+    /// Returns false if the command takes effect, but its proposer never learns that.
+    fn is_answered(&self, command: &Command) -> bool;
 }
 
 #[async_trait]
@@ -76,7 +83,9 @@ impl Journal for Bridge {
 
     async fn propose(&self, command: Command) -> Result<Applied, JournalError> {
         let member = self.member.clone();
-        on(&self.real, async move { member.propose(command).await }).await
+        let is_answered = self.wiretap.as_ref().is_none_or(|wiretap| wiretap.is_answered(&command));
+        let answer = on(&self.real, async move { member.propose(command).await }).await;
+        if is_answered { answer } else { std::future::pending().await }
     }
 
     async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError> {
@@ -130,6 +139,17 @@ impl LineageStore for Bridge {
         let member = self.member.clone();
         let id = id.to_owned();
         on(&self.real, async move { member.rounds(&id, step, first).await }).await
+    }
+
+    async fn latest_records(
+        &self,
+        id: &InquiryId,
+        step: usize,
+        count: usize,
+    ) -> Result<Vec<StepRecord>, JournalError> {
+        let member = self.member.clone();
+        let id = id.to_owned();
+        on(&self.real, async move { member.latest_records(&id, step, count).await }).await
     }
 
     async fn chunks(&self, id: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError> {

@@ -66,6 +66,7 @@ async fn growth_of_a_day(real: &Handle) -> [u64; 3] {
     let folder = tempfile::tempdir().unwrap();
     let data = folder.path().join("data");
     let journal = Arc::new(Bridge {
+        wiretap: None,
         real: real.clone(),
         member: Arc::new(on(real, async move { open(&data).await }).await),
     });

@@ -151,8 +151,11 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
     let cache = tempfile::tempdir().unwrap();
     let runtime = Runtime::new(RuntimeConfig::new(cache.path())).unwrap();
     let (mut cluster, mut name) = leader(real, on(real, Cluster::three()).await).await;
-    let bridge =
-        |cluster: &Cluster, name: &str| Bridge { real: real.clone(), member: cluster.members[name].clone() };
+    let bridge = |cluster: &Cluster, name: &str| Bridge {
+        real: real.clone(),
+        member: cluster.members[name].clone(),
+        wiretap: None,
+    };
     let mut plan = plan();
     let blob = bridge(&cluster, &name).put_blob(b"manifest and component".to_vec()).await.unwrap();
     plan.instruments.values_mut().for_each(|instrument| instrument.digest.clone_from(&blob));

@@ -126,6 +126,13 @@ impl Excursions {
         self.0.iter().rfind(|one| one.includes(sample)).map(|one| one.is_told)
     }
 
+    /// Forgets the excursions beyond a former limit. One that is in progress goes on, with its delay, unless its last
+    /// value is within the new `limit`.
+    pub(super) fn keep_unfinished(&mut self, news: &News, limit: &Limit<'_>) {
+        let last_values = [news.previous, news.stale].map(|last| last.filter(|last| !limit.is_back(last)));
+        self.0.retain(|one| last_values.iter().any(|last| one.lasts_at(*last)));
+    }
+
     pub(super) fn judge(&mut self, news: &News, limit: &Limit<'_>, alarms: &mut TopicAlarms<'_>) {
         self.add(news, limit, alarms);
         self.tell(news, limit, alarms);

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::disagreement::Disagreement;
 use super::pauses::BegunPauses;
-use super::rounds::{Cursors, Round, RoundsByStep};
+use super::rounds::{Cursors, RoundsByStep};
 use super::status::Status;
 use super::subject::{Context, Subject};
 use super::timeline::{Skew, Timeline};
@@ -35,6 +35,10 @@ pub struct Summary {
     disagreements: BTreeMap<String, BTreeMap<String, Disagreement>>,
     #[serde(default, skip_serializing_if = "BegunPauses::is_empty")]
     pauses: BegunPauses,
+    /// For each instrument whose clock was ahead before the last edit, the date of its last row. A file delivers that
+    /// row again after the edit, and its date does not tell that it is old.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    ahead_at_edit: BTreeMap<String, Timestamp>,
 }
 
 /// The inputs of one call of the judge, beside the rounds.
@@ -74,6 +78,7 @@ impl Summary {
             subjects: BTreeMap::new(),
             disagreements: BTreeMap::new(),
             pauses: BegunPauses::default(),
+            ahead_at_edit: BTreeMap::new(),
         }
     }
 
@@ -87,12 +92,12 @@ impl Summary {
         self.timeline.now > other.timeline.now
     }
 
-    /// Judges the rounds that are new since the summary was made. `rounds` is the inquiry's history, in which the
-    /// rounds of each step are in the order of their arrival. Returns `None` if `stop` was set.
+    /// Judges the rounds that are new since the summary was made. `rounds` is the inquiry's history.
+    /// Returns `None` if `stop` was set.
     pub fn advance(
         &self,
         plan: &Plan,
-        rounds: &[Round<'_>],
+        rounds: &RoundsByStep<'_>,
         conditions: Conditions<'_>,
         stop: &AtomicBool,
     ) -> Option<Outcome> {
@@ -106,7 +111,7 @@ impl Summary {
         &self,
         (before, after): (&Plan, &Plan),
         at: Timestamp,
-        rounds: &[Round<'_>],
+        rounds: &RoundsByStep<'_>,
         conditions: Conditions<'_>,
     ) -> Self {
         // The successor cannot read these rounds, so the courses must summarize all of them.
@@ -117,12 +122,22 @@ impl Summary {
         next.subjects.retain(|id, subjects| {
             subjects
                 .retain(|name, _| !before.instruments.contains_key(name) || reads_alike(before, after, name));
-            let limits_in = |plan: &'_ Plan| {
-                let asked = plan.requirements.iter().find(|asked| asked.id == *id)?;
-                Some((asked.quantity.clone(), asked.unit.clone(), asked.min, asked.max, asked.from))
+            let [Some(old), Some(new)] =
+                [before, after].map(|plan| plan.requirements.iter().find(|asked| asked.id == *id))
+            else {
+                return false;
             };
-            limits_in(before) == limits_in(after) && before.derived == after.derived
+            if (&old.unit, old.min, old.max) != (&new.unit, new.min, new.max) {
+                subjects.values_mut().for_each(Subject::note_new_limits);
+            }
+            (&old.quantity, old.from) == (&new.quantity, new.from) && before.derived == after.derived
         });
+        for last in rounds.values().filter_map(|own| own.iter().rfind(|round| round.has_rows())) {
+            if let Some(date) = last.observed.times().max().filter(|date| last.is_ahead(*date)) {
+                next.ahead_at_edit.insert(last.observed.instrument.clone(), date);
+            }
+        }
+        next.ahead_at_edit.retain(|name, _| reads_alike(before, after, name));
         next.disagreements.retain(|id, instruments| {
             instruments.retain(|name, _| reads_alike(before, after, name));
             after.requirements.iter().any(|asked| asked.id == *id && asked.agree_within().is_some())
@@ -134,27 +149,30 @@ impl Summary {
     fn judge(
         &self,
         plan: &Plan,
-        rounds: &[Round<'_>],
+        rounds: &RoundsByStep<'_>,
         conditions: Conditions<'_>,
         settling: TimeSpan,
         stop: &AtomicBool,
     ) -> Outcome {
-        let mut by_step = RoundsByStep::new();
-        for round in rounds {
-            by_step.entry(&round.observed.step).or_default().push(*round);
-        }
         let mut next = self.clone();
 
         let clock_set = next.timeline.advance(
             conditions.now,
             conditions.elapsed,
             plan.longest_interval(),
-            &by_step,
+            rounds,
             &self.cursors,
         );
         let Timeline { since, now, skew, .. } = next.timeline;
-        let window = Window::new(plan, &by_step, &self.cursors, &next.timeline, self.courses.settled());
-        next.cursors.advance(&by_step);
+        let window = Window::new(
+            plan,
+            rounds,
+            &self.cursors,
+            &next.timeline,
+            self.courses.settled(),
+            &self.ahead_at_edit,
+        );
+        next.cursors.advance(rounds);
 
         let plan = in_own_time(plan, skew);
         next.courses.take_unread(conditions.unread, |time| skew.to_own(time));

@@ -39,5 +39,5 @@ mod window;
 
 pub use self::judge::{Conditions, Outcome, Summary};
 pub use self::repeats::without_repeats;
-pub use self::rounds::Round;
+pub use self::rounds::{Round, RoundsByStep};
 pub use self::status::Status;

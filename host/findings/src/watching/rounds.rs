@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::reading::Observed;
+use crate::reading::{CLOCK_TOLERANCE, Observed};
 
 /// One completed call of an instrument.
 #[derive(Debug, Clone, Copy)]
@@ -22,10 +22,15 @@ impl Round<'_> {
     pub(super) fn has_rows(&self) -> bool {
         !self.observed.observation.is_empty()
     }
+
+    /// Returns whether a row with this date comes from a clock that is ahead of the host's.
+    pub(super) fn is_ahead(&self, date: Timestamp) -> bool {
+        date > self.ended + CLOCK_TOLERANCE
+    }
 }
 
-/// The rounds of each step of the plan, oldest first, by the name of the step.
-pub(super) type RoundsByStep<'r> = BTreeMap<&'r str, Vec<Round<'r>>>;
+/// The rounds of each step of the plan in the order of their arrival, by the name of the step.
+pub type RoundsByStep<'r> = BTreeMap<&'r str, Vec<Round<'r>>>;
 
 /// For each step, the start of the last round with rows that the judge has seen.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]

@@ -47,6 +47,9 @@ pub(super) struct Subject {
     /// Whether the sender has sent all rows that it had from before the period. Any later row with such a date comes
     /// from a clock that was set back.
     has_caught_up: bool,
+    /// Whether an edit has changed the limits since the judge's last call.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_new_limits: bool,
     /// The calendar time of each topic's last transition.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     transitions: BTreeMap<AlarmCause, Timestamp>,
@@ -80,7 +83,7 @@ fn cause_of(side: &SideLimits) -> AlarmCause {
 
 impl Subject {
     /// Continues from the summary of a subject's course. The judge has no memory of its own after an edit of the
-    /// limits, or if an earlier release has watched the subject.
+    /// requirement's start, or if an earlier release has watched the subject.
     pub(super) fn after(courses: &Carryover, context: &Context<'_>, name: &str) -> Self {
         let mut subject = Self::default();
         let Some((last, episodes)) = courses.end_of_course(&context.asked.id, name) else { return subject };
@@ -92,6 +95,10 @@ impl Subject {
             }
         }
         subject
+    }
+
+    pub(super) fn note_new_limits(&mut self) {
+        self.has_new_limits = true;
     }
 
     fn excursions(&mut self, side: &SideLimits) -> &mut Excursions {
@@ -116,11 +123,16 @@ impl Subject {
         if let Some(limits) = context.limits {
             for side in &limits.sides {
                 let mut alarms = self.alarms(context, name, cause_of(side));
-                self.excursions(side).judge(&news, &Limit { limits, side, delay }, &mut alarms);
+                let limit = Limit { limits, side, delay };
+                if self.has_new_limits {
+                    self.excursions(side).keep_unfinished(&news, &limit);
+                }
+                self.excursions(side).judge(&news, &limit, &mut alarms);
                 self.record(cause_of(side), alarms, &mut judged);
             }
         }
 
+        self.has_new_limits &= context.limits.is_none();
         self.latest = news.latest();
         if news.is_fresh() && !news.in_order().is_empty() {
             self.stale = None;

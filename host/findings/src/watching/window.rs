@@ -45,17 +45,15 @@ struct Delivery<'r> {
     novelty: Option<Novelty>,
     /// Whether the round may have rows that arrived long before it.
     has_backlog: bool,
+    /// Rows of a backlog that are dated ahead, up to this date, have arrived before an edit.
+    known_until: Option<Timestamp>,
     skew: Skew,
 }
 
 impl Delivery<'_> {
     /// Returns the watch's time of a row with this date. A row that is dated ahead counts at its arrival.
     fn time_of(&self, date: Timestamp) -> Timestamp {
-        self.skew.to_own(if self.is_ahead(date) { self.round.started } else { date })
-    }
-
-    fn is_ahead(&self, date: Timestamp) -> bool {
-        date > self.round.ended + CLOCK_TOLERANCE
+        self.skew.to_own(if self.round.is_ahead(date) { self.round.started } else { date })
     }
 
     fn times(&self) -> impl Iterator<Item = Timestamp> {
@@ -64,13 +62,13 @@ impl Delivery<'_> {
 
     /// Returns the rows in the watch's time. Rows that are dated ahead keep their order, one nanosecond apart.
     fn in_own_time(&self) -> Observed {
-        let mut ahead: Vec<Timestamp> = self.rows.times().filter(|date| self.is_ahead(*date)).collect();
+        let mut ahead: Vec<Timestamp> = self.rows.times().filter(|date| self.round.is_ahead(*date)).collect();
         ahead.sort_unstable();
         let observation = map_rows(&self.rows.observation, |_, date, _| {
             let later = ahead.len() - ahead.partition_point(|other| *other <= date);
-            match (self.is_ahead(date), later) {
+            match (self.round.is_ahead(date), later) {
+                (true, _) if self.has_backlog && (later > 0 || Some(date) <= self.known_until) => None,
                 (false, _) | (true, 0) => Some(self.time_of(date)),
-                (true, _) if self.has_backlog => None,
                 (true, _) => Some(self.time_of(date) - TimeSpan::from_nanos(later as u64)),
             }
         });
@@ -86,6 +84,7 @@ impl Window {
         cursors: &Cursors,
         timeline: &Timeline,
         settled: Option<Timestamp>,
+        ahead_at_edit: &BTreeMap<String, Timestamp>,
     ) -> Self {
         let compares_readings = !plan.falsification.axioms.is_empty()
             || plan.requirements.iter().any(|asked| asked.agree_within().is_some());
@@ -95,7 +94,7 @@ impl Window {
         let deliveries_from = |step: &str, own, from: Timestamp| {
             let from = timeline.skew.to_calendar(from - lead);
             let own = if timeline.has_steps() { own } else { latest_rounds(own, from, compared) };
-            deliveries(plan, step, own, cursors, timeline)
+            deliveries(plan, step, own, cursors, timeline, ahead_at_edit)
         };
 
         // Each step is read from the settled time on, or from its earliest new row.
@@ -139,7 +138,7 @@ impl Window {
     fn add_step(&mut self, deliveries: &[&Delivery<'_>]) {
         let Some(last) = deliveries.last() else { return };
         let instrument = &last.rows.instrument;
-        let latest = last.rows.times().max().filter(|date| last.is_ahead(*date));
+        let latest = last.rows.times().max().filter(|date| last.round.is_ahead(*date));
         self.clocks.insert(instrument.clone(), latest.map(|date| date.abs_diff(last.round.started)));
 
         let mut rounds: Vec<Observed> = deliveries.iter().map(|one| one.in_own_time()).collect();
@@ -190,10 +189,12 @@ fn deliveries<'r>(
     rounds: &[Round<'r>],
     cursors: &Cursors,
     timeline: &Timeline,
+    ahead_at_edit: &BTreeMap<String, Timestamp>,
 ) -> Vec<Delivery<'r>> {
     let Some(first) = rounds.first() else { return Vec::new() };
     let source = plan.source_of_id(&first.observed.instrument);
     let unjudged = cursors.unjudged(step, rounds);
+    let known_until = ahead_at_edit.get(&first.observed.instrument).copied();
     let first_with_news = cursors.first_with_news(step, rounds, source.is_some_and(Substrate::is_read_once));
     let may_repeat = dates_overlap(rounds.iter().map(|round| round.observed));
     let mut delivered = HashSet::new();
@@ -215,7 +216,7 @@ fn deliveries<'r>(
             None
         };
         let has_backlog = deliveries.is_empty() && source.is_some_and(Substrate::is_read_again);
-        deliveries.push(Delivery { rows, round, novelty, has_backlog, skew });
+        deliveries.push(Delivery { rows, round, novelty, has_backlog, known_until, skew });
     }
     deliveries
 }

@@ -7,9 +7,10 @@ use inquisitor_findings::alarm::{Incident, Pause, Progress, Signature, Standing,
 use inquisitor_findings::finding::{Remark, State, SubjectReason, Verdict};
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::watching::{Conditions, Round, Summary};
+use inquisitor_findings::watching::{Conditions, Round, RoundsByStep, Summary};
 use inquisitor_findings::{Carryover, Clock, Draft, Refill, conclude_running};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Substrate;
 use inquisitor_manifest::spec::{AlarmRule, Allowance, Axiom, Requirement};
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -81,11 +82,16 @@ impl Fridge {
         self.memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
     }
 
-    fn rounds(&self) -> Vec<Round<'_>> {
-        self.kept
-            .iter()
-            .map(|(called, observed)| Round { observed, started: *called, ended: *called })
-            .collect()
+    fn rounds(&self) -> RoundsByStep<'_> {
+        let mut by_step = RoundsByStep::new();
+        for (called, observed) in &self.kept {
+            by_step.entry(&observed.step).or_default().push(Round {
+                observed,
+                started: *called,
+                ended: *called,
+            });
+        }
+        by_step
     }
 
     fn observed(&self) -> Vec<Observed> {
@@ -462,6 +468,27 @@ fn a_dead_sensor_is_silent_although_its_server_repeats_a_row_that_is_dated_ahead
     let mut fridge = Fridge::new(Requirement { max_gap: Some(30 * MINUTE), ..fridge() });
     (0..60).for_each(|minute| fridge.round(minute, &[(120, 5.0)]));
     assert_eq!(fridge.alarms, [(NoData, 30, None)]);
+}
+
+#[test]
+fn a_row_that_is_dated_ahead_does_not_arrive_again_after_an_edit() {
+    let asked = Requirement { max_gap: Some(30 * MINUTE), ..fridge() };
+    let mut fridge = Fridge::new(asked.clone());
+    fridge.plan.substrate = Some(Substrate::File { path: "log.csv".into(), parameters: Default::default() });
+    (0..40).for_each(|minute| fridge.round(minute, &[(120, 5.0)]));
+    let mut fridge = fridge.edited(40, asked, &[]);
+    (40..45).for_each(|minute| fridge.round(minute, &[(120, 5.0)]));
+    fridge.round(45, &[(120, 5.0), (165, 5.0)]);
+    assert_eq!(fridge.alarms, [(NoData, 30, Some(45))]);
+}
+
+#[test]
+fn a_moved_limit_restarts_no_delay_although_the_clock_was_reset() {
+    let mut fridge = Fridge::new(delayed(30)).beginning_at(1000);
+    (1000..1025).for_each(|minute| fridge.round(minute, &[(minute - 1000, 12.0)]));
+    let mut fridge = fridge.edited(1025, Requirement { max: Some(9.0), ..delayed(30) }, &[]);
+    (1025..1035).for_each(|minute| fridge.round(minute, &[(minute - 1000, 12.0)]));
+    assert!(fridge.alarms.iter().any(|(cause, ..)| *cause == Above), "{:?}", fridge.alarms);
 }
 
 #[test]

@@ -9,11 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
+use inquisitor_engine::Depth;
 use inquisitor_findings::finding::{Finding, Silence, State};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::inquiries;
-use super::recent::{self, Depth};
+use super::recent;
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};

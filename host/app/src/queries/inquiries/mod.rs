@@ -181,7 +181,7 @@ pub async fn details<T: Send + 'static>(
     let (link, _) = app.conductor.lineage(&id).await?;
     let show = move |mut inquiry: inquisitor_journal::Inquiry| {
         if let Some((interim, present)) =
-            inquiry.interim.as_mut().zip(present).filter(|(interim, present)| interim.at < present.at)
+            inquiry.interim.as_mut().zip(present).filter(|(interim, present)| interim.at != present.at)
             && let Ok(finding) = serde_json::from_slice(&present.json)
         {
             (interim.finding, interim.at) = (finding, present.at);
@@ -212,7 +212,10 @@ async fn held_device(app: &App, id: &InquiryId) -> Result<Option<HeldDevice>> {
 pub(crate) async fn latest_finding(app: &App, id: &InquiryId) -> Result<Option<StoredFinding>> {
     let stored = app.conductor.finding(id).await?;
     let Some(StoredFinding { interim: true, at, .. }) = stored else { return Ok(stored) };
-    let present = app.execution.engine.present(id, at).await?;
+    if Timestamp::now().abs_diff(at) < TimeSpan::SECOND {
+        return Ok(stored);
+    }
+    let present = app.conductor.present_finding(id).await;
     Ok(present.map(|present| StoredFinding { json: present.json, interim: true, at: present.at }).or(stored))
 }
 

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use inquisitor_api_types::readings::{ReadingExclusion, ReadingItem, ReadingUse, ValueType};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_codec::{MAX_JSON_READINGS, decode_readings};
-use inquisitor_conductor::{Attempted, StoredFinding};
+use inquisitor_conductor::StoredFinding;
+use inquisitor_engine::RecordedRounds;
 use inquisitor_findings::finding::{Exclusion, Finding};
 use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_journal::{AttemptStore as _, StepResult};
@@ -16,10 +17,6 @@ use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use crate::error::{AppError, Result};
 use crate::state::{App, off_thread};
-
-/// The number of attempts that are read in one batch. It must exceed the maximum number of attempts in a
-/// round, or [`Parts::next`] would never get past such a round.
-const SLICE: usize = 50;
 
 /// A filter that selects readings.
 pub(super) struct Selection {
@@ -62,15 +59,12 @@ struct Observed {
     step: Arc<str>,
     instrument: Arc<str>,
     counts: bool,
+    rounds: RecordedRounds,
 }
 
 /// Yields, in order, each [`Part`] whose readings may match the selection. Each part is read on demand.
 pub(super) struct Parts {
-    inquiry: InquiryId,
     steps: VecDeque<Observed>,
-    /// The next round to read from the first step in `steps`.
-    round: u32,
-    ready: VecDeque<Part>,
 }
 
 impl Parts {
@@ -86,63 +80,55 @@ impl Parts {
                 step: step.name.as_str().into(),
                 instrument: instrument.as_str().into(),
                 counts: *counts,
+                rounds: RecordedRounds::new(inquiry, position, if position == from.0 { from.1 } else { 0 }),
             })
         });
-        let steps: VecDeque<Observed> = steps.collect();
-        let is_first = steps.front().is_some_and(|first| first.position == from.0);
-        let round = if is_first { from.1 } else { 0 };
-        Self { inquiry: inquiry.to_owned(), steps, round, ready: VecDeque::new() }
+        Self { steps: steps.collect() }
     }
 
     pub(super) async fn next(&mut self, app: &App) -> Result<Option<Part>> {
-        while self.ready.is_empty() && !self.steps.is_empty() {
-            self.read_slice(app).await?;
+        while let Some(step) = self.steps.front_mut() {
+            if let Some(part) = step.next_part(app).await? {
+                return Ok(Some(part));
+            }
+            self.steps.pop_front();
         }
-        Ok(self.ready.pop_front())
+        Ok(None)
     }
 
     /// The position of the next step, and all its parts.
     pub(super) async fn next_step(&mut self, app: &App) -> Result<Option<(usize, Vec<Part>)>> {
-        let Some(position) = self.steps.front().map(|step| step.position) else { return Ok(None) };
-        while self.steps.front().is_some_and(|step| step.position == position) {
-            self.read_slice(app).await?;
+        let Some(mut step) = self.steps.pop_front() else { return Ok(None) };
+        let mut parts = Vec::new();
+        while let Some(part) = step.next_part(app).await? {
+            parts.push(part);
         }
-        Ok(Some((position, self.ready.drain(..).collect())))
-    }
-
-    async fn read_slice(&mut self, app: &App) -> Result<()> {
-        let Some(step) = self.steps.front() else { return Ok(()) };
-        let rounds = self.round..=u32::MAX;
-        let attempts = app.conductor.attempts(&self.inquiry, step.position, rounds, SLICE, false).await?;
-        let is_cut = attempts.len() == SLICE;
-        // If the batch ended in the middle of a round, read that round again. This yields no duplicates,
-        // because only final attempts have readings.
-        self.round = attempts.last().map_or(0, |last| last.round.saturating_add(last.is_final.into()));
-        self.ready.extend(attempts.into_iter().filter_map(|attempt| part(step, attempt)));
-        if !is_cut {
-            self.steps.pop_front();
-            self.round = 0;
-        }
-        Ok(())
+        Ok(Some((step.position, parts)))
     }
 }
 
-fn part(step: &Observed, attempt: Attempted) -> Option<Part> {
-    let content = match attempt.record.result {
-        StepResult::Inline(observation) => Content::Here(observation),
-        StepResult::Blob { digest, readings, .. } => Content::Blob(digest, readings),
-        StepResult::Failed(_) | StepResult::Skipped { .. } => return None,
-    };
-    Some(Part {
-        position: step.position,
-        round: attempt.round,
-        step: step.step.clone(),
-        instrument: step.instrument.clone(),
-        counts: step.counts,
-        started: attempt.record.started,
-        ended: attempt.record.ended,
-        content,
-    })
+impl Observed {
+    /// Returns the step's next round that has readings.
+    async fn next_part(&mut self, app: &App) -> Result<Option<Part>> {
+        while let Some((round, record)) = self.rounds.next(app.conductor.as_ref()).await? {
+            let content = match record.result {
+                StepResult::Inline(observation) => Content::Here(observation),
+                StepResult::Blob { digest, readings, .. } => Content::Blob(digest, readings),
+                StepResult::Failed(_) | StepResult::Skipped { .. } => continue,
+            };
+            return Ok(Some(Part {
+                position: self.position,
+                round,
+                step: self.step.clone(),
+                instrument: self.instrument.clone(),
+                counts: self.counts,
+                started: record.started,
+                ended: record.ended,
+                content,
+            }));
+        }
+        Ok(None)
+    }
 }
 
 /// Reads the readings of one part, in order.

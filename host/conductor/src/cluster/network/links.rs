@@ -132,7 +132,10 @@ impl Links {
         let malformed = |problem: String| AskError::Malformed { name: to.member.name.clone(), problem };
         let body = wire::encode(&self.head(from, to.id), question.message, question.payload)
             .map_err(|error| malformed(error.to_string()))?;
-        let call = Call::new(question.path).body(body).deadline(question.deadline);
+        let mut call = Call::new(question.path).body(body).deadline(question.deadline);
+        if let Some(bytes) = question.max_reply_bytes {
+            call = call.max_reply_bytes(bytes);
+        }
         let answer: Bytes = self.channel(&to.member)?.call(class, call).await?;
         wire::message(&answer).map_err(malformed)
     }
@@ -176,11 +179,13 @@ pub(crate) struct Question<'a, M> {
     /// Bytes that follow the message.
     pub(crate) payload: &'a [u8],
     pub(crate) deadline: Duration,
+    /// The size limit of the reply, if the default of a [`Call`] is too small.
+    pub(crate) max_reply_bytes: Option<u64>,
 }
 
 impl<'a, M> Question<'a, M> {
     pub(crate) fn new(path: &'static str, message: &'a M, deadline: Duration) -> Self {
-        Self { path, message, payload: &[], deadline }
+        Self { path, message, payload: &[], deadline, max_reply_bytes: None }
     }
 }
 

@@ -143,7 +143,7 @@ impl Peer {
         payload: &[u8],
     ) -> Result<Vote, Unreachable> {
         let deadline = if message.done { INSTALL_DEADLINE } else { PIECE_DEADLINE };
-        let question = Question { path: wire::SNAPSHOT, message, payload, deadline };
+        let question = Question { payload, ..Question::new(wire::SNAPSHOT, message, deadline) };
         let answer = links.ask(self.from, &self.to, Class::Bulk, &question).await;
         answer.map(|SnapshotReply::Taken(vote)| vote).map_err(|error| Unreachable::new(&error))
     }

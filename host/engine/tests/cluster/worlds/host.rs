@@ -1,187 +1,65 @@
 //! Lets the real engine watch a world, and notes what it shows.
 
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, Weak};
 
-use async_trait::async_trait;
-use inquisitor_engine::{Drive, Engine, Revisions, SeriesReader};
+use inquisitor_engine::{Drive, Engine, ImportedChunk, Revisions, SeriesReader, imported_chunk};
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_findings::alarm::{Alarm, AlarmCause, Pause, Signature};
-use inquisitor_findings::finding::{State, Verdict};
-use inquisitor_findings::reading::{Observation, Series};
-use inquisitor_journal::events::{Event as Emitted, Observer};
-use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
+use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_findings::reading;
+use inquisitor_journal::execution::{Executors as _, Offer};
 use inquisitor_journal::lineage::{Chunks, LineageChange, Takeover};
-use inquisitor_journal::{
-    Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Route, StepRecord, StepResult,
-};
-use inquisitor_manifest::plan::{Action, Plan};
-use inquisitor_manifest::spec::Substrate;
+use inquisitor_journal::{AttemptStore as _, Command, Journal as _, LineageStore as _, PresentSource as _};
 use inquisitor_runtime::Runtime;
-use inquisitor_values::{Digest, Failure, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 use tokio::time::Instant;
 
+use super::manifest::{NEIGHBOUR, PROBE, plan};
 use super::oracle::{Alarms, Look, Observed, Record};
-use super::world::{END, Event, MAX_GAP, MINUTE, Row, START, World};
+use super::surroundings::{Surroundings, fridge, shows_ok};
+use super::world::{END, Event, MINUTE, Row, START, World};
 use crate::bridge::Bridge;
 use crate::support::submit;
 
 /// The second of each minute at which the host is looked at. No round runs then.
 const LOOKS_AT: i64 = 50;
-
-/// The world as the engine meets it: its calendar, its instrument, and the observer of its states.
-struct Surroundings {
-    world: Arc<World>,
-    plan: Plan,
-    start: Instant,
-    journal: Arc<Bridge>,
-    /// The inquiry that the latest edit has made.
-    newest: Mutex<InquiryId>,
-    fetched: Mutex<Vec<(i64, Row)>>,
-    shows_ok: AtomicBool,
-}
-
-impl Surroundings {
-    fn time(&self) -> i64 {
-        self.start.elapsed().as_secs() as i64
-    }
-
-    fn calendar(&self) -> Timestamp {
-        // A real clock that is set back never shows the same nanosecond twice, so this one drifts a little.
-        let drift = self.start.elapsed().as_secs();
-        let within_second = Duration::from_nanos(u64::from(self.start.elapsed().subsec_nanos()) + drift);
-        Timestamp::from_secs(self.world.calendar(self.time())) + within_second.into()
-    }
-
-    async fn until(&self, time: i64) {
-        tokio::time::sleep_until(self.start + Duration::from_secs(time as u64)).await;
-    }
-
-    /// Returns the rows of a round, or `None` if the fridge does not answer a poll.
-    async fn fetch(&self, assignment: &Assignment) -> Option<Vec<Row>> {
-        let time = self.time();
-        let mut rows = Vec::new();
-        if self.world.is_polled {
-            if self.world.fault_at(time).is_some() {
-                return None;
-            }
-            rows.push(Row {
-                taken: time,
-                date: self.world.calendar(time),
-                value: self.world.temperature(time),
-            });
-        } else {
-            let lines = self.journal.pushed(&assignment.inquiry, assignment.step).await.unwrap().concat();
-            for line in String::from_utf8(lines).unwrap().lines() {
-                let (taken, date, value) = serde_json::from_str(line).unwrap();
-                rows.push(Row { taken, date, value });
-            }
-        }
-        self.fetched.lock().unwrap().extend(rows.iter().map(|row| (time, *row)));
-        Some(rows)
-    }
-
-    /// Pushes the sender's requests. Each also has a row of another sensor, which has no route.
-    async fn push(&self) {
-        let observing = self.plan.steps.iter().position(|step| self.plan.only_reads_pushed_rows(step));
-        let Some(step) = observing else { return };
-        for request in self.world.pushes().chunk_by(|a, b| a.0 == b.0) {
-            self.until(request[0].0).await;
-            let mut rows = "another sensor\n".to_owned();
-            for (_, row) in request {
-                rows += &format!("[{}, {}, {:?}]\n", row.taken, row.date, row.value);
-            }
-            let route = Route { steps: vec![step as u32], lines: (1..=request.len() as u32).collect() };
-            let inquiry = self.newest.lock().unwrap().clone();
-            let push = Command::Push { inquiry, rows, routes: Some(vec![route]), at: self.calendar() };
-            assert_eq!(self.journal.propose(push).await.unwrap(), Applied::Done);
-        }
-    }
-
-    fn observation(&self, rows: &[Row]) -> Observation {
-        if rows.is_empty() {
-            return Observation::default();
-        }
-        let dates = rows.iter().map(|row| Timestamp::from_secs(row.date));
-        let series = Series {
-            quantity: "t".into(),
-            unit: "Cel".into(),
-            times: if self.world.is_polled { Vec::new() } else { dates.collect() },
-            values: rows.iter().map(|row| row.value).collect(),
-            uncertainties: vec![0.1],
-            confidence: 1.0,
-            attributes: Default::default(),
-        };
-        Observation { readings: Vec::new(), series: vec![series] }
-    }
-}
-
-#[async_trait]
-impl Executor for Surroundings {
-    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
-        let mut result = StepResult::Inline(Observation::default());
-        if matches!(self.plan.steps[assignment.step].action, Action::Observe { .. }) {
-            result = match self.fetch(assignment).await {
-                Some(rows) => StepResult::Inline(self.observation(&rows)),
-                None => StepResult::Failed(Failure::Failed { message: "no answer".to_owned() }),
-            };
-        }
-        Ok(StepRecord::without_call(result, self.calendar(), self.calendar()))
-    }
-}
-
-impl Observer for Surroundings {
-    fn event(&self, _: &InquiryId, event: Emitted) {
-        if let Emitted::StateChanged(subject) = event {
-            self.shows_ok.store(subject.present.state == State::Ok, Ordering::Relaxed);
-        }
-    }
-}
-
-fn plan(world: &World, blob: &Digest) -> Plan {
-    let alarm =
-        if world.delay > 0 { format!(", alarm: {{ delay: {}s }}", world.delay) } else { String::new() };
-    let mut sections = format!(
-        "requirements: [{{ id: cold, quantity: t, unit: Cel, min: 2, max: 8, max_gap: {MAX_GAP}s{alarm} }}]\n\
-         alarms: {{}}\nexecution: {{ history: 32 }}\n"
-    );
-    if world.has_periods {
-        sections += "period: day\ntime_zone: UTC\nreporting: { artifacts: [{ type: executive_summary }] }";
-    }
-    let mut plan = inquisitor_testing::plan(", probeInterval: 1min", &sections);
-    plan.manifest_id = format!("world-{}", world.seed);
-    for instrument in plan.instruments.values_mut() {
-        instrument.digest.clone_from(blob);
-        if !world.is_polled {
-            instrument.plugin = "table".to_owned();
-            instrument.source = Some(Substrate::Push { parameters: Default::default() });
-        }
-    }
-    plan
-}
+/// The time between two requests of a reader.
+const READS_EVERY: i64 = 7 * MINUTE;
 
 struct Host {
     surroundings: Arc<Surroundings>,
     journal: Arc<Bridge>,
     sandbox: Runtime,
     blob: Digest,
+    /// The engine of the member that leads.
+    leader: Mutex<Weak<Engine>>,
 }
 
 impl Host {
-    fn engine(&self) -> Engine {
+    fn start_engine(&self) -> Arc<Engine> {
+        let Bridge { real, member, .. } = self.journal.as_ref();
+        let journal = Arc::new(Bridge {
+            real: real.clone(),
+            member: member.clone(),
+            wiretap: Some(self.surroundings.clone()),
+        });
         let config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new("a") };
-        let executor = LocalExecutor::new(self.journal.clone(), self.sandbox.clone(), Arc::default(), config);
+        let executor = LocalExecutor::new(journal.clone(), self.sandbox.clone(), Arc::default(), config);
         let surroundings = self.surroundings.clone();
         let engine =
-            Engine::simulated(self.journal.clone(), Arc::new(executor), move || surroundings.calendar());
+            Arc::new(Engine::simulated(journal, Arc::new(executor), move || surroundings.calendar()));
         engine.pool().offer("fridge", self.surroundings.clone(), Offer { slots: 10, busy: 0 });
+        *self.leader.lock().unwrap() = Arc::downgrade(&engine);
         engine
     }
 
     async fn submit(&self, predecessor: Option<&InquiryId>) -> InquiryId {
-        let id = format!("{}-{}", self.surroundings.plan.manifest_id, self.surroundings.time());
-        let mut submission = submit(&id, &self.blob, self.surroundings.plan.clone());
+        let world = &self.surroundings.world;
+        let time = self.surroundings.time();
+        let edits = world.events.iter().filter(|(at, event)| *at <= time && *event == Event::Edit).count();
+        let id = format!("{}-{time}", self.surroundings.plan.manifest_id);
+        let mut submission = submit(&id, &self.blob, plan(world, &self.blob, edits));
         if let Command::Submit { at, takeover, .. } = &mut submission {
             *at = self.surroundings.calendar();
             *takeover = predecessor.map(|id| Takeover { predecessor: id.clone(), changes: Vec::new() });
@@ -189,6 +67,34 @@ impl Host {
         self.journal.propose(submission).await.unwrap();
         *self.surroundings.newest.lock().unwrap() = InquiryId::new(&id);
         InquiryId::new(id)
+    }
+
+    /// Imports ten warm readings of the day before, twice.
+    async fn import(&self) {
+        let Some(time) = self.surroundings.world.import else { return };
+        self.surroundings.until(time).await;
+        let rows = Vec::from_iter((-1500..-1490).map(|minute| Row {
+            taken: minute * MINUTE,
+            date: START + minute * MINUTE,
+            value: 21.0,
+        }));
+        for _ in 0..2 {
+            let inquiry = self.surroundings.newest.lock().unwrap().clone();
+            let observed = reading::Observed {
+                instrument: PROBE.to_owned(),
+                step: "import".to_owned(),
+                time: Timestamp::from_secs(START),
+                observation: self.surroundings.observation(PROBE, &rows),
+            };
+            if let ImportedChunk::New(chunk) =
+                imported_chunk(self.journal.as_ref(), &inquiry, observed).await.unwrap()
+            {
+                let change =
+                    LineageChange::Import { instrument: PROBE.to_owned(), file: "old.csv".to_owned(), chunk };
+                let import = Command::Lineage { inquiry, change, at: self.surroundings.calendar() };
+                self.journal.propose(import).await.unwrap();
+            }
+        }
     }
 
     async fn plan_pause(&self, id: &InquiryId) {
@@ -205,9 +111,9 @@ impl Host {
         self.journal.propose(Command::Lineage { inquiry: id.clone(), change, at }).await.unwrap();
     }
 
-    /// Drives the watch through the world's edits, restarts and crashes. Never returns.
+    /// Drives the watch through the world's edits, restarts, crashes and lost leaders. Never returns.
     async fn live(&self, mut id: InquiryId) {
-        let mut engine = self.engine();
+        let mut engine = self.start_engine();
         for &(time, event) in &self.surroundings.world.events {
             let drive = Drive::continuous();
             let driven = engine.drive(&id, self.surroundings.clone(), drive.clone());
@@ -221,10 +127,17 @@ impl Host {
                     }
                     Event::Restart { .. } => drive.hand_back.cancel(),
                     Event::Crash { .. } => {}
+                    Event::LostLeader { commands, seconds } => {
+                        *self.surroundings.answers_left.lock().unwrap() = Some(commands);
+                        tokio::select! {
+                            () = self.surroundings.leader_died.notified() => {}
+                            () = self.surroundings.until(time + seconds - 2) => {}
+                        }
+                    }
                 }
                 id.clone()
             };
-            id = if matches!(event, Event::Crash { .. }) {
+            id = if matches!(event, Event::Crash { .. } | Event::LostLeader { .. }) {
                 tokio::select! {
                     ended = driven => panic!("the watch has ended: {ended:?}"),
                     next = happen => next,
@@ -234,10 +147,15 @@ impl Host {
                 ended.unwrap();
                 next
             };
-            if let Event::Restart { seconds } | Event::Crash { seconds } = event {
-                engine = self.engine();
-                self.surroundings.until(time + seconds).await;
+            *self.surroundings.answers_left.lock().unwrap() = None;
+            match event {
+                Event::Edit => continue,
+                Event::LostLeader { .. } => self.surroundings.until(self.surroundings.time() + 2).await,
+                Event::Restart { seconds } | Event::Crash { seconds } => {
+                    self.surroundings.until(time + seconds).await;
+                }
             }
+            engine = self.start_engine();
         }
         let ended = engine.drive(&id, self.surroundings.clone(), Drive::continuous()).await;
         panic!("the watch has ended: {ended:?}");
@@ -249,26 +167,44 @@ impl Host {
         let id = self.surroundings.newest.lock().unwrap().clone();
         let always = Timestamp::MIN..Timestamp::MAX;
         let revisions = Revisions::of(journal, &id, &always).await.unwrap();
-        let reader =
-            SeriesReader::open(journal, &revisions, Chunks::Touching(always.clone()), None).await.unwrap();
+        let reader = SeriesReader::open(journal, &revisions, Chunks::Touching(always.clone()), Some(PROBE))
+            .await
+            .unwrap();
         let series = reader.read(journal, always, u64::MAX).await.unwrap();
         let finding = journal.inquiry(&id).await.unwrap().unwrap().interim.unwrap().finding;
+        let (imported, measured): (Vec<_>, Vec<_>) =
+            series.entries().partition(|entry| entry.shape.is_imported());
         Record {
-            series: series
-                .entries()
+            series: measured
+                .iter()
                 .map(|entry| (entry.time.as_secs(), entry.value.as_f64().unwrap()))
                 .collect(),
+            imported: imported.len(),
             is_verified: finding.verdict == Verdict::Verified,
             is_falsified: finding.verdict == Verdict::Falsified,
-            gaps: finding.requirements[0].subjects[0].gap_count,
+            gaps: fridge(&finding).gap_count,
         }
+    }
+
+    /// Returns whether the present finding shows OK. Returns `None` if the leader does not answer.
+    async fn read_present(&self) -> Option<bool> {
+        let engine = self.leader.lock().unwrap().upgrade()?;
+        let id = self.surroundings.newest.lock().unwrap().clone();
+        let finding: Finding = serde_json::from_slice(&engine.present(&id).await?.json).unwrap();
+        Some(shows_ok(&finding))
     }
 
     async fn look(&self, id: &InquiryId) -> Vec<Look> {
         let mut looks = Vec::new();
         for time in (LOOKS_AT..END).step_by(MINUTE as usize) {
             self.surroundings.until(time).await;
+            let mut present_is_ok = None;
+            if self.surroundings.world.has_reader && time % READS_EVERY == LOOKS_AT {
+                present_is_ok = self.read_present().await;
+            }
             let (alarms, _) = self.journal.log(id, Timestamp::MIN, Timestamp::MAX).await.unwrap();
+            let (of_neighbour, alarms): (Vec<Alarm>, Vec<Alarm>) =
+                alarms.into_iter().partition(|alarm| alarm.incident.topic.subject == NEIGHBOUR);
             let (silences, excursions): (Vec<Alarm>, _) =
                 alarms.into_iter().partition(|alarm| alarm.incident.topic.cause == AlarmCause::NoData);
             let count = |alarms: &[Alarm]| Alarms {
@@ -281,7 +217,10 @@ impl Host {
             }
             looks.push(Look {
                 time,
-                shows_ok: self.surroundings.shows_ok.load(Ordering::Relaxed),
+                shows_ok: present_is_ok.unwrap_or(self.surroundings.shows_ok.load(Ordering::Relaxed)),
+                blames_neighbour: of_neighbour
+                    .iter()
+                    .any(|alarm| alarm.incident.topic.cause != AlarmCause::NoData),
                 excursions: count(&excursions),
                 silences: count(&silences),
                 closed_until: closed.map_or(0, |(_, until)| until.as_secs()),
@@ -299,22 +238,14 @@ pub(super) async fn watch(
     start: Instant,
 ) -> Observed {
     let blob = journal.put_blob(b"manifest and component".to_vec()).await.unwrap();
-    let surroundings = Arc::new(Surroundings {
-        plan: plan(&world, &blob),
-        journal: journal.clone(),
-        newest: Mutex::new(InquiryId::new("")),
-        world,
-        start,
-        fetched: Mutex::default(),
-        shows_ok: AtomicBool::new(false),
-    });
-    let host = Host { surroundings, journal, sandbox, blob };
+    let plan = plan(&world, &blob, 0);
+    let surroundings = Arc::new(Surroundings::new(world, plan, journal.clone(), start));
+    let host = Host { surroundings, journal, sandbox, blob, leader: Mutex::default() };
     let id = host.submit(None).await;
     host.plan_pause(&id).await;
     let looks = tokio::select! {
-        (looks, ()) = async { tokio::join!(host.look(&id), host.surroundings.push()) } => looks,
+        (looks, (), ()) = async { tokio::join!(host.look(&id), host.surroundings.push(), host.import()) } => looks,
         () = host.live(id.clone()) => unreachable!(),
     };
-    let fetched = host.surroundings.fetched.lock().unwrap().clone();
-    Observed { fetched, looks, record: host.record().await }
+    Observed { fetched: host.surroundings.fetched(), looks, record: host.record().await }
 }

@@ -1,12 +1,14 @@
 //! A seeded hunt for missed alarms, false alarms and wrong states.
 //!
-//! A seed makes up a world: a fridge that is warm at times, its sender, the clocks, and what happens to the host. The
+//! A seed makes up a world: a fridge that is warm at times, its probes, their sender, the clocks, and what happens to the host. The
 //! real engine and a real conductor watch that world in simulated time. An oracle then checks what they showed.
 //!
 //! `INQUISITOR_SEEDS=100..200` chooses other seeds. A failure prints the story of its world.
 
 mod host;
+mod manifest;
 mod oracle;
+mod surroundings;
 mod world;
 
 use std::ops::Range;
@@ -28,7 +30,7 @@ fn breaches(seeds: &[u64], sandbox: &Runtime) -> Vec<String> {
     let folder = tempfile::tempdir().unwrap();
     let real = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let member = Arc::new(real.block_on(open(folder.path())));
-    let journal = Arc::new(Bridge { real: real.handle().clone(), member });
+    let journal = Arc::new(Bridge { real: real.handle().clone(), member, wiretap: None });
     let paused =
         tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
     let worlds: Vec<Arc<World>> = seeds.iter().map(|seed| Arc::new(World::new(*seed))).collect();

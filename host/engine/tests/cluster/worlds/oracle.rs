@@ -4,7 +4,9 @@
 use std::fmt;
 use std::ops::RangeInclusive;
 
-use super::world::{END, Event, MAX_GAP, MINUTE, Row, START, SenderFault, World, clock};
+use super::world::{
+    Delivery, END, Event, GLITCH, MAX_GAP, MINUTE, Order, Probes, Row, START, SenderFault, World, clock,
+};
 
 /// How long the host may take to react. It reads once a minute, and is looked at once a minute.
 const REACTION: i64 = 2 * MINUTE;
@@ -14,6 +16,8 @@ const REACTION: i64 = 2 * MINUTE;
 pub(super) struct Look {
     pub(super) time: i64,
     pub(super) shows_ok: bool,
+    /// Whether the second fridge, which is always fine, has had an alarm about an excursion.
+    pub(super) blames_neighbour: bool,
     pub(super) excursions: Alarms,
     pub(super) silences: Alarms,
     /// The end of the latest closed period, in seconds since the Unix epoch.
@@ -28,7 +32,7 @@ pub(super) struct Alarms {
 
 #[derive(Default)]
 pub(super) struct Observed {
-    /// Each row that the host fetched, with the time of that.
+    /// Each row that the host recorded, with the time at which it first fetched the row.
     pub(super) fetched: Vec<(i64, Row)>,
     pub(super) looks: Vec<Look>,
     pub(super) record: Record,
@@ -39,6 +43,8 @@ pub(super) struct Observed {
 pub(super) struct Record {
     /// The date and the value of each reading.
     pub(super) series: Vec<(i64, f64)>,
+    /// The number of imported readings.
+    pub(super) imported: usize,
     /// The verdict and the number of gaps since the last edit.
     pub(super) is_verified: bool,
     pub(super) is_falsified: bool,
@@ -66,16 +72,15 @@ type Checked = Result<(), String>;
 /// Returns the first rule that the host broke.
 pub(super) fn check(world: &World, observed: &Observed) -> Checked {
     let mut readings = Vec::new();
-    for (index, (arrived, row)) in observed.fetched.iter().enumerate() {
-        if observed.fetched[..index].iter().all(|(_, earlier)| earlier != row) {
-            let age = (world.calendar(*arrived) - row.date).max(0);
-            readings.push(Reading {
-                taken: row.taken,
-                arrived: *arrived,
-                counts_at: arrived - age,
-                is_warm: row.value > 8.0,
-            });
-        }
+    // A reading that an axiom excludes is a missing one.
+    for (arrived, row) in observed.fetched.iter().filter(|(_, row)| row.value != GLITCH) {
+        let age = (world.calendar(*arrived) - row.date).max(0);
+        readings.push(Reading {
+            taken: row.taken,
+            arrived: *arrived,
+            counts_at: arrived - age,
+            is_warm: row.value > 8.0,
+        });
     }
     let oracle = Oracle { world, readings, looks: &observed.looks };
     oracle.each_excursion_is_told()?;
@@ -93,6 +98,7 @@ pub(super) fn check(world: &World, observed: &Observed) -> Checked {
             Oracle::an_alarm_of_an_excursion_has_a_cause,
             Oracle::an_alarm_of_a_silence_has_a_cause,
             Oracle::no_period_closes_early,
+            Oracle::a_fine_fridge_is_not_blamed,
         ];
         for rule in rules {
             rule(&oracle, &pair[0], &pair[1])
@@ -126,15 +132,9 @@ impl Oracle<'_> {
 
     /// Returns how long the host was down in restarts that touch these times.
     fn downtime(&self, times: RangeInclusive<i64>) -> i64 {
-        let down = self.world.events.iter().map(|(at, event)| match event {
-            Event::Restart { seconds } | Event::Crash { seconds }
-                if *at <= *times.end() && at + seconds >= *times.start() =>
-            {
-                *seconds
-            }
-            _ => 0,
-        });
-        down.sum()
+        let touches =
+            |(at, event): &&(i64, Event)| *at <= *times.end() && at + event.downtime() >= *times.start();
+        self.world.events.iter().filter(touches).map(|(_, event)| event.downtime()).sum()
     }
 
     fn is_paused(&self, times: RangeInclusive<i64>) -> bool {
@@ -203,11 +203,22 @@ impl Oracle<'_> {
     }
 
     fn each_pushed_row_is_read(&self) -> Checked {
-        for (pushed, row) in self.world.pushes() {
-            let due = pushed + REACTION + self.downtime(pushed..=pushed + REACTION);
+        if self.world.delivery == Delivery::Polled {
+            return Ok(());
+        }
+        for (pushed, row) in self.world.pushes().into_iter().filter(|(_, row)| row.value != GLITCH) {
+            let readable = match self.world.fault_at(pushed + MINUTE) {
+                Some((during, SenderFault::Buffers { order: Order::AtOnce, .. }))
+                    if self.world.delivery != Delivery::Pushed =>
+                {
+                    during.end
+                }
+                _ => pushed,
+            };
+            let due = readable + REACTION + self.downtime(readable..=readable + REACTION);
             let is_read = self.arrived_in(0..=due).any(|one| one.taken == row.taken);
             let breach = format!("The row that was pushed at {} was not read in time.", clock(pushed));
-            demand(is_read || due > END || self.world.is_polled, &breach)?;
+            demand(is_read || due > END, &breach)?;
         }
         Ok(())
     }
@@ -222,7 +233,8 @@ impl Oracle<'_> {
                 &format!("The row that arrived at {} is stored {times} times.", clock(*arrived)),
             )?;
         }
-        Ok(())
+        let imported = if self.world.import.is_some() { 10 } else { 0 };
+        demand(observed.record.imported == imported, "The imported rows are not stored once.")
     }
 
     /// A late row fills its gap, and counts in the verdict.
@@ -244,7 +256,9 @@ impl Oracle<'_> {
         demand(!record.is_verified || gaps == 0, "The verdict is VERIFIED although there is a gap.")?;
         // The first reading may also end a gap, which began before the edit.
         let may_begin_with_gap = own[0].taken > MAX_GAP;
-        let expected = gaps..=gaps + usize::from(may_begin_with_gap);
+        // The host's clock drifts, so two polls that are exactly `max_gap` apart may have a gap too.
+        let borderline = own.windows(2).filter(|pair| pair[1].taken - pair[0].taken == MAX_GAP).count();
+        let expected = gaps..=gaps + borderline + usize::from(may_begin_with_gap);
         demand(
             expected.contains(&record.gaps),
             &format!("The finding has {} gaps, and the readings {gaps}.", record.gaps),
@@ -315,6 +329,15 @@ impl Oracle<'_> {
         if look.excursions.so_far == before.excursions.so_far {
             return Ok(());
         }
+        // A sender whose clock was set back writes over earlier rows. Until all three probes have done so, the liar's
+        // new row agrees with the old rows of the others.
+        let is_set_back =
+            |time| matches!(self.world.fault_at(time), Some((_, SenderFault::Clock { offset: ..0 })));
+        if self.world.probes == Probes::ThreeWithLiar
+            && (is_set_back(before.time) || is_set_back(before.time - MINUTE))
+        {
+            return Ok(());
+        }
         // A gap does not restart the delay, and the excursion may have begun up to a `max_gap` before its first reading.
         let has_lasted = |warm: &Reading| {
             let run = self.run_around(warm, |_, _| true);
@@ -331,6 +354,10 @@ impl Oracle<'_> {
         let has_lasted =
             (before.time..=look.time).any(|time| self.silent_for(time) >= self.longest_silence() - 1);
         demand(has_lasted, "an alarm has opened without a silence")
+    }
+
+    fn a_fine_fridge_is_not_blamed(&self, _: &Look, look: &Look) -> Checked {
+        demand(!look.blames_neighbour, "the fridge that is fine has an alarm")
     }
 
     fn no_period_closes_early(&self, _: &Look, look: &Look) -> Checked {

@@ -12,6 +12,30 @@ pub(super) const MAX_GAP: i64 = 5 * MINUTE;
 /// The calendar time at which the watch begins, two hours before midnight in UTC.
 pub(super) const START: i64 = 1_800_050_400;
 
+/// What a probe shows when its cable is loose. An axiom excludes this value.
+pub(super) const GLITCH: f64 = 850.0;
+
+/// How the readings reach the host.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Delivery {
+    /// The host asks the fridge each minute.
+    Polled,
+    /// A sender pushes a row each minute.
+    Pushed,
+    /// A sender appends its rows to a log, whose last rows the host reads each minute. The log begins with warm rows
+    /// from before the watch.
+    Logged { rows: usize },
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Probes {
+    One,
+    /// The same sender also serves a second fridge, which is always fine.
+    WithNeighbour,
+    /// The consensus of three probes is watched. The third probe always shows the opposite of the truth.
+    ThreeWithLiar,
+}
+
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) enum SenderFault {
     /// The sender takes no readings.
@@ -40,8 +64,28 @@ pub(super) enum Order {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) enum Event {
     Edit,
-    Restart { seconds: i64 },
-    Crash { seconds: i64 },
+    Restart {
+        seconds: i64,
+    },
+    Crash {
+        seconds: i64,
+    },
+    /// The leader dies in the middle of its work, as it proposes a command, after this many others. If it proposes
+    /// too few, it dies after `seconds`. Another member takes over at once.
+    LostLeader {
+        commands: usize,
+        seconds: i64,
+    },
+}
+
+impl Event {
+    /// Returns the longest time for which the event may keep the host from watching.
+    pub(super) fn downtime(self) -> i64 {
+        match self {
+            Self::Edit => 0,
+            Self::Restart { seconds } | Self::Crash { seconds } | Self::LostLeader { seconds, .. } => seconds,
+        }
+    }
 }
 
 /// A row as the sender has dated it.
@@ -55,8 +99,10 @@ pub(super) struct Row {
 #[derive(Debug)]
 pub(super) struct World {
     pub(super) seed: u64,
-    /// Whether the host polls the fridge. Otherwise a sender pushes a row each minute.
-    pub(super) is_polled: bool,
+    pub(super) delivery: Delivery,
+    pub(super) probes: Probes,
+    /// Whether every seventh reading is a [`GLITCH`].
+    pub(super) has_glitches: bool,
     pub(super) has_periods: bool,
     /// The alarm's delay, which may be zero.
     pub(super) delay: i64,
@@ -66,6 +112,12 @@ pub(super) struct World {
     pub(super) wrong_clock: Vec<(Range<i64>, i64)>,
     pub(super) events: Vec<(i64, Event)>,
     pub(super) pause: Option<Range<i64>>,
+    /// Whether each edit moves the upper limit, from 8 to 9 °C or back.
+    pub(super) edits_move_limit: bool,
+    /// When somebody imports a warm day from before the watch.
+    pub(super) import: Option<i64>,
+    /// Whether somebody asks for the present finding now and then.
+    pub(super) has_reader: bool,
 }
 
 struct Dice(u64);
@@ -155,11 +207,46 @@ impl World {
         }
         let pause =
             if wrong_clock.is_empty() && dice.below(3) == 0 { dice.times(1, 20, 0).pop() } else { None };
-        Self { seed, is_polled, has_periods, delay, warm, faults, wrong_clock, events, pause }
+        for (_, event) in &mut events {
+            if *event != Event::Edit && dice.below(2) == 0 {
+                *event = Event::LostLeader { commands: dice.below(5) as usize, seconds: MINUTE };
+            }
+        }
+        let logged = Delivery::Logged { rows: dice.one_of(&[60, 1000]) };
+        let delivery = if is_polled {
+            Delivery::Polled
+        } else {
+            dice.one_of(&[Delivery::Pushed, Delivery::Pushed, logged])
+        };
+        Self {
+            seed,
+            delivery,
+            probes: dice.one_of(&[
+                Probes::One,
+                Probes::One,
+                Probes::One,
+                Probes::WithNeighbour,
+                Probes::ThreeWithLiar,
+            ]),
+            has_glitches: dice.below(4) == 0,
+            has_periods,
+            delay,
+            warm,
+            faults,
+            wrong_clock,
+            events,
+            pause,
+            edits_move_limit: dice.below(2) == 0,
+            import: if dice.below(4) == 0 { Some(dice.below(QUIET)) } else { None },
+            has_reader: dice.below(3) == 0,
+        }
     }
 
-    /// Returns the fridge's temperature. Its limits are 2 to 8 °C.
+    /// Returns what an honest probe in the fridge shows. The fridge's limits are 2 to 8 °C.
     pub(super) fn temperature(&self, time: i64) -> f64 {
+        if self.has_glitches && time / MINUTE % 7 == 3 {
+            return GLITCH;
+        }
         let base = if self.warm.iter().any(|warm| warm.contains(&time)) { 20.0 } else { 5.0 };
         base + (time / MINUTE) as f64 / 1000.0
     }
@@ -204,6 +291,23 @@ impl World {
         pushes.sort_by_key(|(arrives, _)| *arrives);
         pushes
     }
+
+    /// Returns the last rows of the log. Returns `None` if the log cannot be read.
+    pub(super) fn log(&self, time: i64, most: usize) -> Option<Vec<Row>> {
+        let backlog = (-3 * HOUR..-170 * MINUTE).step_by(MINUTE as usize);
+        let mut rows: Vec<Row> =
+            backlog.map(|taken| Row { taken, date: START + taken, value: 20.0 }).collect();
+        for (appended, row) in self.pushes() {
+            if appended <= time && !rows.contains(&row) {
+                rows.push(row);
+            }
+        }
+        match self.fault_at(time) {
+            Some((_, SenderFault::Buffers { order: Order::AtOnce, rows: 4 })) => Some(Vec::new()),
+            Some((_, SenderFault::Buffers { order: Order::AtOnce, .. })) => None,
+            _ => Some(rows.split_off(rows.len().saturating_sub(most))),
+        }
+    }
 }
 
 /// Writes a time as minutes and seconds.
@@ -213,9 +317,24 @@ pub(super) fn clock(time: i64) -> String {
 
 impl fmt::Display for World {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let sender = if self.is_polled { "polled" } else { "pushed" };
-        let periods = if self.has_periods { ", with periods" } else { "" };
-        writeln!(formatter, "seed {}: {sender}, with a delay of {}{periods}", self.seed, clock(self.delay))?;
+        write!(
+            formatter,
+            "seed {}: {:?}, {:?}, a delay of {}",
+            self.seed,
+            self.delivery,
+            self.probes,
+            clock(self.delay)
+        )?;
+        let traits = [
+            (self.has_periods, "periods"),
+            (self.has_glitches, "glitches"),
+            (self.edits_move_limit, "edits move the limit"),
+            (self.has_reader, "a reader"),
+        ];
+        for (_, name) in traits.iter().filter(|(has, _)| *has) {
+            write!(formatter, ", {name}")?;
+        }
+        writeln!(formatter)?;
         let during =
             |time: &Range<i64>, what: String| (time.start, format!("{what} until {}", clock(time.end)));
         let mut lines = Vec::new();
@@ -226,6 +345,7 @@ impl fmt::Display for World {
         }
         lines.extend(self.pause.iter().map(|time| during(time, "paused".to_owned())));
         lines.extend(self.events.iter().map(|(time, event)| (*time, format!("{event:?}"))));
+        lines.extend(self.import.map(|time| (time, "Import".to_owned())));
         lines.sort();
         lines.iter().try_for_each(|(time, what)| writeln!(formatter, "  {:>7} {what}", clock(*time)))
     }

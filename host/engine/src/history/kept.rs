@@ -1,0 +1,175 @@
+//! The latest rounds of each step, within a number of rounds and an amount of memory.
+
+use std::collections::hash_map::Entry;
+use std::collections::{BTreeMap, HashMap, VecDeque};
+
+use inquisitor_findings::reading::Observed;
+use inquisitor_findings::watching::{Round, RoundsByStep};
+use inquisitor_values::Timestamp;
+
+use crate::basis::JudgedRound;
+
+/// The maximum memory, in bytes, of the readings that a finding is computed from. This is about a million
+/// readings. Beyond the limit the oldest rounds are forgotten, but never the last round of a step. An inquiry
+/// that runs once therefore keeps all its readings.
+pub(super) const MAX_KEPT: usize = 256_000_000;
+
+/// The call that a completed round made.
+#[derive(Clone, Copy)]
+pub(super) struct Call {
+    pub(super) round: u32,
+    pub(super) started: Timestamp,
+    pub(super) ended: Timestamp,
+}
+
+/// The rounds of one step, oldest first.
+#[derive(Default)]
+pub(super) struct StepRounds {
+    pub(super) observed: VecDeque<Observed>,
+    /// The call of each element of `observed`. The lists are separate, because a finding needs the readings alone.
+    calls: VecDeque<Call>,
+    /// The number and the message of each round that brought no readings.
+    pub(super) failed: VecDeque<(u32, String)>,
+    /// The time of the latest forgotten round that had readings.
+    pub(super) forgotten: Option<Timestamp>,
+}
+
+pub(super) struct KeptRounds {
+    /// By the position of the step.
+    pub(super) steps: BTreeMap<usize, StepRounds>,
+    /// The maximum number of rounds that are kept for one step.
+    pub(super) depth: usize,
+    /// For each time, the number of completed rounds that have it.
+    times: HashMap<Timestamp, usize>,
+    /// The bytes that the readings take while a finding is computed.
+    pub(super) bytes_in_use: usize,
+    /// The bytes that the readings take between findings.
+    pub(super) bytes_at_rest: usize,
+}
+
+impl KeptRounds {
+    pub(super) fn new(depth: usize) -> Self {
+        Self { steps: BTreeMap::new(), depth, times: HashMap::new(), bytes_in_use: 0, bytes_at_rest: 0 }
+    }
+
+    pub(super) fn last(&self, position: usize) -> Option<&Observed> {
+        self.steps.get(&position)?.observed.back()
+    }
+
+    pub(super) fn push(&mut self, position: usize, mut call: Call, observed: Observed) {
+        // An unchanged file is read again in every round. Those reads count as one observation, made by the first call.
+        if let Some((step, index)) = self.find(&observed) {
+            call = Call { round: call.round, ..self.steps[&step].calls[index] };
+            self.forget(step, index);
+        }
+        self.bytes_in_use += observed.observation.memory();
+        self.bytes_at_rest += observed.observation.memory_at_rest();
+        *self.times.entry(observed.time).or_default() += 1;
+        let step = self.steps.entry(position).or_default();
+        step.calls.push_back(call);
+        step.observed.push_back(observed);
+        self.limit_depth(position);
+        while self.bytes_in_use > MAX_KEPT
+            && let Some(step) = self.step_with_oldest_round()
+        {
+            self.forget(step, 0);
+        }
+    }
+
+    pub(super) fn push_failure(&mut self, position: usize, round: u32, message: String) {
+        self.steps.entry(position).or_default().failed.push_back((round, message));
+        self.limit_depth(position);
+    }
+
+    /// Returns the step and the index of a round with the same instrument, time and readings.
+    fn find(&self, wanted: &Observed) -> Option<(usize, usize)> {
+        if !self.times.contains_key(&wanted.time) {
+            return None;
+        }
+        let is_same = |known: &Observed| known.time == wanted.time && known.observation == wanted.observation;
+        for (position, step) in &self.steps {
+            if step.observed.back().is_some_and(|last| last.instrument == wanted.instrument)
+                && let Some(index) = step.observed.iter().rposition(is_same)
+            {
+                return Some((*position, index));
+            }
+        }
+        None
+    }
+
+    /// Removes the oldest round of a step that has one too many.
+    fn limit_depth(&mut self, position: usize) {
+        let step = self.steps.entry(position).or_default();
+        if step.calls.len() + step.failed.len() <= self.depth {
+            return;
+        }
+        let first_failed = step.failed.front().map_or(u32::MAX, |(round, _)| *round);
+        if step.calls.front().is_some_and(|first| first.round < first_failed) {
+            self.forget(position, 0);
+        } else {
+            step.failed.pop_front();
+        }
+    }
+
+    /// Returns the step whose first round is the oldest. A step with a single round keeps that.
+    fn step_with_oldest_round(&self) -> Option<usize> {
+        let with_several = self.steps.iter().filter(|(_, step)| step.observed.len() > 1);
+        with_several.min_by_key(|(_, step)| step.observed[0].time).map(|(position, _)| *position)
+    }
+
+    fn forget(&mut self, position: usize, index: usize) {
+        let step = self.steps.entry(position).or_default();
+        let Some(forgotten) = step.observed.remove(index) else { return };
+        step.calls.remove(index);
+        if !forgotten.observation.is_empty() {
+            step.forgotten = Some(forgotten.time);
+        }
+        self.bytes_in_use -= forgotten.observation.memory();
+        self.bytes_at_rest -= forgotten.observation.memory_at_rest();
+        if let Entry::Occupied(mut of_time) = self.times.entry(forgotten.time) {
+            *of_time.get_mut() -= 1;
+            if *of_time.get() == 0 {
+                of_time.remove();
+            }
+        }
+    }
+
+    /// Returns the completed rounds as the judge takes them.
+    pub(super) fn by_step(&self) -> RoundsByStep<'_> {
+        let mut by_step = RoundsByStep::new();
+        for step in self.steps.values() {
+            let Some(first) = step.observed.front() else { continue };
+            let rounds = by_step.entry(&first.step).or_default();
+            for (observed, call) in step.observed.iter().zip(&step.calls) {
+                rounds.push(Round { observed, started: call.started, ended: call.ended });
+            }
+        }
+        by_step
+    }
+
+    /// Lists the completed rounds, in the order of [`Self::with_observed`].
+    pub(super) fn listed(&self) -> Vec<JudgedRound> {
+        let mut listed = Vec::new();
+        for (position, step) in &self.steps {
+            for (observed, call) in step.observed.iter().zip(&step.calls) {
+                listed.push(JudgedRound { step: *position, round: call.round, time: observed.time });
+            }
+        }
+        listed
+    }
+
+    /// Calls `work` with the readings of all steps in one slice.
+    pub(super) fn with_observed<T>(&mut self, work: impl FnOnce(&[Observed]) -> T) -> T {
+        let all: Vec<Observed> = self.steps.values_mut().flat_map(|step| step.observed.drain(..)).collect();
+        let result = work(&all);
+        let mut all = all.into_iter();
+        for step in self.steps.values_mut() {
+            step.observed.extend(all.by_ref().take(step.calls.len()));
+        }
+        result
+    }
+
+    pub(super) fn into_observed(self) -> Vec<Observed> {
+        self.steps.into_values().flat_map(|step| step.observed).collect()
+    }
+}

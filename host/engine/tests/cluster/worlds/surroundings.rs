@@ -1,0 +1,224 @@
+//! The world as the engine meets it: its calendar, its instruments and senders, and its journal.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use inquisitor_findings::finding::{Finding, State, SubjectFinding};
+use inquisitor_findings::reading::{Observation, Series};
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::execution::{Assignment, Executor, Lost, OnMessage};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, Route, StepRecord, StepResult};
+use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_values::{Failure, InquiryId, Timestamp};
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+use super::manifest::{LIAR, NEIGHBOUR};
+use super::world::{Delivery, GLITCH, Probes, Row, World};
+use crate::bridge::{Bridge, Wiretap};
+
+/// The time at which a round fetched its rows, and those rows.
+type Fetch = (i64, Vec<Row>);
+
+pub(super) struct Surroundings {
+    pub(super) world: Arc<World>,
+    pub(super) plan: Plan,
+    start: Instant,
+    journal: Arc<Bridge>,
+    /// The inquiry that the latest edit has made.
+    pub(super) newest: Mutex<InquiryId>,
+    /// The rows that each step has fetched and not yet recorded.
+    unrecorded: Mutex<BTreeMap<(InquiryId, usize), Fetch>>,
+    /// The recorded rows of the watched fridge, each with its step and the time at which it was fetched.
+    recorded: Mutex<Vec<(usize, i64, Row)>>,
+    /// Whether the finding that was stored last shows OK.
+    pub(super) shows_ok: AtomicBool,
+    /// How many more commands the leader gets an answer to, if it is about to die.
+    pub(super) answers_left: Mutex<Option<usize>>,
+    pub(super) leader_died: Notify,
+}
+
+impl Surroundings {
+    pub(super) fn new(world: Arc<World>, plan: Plan, journal: Arc<Bridge>, start: Instant) -> Self {
+        Self {
+            world,
+            plan,
+            start,
+            journal,
+            newest: Mutex::new(InquiryId::new("")),
+            unrecorded: Mutex::default(),
+            recorded: Mutex::default(),
+            shows_ok: AtomicBool::new(false),
+            answers_left: Mutex::default(),
+            leader_died: Notify::new(),
+        }
+    }
+
+    pub(super) fn time(&self) -> i64 {
+        self.start.elapsed().as_secs() as i64
+    }
+
+    pub(super) fn calendar(&self) -> Timestamp {
+        // A real clock that is set back never shows the same nanosecond twice, so this one drifts a little.
+        let drift = self.start.elapsed().as_secs();
+        let within_second = Duration::from_nanos(u64::from(self.start.elapsed().subsec_nanos()) + drift);
+        Timestamp::from_secs(self.world.calendar(self.time())) + within_second.into()
+    }
+
+    pub(super) async fn until(&self, time: i64) {
+        tokio::time::sleep_until(self.start + Duration::from_secs(time as u64)).await;
+    }
+
+    /// Returns the rows of the watched fridge that the host has recorded, with the times at which it fetched them. A
+    /// consensus has a row once all of its probes have it.
+    pub(super) fn fetched(&self) -> Vec<(i64, Row)> {
+        let needed = if self.world.probes == Probes::ThreeWithLiar { 3 } else { 1 };
+        let mut steps_by_row: BTreeMap<i64, Vec<usize>> = BTreeMap::new();
+        let mut fetched = Vec::new();
+        for &(step, time, row) in self.recorded.lock().unwrap().iter().filter(|(.., row)| row.taken >= 0) {
+            let steps = steps_by_row.entry(row.taken).or_default();
+            if !steps.contains(&step) {
+                steps.push(step);
+                if steps.len() == needed {
+                    fetched.push((time, row));
+                }
+            }
+        }
+        fetched
+    }
+
+    /// Returns the rows of a round, or `None` if the round fails.
+    async fn fetch(&self, assignment: &Assignment) -> Option<Vec<Row>> {
+        let time = self.time();
+        match self.world.delivery {
+            Delivery::Polled if self.world.fault_at(time).is_some() => None,
+            Delivery::Polled => Some(vec![Row {
+                taken: time,
+                date: self.world.calendar(time),
+                value: self.world.temperature(time),
+            }]),
+            Delivery::Logged { rows } => self.world.log(time, rows),
+            Delivery::Pushed => {
+                let lines = self.journal.pushed(&assignment.inquiry, assignment.step).await.unwrap().concat();
+                let mut rows = Vec::new();
+                for line in String::from_utf8(lines).unwrap().lines() {
+                    let (taken, date, value) = serde_json::from_str(line).unwrap();
+                    let row = Row { taken, date, value };
+                    // The real source also leaves out a row that an earlier request of the same round has brought.
+                    if !rows.contains(&row) {
+                        rows.push(row);
+                    }
+                }
+                Some(rows)
+            }
+        }
+    }
+
+    /// Pushes the sender's requests. Each also has a row of another sensor, which has no route.
+    pub(super) async fn push(&self) {
+        if self.world.delivery != Delivery::Pushed {
+            return;
+        }
+        let planned = (0..).zip(&self.plan.steps);
+        let steps: Vec<u32> =
+            planned.filter(|(_, step)| self.plan.only_reads_pushed_rows(step)).map(|(at, _)| at).collect();
+        for request in self.world.pushes().chunk_by(|a, b| a.0 == b.0) {
+            self.until(request[0].0).await;
+            let mut rows = "another sensor\n".to_owned();
+            for (_, row) in request {
+                rows += &format!("[{}, {}, {:?}]\n", row.taken, row.date, row.value);
+            }
+            let route = Route { steps: steps.clone(), lines: (1..=request.len() as u32).collect() };
+            let inquiry = self.newest.lock().unwrap().clone();
+            let push = Command::Push { inquiry, rows, routes: Some(vec![route]), at: self.calendar() };
+            assert_eq!(self.journal.propose(push).await.unwrap(), Applied::Done);
+        }
+    }
+
+    /// Returns what an instrument makes of the rows.
+    pub(super) fn observation(&self, instrument: &str, rows: &[Row]) -> Observation {
+        if rows.is_empty() {
+            return Observation::default();
+        }
+        let shown = |row: &Row| match instrument {
+            _ if row.value == GLITCH => GLITCH,
+            NEIGHBOUR => 4.0 + row.value.fract(),
+            LIAR => 25.0 - row.value,
+            _ => row.value,
+        };
+        let has_dates = self.world.delivery != Delivery::Polled || rows[0].taken < 0;
+        let series = Series {
+            quantity: "t".into(),
+            unit: "Cel".into(),
+            times: if has_dates {
+                rows.iter().map(|row| Timestamp::from_secs(row.date)).collect()
+            } else {
+                Vec::new()
+            },
+            values: rows.iter().map(shown).collect(),
+            uncertainties: vec![0.1],
+            confidence: 1.0,
+            attributes: Default::default(),
+        };
+        Observation { readings: Vec::new(), series: vec![series] }
+    }
+}
+
+#[async_trait]
+impl Executor for Surroundings {
+    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
+        let mut result = StepResult::Inline(Observation::default());
+        if let Action::Observe { instrument, .. } = &self.plan.steps[assignment.step].action {
+            let rows = self.fetch(assignment).await;
+            result = match &rows {
+                Some(rows) => StepResult::Inline(self.observation(instrument, rows)),
+                None => StepResult::Failed(Failure::Failed { message: "no answer".to_owned() }),
+            };
+            if instrument != NEIGHBOUR {
+                let step = (assignment.inquiry.clone(), assignment.step);
+                self.unrecorded.lock().unwrap().insert(step, (self.time(), rows.unwrap_or_default()));
+            }
+        }
+        Ok(StepRecord::without_call(result, self.calendar(), self.calendar()))
+    }
+}
+
+impl Wiretap for Surroundings {
+    fn is_answered(&self, command: &Command) -> bool {
+        if let Command::Record { inquiry, step, record, .. } | Command::Round { inquiry, step, record, .. } =
+            command
+            && let Some((time, rows)) = self.unrecorded.lock().unwrap().remove(&(inquiry.clone(), *step))
+            && record.result.is_completed()
+        {
+            self.recorded.lock().unwrap().extend(rows.into_iter().map(|row| (*step, time, row)));
+        }
+        if let Command::Update { finding, .. } = command {
+            self.shows_ok.store(shows_ok(finding), Ordering::Relaxed);
+        }
+        match &mut *self.answers_left.lock().unwrap() {
+            Some(0) => {
+                self.leader_died.notify_waiters();
+                return false;
+            }
+            Some(left) => *left -= 1,
+            None => {}
+        }
+        true
+    }
+}
+
+impl Observer for Surroundings {
+    fn event(&self, _: &InquiryId, _: Event) {}
+}
+
+/// Returns the subject that stands for the watched fridge.
+pub(super) fn fridge(finding: &Finding) -> &SubjectFinding {
+    finding.requirements[0].subjects.iter().find(|one| one.subject != NEIGHBOUR).unwrap()
+}
+
+pub(super) fn shows_ok(finding: &Finding) -> bool {
+    fridge(finding).present.is_some_and(|present| present.state == State::Ok)
+}
