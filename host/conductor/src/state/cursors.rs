@@ -8,6 +8,7 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_values::InquiryId;
+use serde::{Deserialize, Serialize};
 
 use crate::error::Result;
 use crate::state::keys::{inquiry_prefix, step_key};
@@ -17,10 +18,12 @@ use crate::state::table::Table;
 use crate::storage::encoding::decode;
 
 /// The pushes that a step's current round reads: from `from` up to, but not including, `until`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Cursor {
     pub(crate) from: u64,
     pub(crate) until: u64,
+    /// No push from this number on has rows for the step.
+    pub(crate) end: u64,
 }
 
 /// The cursors of one inquiry. Changes must end with [`Self::write`].
@@ -62,7 +65,7 @@ impl<'a> Cursors<'a> {
     pub(crate) fn separate(&mut self, rows: &mut RowWriter) -> Result<()> {
         self.readers.get_or_insert_default();
         for (step, from, until) in std::mem::take(&mut self.head.steps) {
-            self.set(rows, step, Cursor { from, until })?;
+            self.set(rows, step, Cursor { from, until, end: self.head.next })?;
         }
         Ok(())
     }
@@ -77,9 +80,9 @@ impl<'a> Cursors<'a> {
         self.head.next += 1;
         if self.readers.is_some() {
             for step in readers {
-                if self.separate_cursor(rows, step)?.is_none() {
-                    self.set(rows, step, Cursor { from: number, until: number })?;
-                }
+                let (from, until) =
+                    self.separate_cursor(rows, step)?.map_or((number, number), |own| (own.from, own.until));
+                self.set(rows, step, Cursor { from, until, end: self.head.next })?;
             }
         }
         Ok(number)
@@ -87,13 +90,14 @@ impl<'a> Cursors<'a> {
 
     /// Returns the cursor of a step. A step that has no cursor has nothing to read.
     pub(crate) fn get(&self, rows: &impl ReadRows, step: u32) -> Result<Cursor> {
+        let end = self.head.next;
         let stored = if self.readers.is_some() {
             self.separate_cursor(rows, step)?
         } else {
             let listed = self.head.steps.iter().find(|(own, ..)| *own == step);
-            listed.map(|&(_, from, until)| Cursor { from, until })
+            listed.map(|&(_, from, until)| Cursor { from, until, end })
         };
-        Ok(stored.unwrap_or(Cursor { from: self.head.next, until: self.head.next }))
+        Ok(stored.unwrap_or(Cursor { from: end, until: end, end }))
     }
 
     pub(crate) fn set(&mut self, rows: &mut RowWriter, step: u32, cursor: Cursor) -> Result<()> {
@@ -113,16 +117,16 @@ impl<'a> Cursors<'a> {
             }
             rows.delete(Table::PushCursor, &key)?;
         }
-        if cursor.from < self.head.next {
+        if cursor.from < cursor.end {
             *readers.entry(cursor.from).or_default() += 1;
-            rows.put_row(Table::PushCursor, &key, &(step, cursor.from, cursor.until))?;
+            rows.put_row(Table::PushCursor, &key, &(step, cursor))?;
         }
         Ok(())
     }
 
     fn separate_cursor(&self, rows: &impl ReadRows, step: u32) -> Result<Option<Cursor>> {
-        let row: Option<(u32, u64, u64)> = rows.row(Table::PushCursor, &step_key(self.inquiry, step))?;
-        Ok(row.map(|(_, from, until)| Cursor { from, until }))
+        let row: Option<(u32, Cursor)> = rows.row(Table::PushCursor, &step_key(self.inquiry, step))?;
+        Ok(row.map(|(_, cursor)| cursor))
     }
 
     /// Returns the number of the oldest push that a step still has to read, or else that of the next push.
@@ -135,13 +139,14 @@ impl<'a> Cursors<'a> {
 
     /// Returns the steps that have not read all pushes.
     pub(crate) fn steps_with_rows(&self, rows: &impl ReadRows) -> Result<BTreeSet<usize>> {
-        let mut cursors = self.head.steps.clone();
+        let listed = self.head.steps.iter().filter(|(_, from, _)| *from < self.head.next);
+        let mut steps: BTreeSet<usize> = listed.map(|(step, ..)| *step as usize).collect();
         let first = step_key(self.inquiry, 0);
         let end = step_key(self.inquiry, u32::MAX);
         for (_, row) in rows.range(Table::PushCursor, &first, &end, usize::MAX, false)? {
-            cursors.push(decode("a cursor", &row)?);
+            let (step, _): (u32, Cursor) = decode("a cursor", &row)?;
+            steps.insert(step as usize);
         }
-        cursors.retain(|(_, from, _)| *from < self.head.next);
-        Ok(cursors.into_iter().map(|(step, ..)| step as usize).collect())
+        Ok(steps)
     }
 }

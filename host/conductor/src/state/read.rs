@@ -232,7 +232,7 @@ pub(crate) fn record(
 pub(crate) fn pushed(store: &StateStore, id: &InquiryId, position: u32) -> Result<Vec<Vec<u8>>> {
     let view = View::new(store)?;
     let Some(cursors) = Cursors::read(&view, id)? else { return Ok(Vec::new()) };
-    let Cursor { from, until } = cursors.get(&view, position)?;
+    let Cursor { from, until, .. } = cursors.get(&view, position)?;
     let from = numbered_key(&[id], from);
     let until = numbered_key(&[id], until);
     let rows = view.range(Table::Pushed, &from, &until, usize::MAX, false)?;

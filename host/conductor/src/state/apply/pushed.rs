@@ -72,15 +72,15 @@ pub(super) fn push(
 /// pushed so far or, if the step is behind, the next part of its backlog.
 pub(super) fn leased(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
     let Some(mut cursors) = Cursors::read(rows, inquiry)? else { return Ok(()) };
-    let next = cursors.head.next;
     let mut cursor = cursors.get(rows, step)?;
+    let end = cursor.end;
     match cursors.head.behind.get_mut(&step) {
         Some(Backlog { due, part, .. }) if cursor.from < *due => {
-            cursor.until = next.min(cursor.from + *part);
-            *due = next;
+            cursor.until = end.min(cursor.from + *part);
+            *due = end;
         }
-        _ if cursor.until == next => return Ok(()),
-        _ => cursor.until = next,
+        _ if cursor.until == end => return Ok(()),
+        _ => cursor.until = end,
     }
     cursors.set(rows, step, cursor)?;
     cursors.write(rows)
@@ -95,17 +95,14 @@ pub(super) fn not_read(
     is_rejected: bool,
 ) -> Result<()> {
     let Some(mut cursors) = Cursors::read(rows, inquiry)? else { return Ok(()) };
-    let Cursor { from, until } = cursors.get(rows, step)?;
+    let Cursor { from, until, end } = cursors.get(rows, step)?;
     if from >= until {
         return Ok(());
     }
     let backlog = cursors.head.behind.entry(step).or_default();
     let skips = is_rejected && from < backlog.due && until - from == 1;
-    *backlog = Backlog {
-        due: cursors.head.next,
-        part: (until - from).div_ceil(2),
-        has_skipped: backlog.has_skipped || skips,
-    };
+    *backlog =
+        Backlog { due: end, part: (until - from).div_ceil(2), has_skipped: backlog.has_skipped || skips };
     cursors.write(rows)?;
     if skips { read(rows, inquiry, step) } else { Ok(()) }
 }
@@ -115,8 +112,8 @@ pub(super) fn not_read(
 pub(super) fn read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
     let Some(mut cursors) = Cursors::read(rows, inquiry)? else { return Ok(()) };
     let oldest_before = cursors.oldest_unread();
-    let until = cursors.get(rows, step)?.until;
-    cursors.set(rows, step, Cursor { from: until, until })?;
+    let Cursor { until, end, .. } = cursors.get(rows, step)?;
+    cursors.set(rows, step, Cursor { from: until, until, end })?;
     match cursors.head.behind.get_mut(&step) {
         Some(Backlog { due, part, .. }) if until < *due => *part += part.div_ceil(2),
         Some(Backlog { has_skipped: false, .. }) => drop(cursors.head.behind.remove(&step)),
