@@ -188,6 +188,7 @@ fn with_evidence<T>(
         calibrations: &calibrations,
         arbitration: &plan.arbitration,
         keeps_course: plan.belief.is_some() || !plan.derived.is_empty(),
+        is_running: clock.is_some_and(|clock| !clock.has_ended),
     };
     let formulas = Formulas::new(plan, &table, &units, carryover);
     let pairing = Pairing::new(plan, &table, &judged, &units, &calibrations, &formulas, failures);

@@ -40,6 +40,8 @@ const SPIKES: usize = 100;
 /// The limit on the number of moments times the number of instruments. Above it, readings within half a
 /// sampling interval are merged into one moment, to reduce the number of moments.
 const MAX_CELLS: usize = 20_000_000;
+/// The same limit for each reading, if the cost must follow the readings. Up to this many instruments never reach it.
+const MAX_CELLS_OF_A_READING: usize = 16;
 
 /// One instrument's readings of one quantity.
 #[derive(Debug, Clone)]
@@ -207,13 +209,23 @@ impl<'t> Aligned<'t> {
             let (times, values) = only.list.columns();
             return Self { times, values: vec![values] };
         }
-        Self::at(traces, moments(traces, false))
+        Self::at(traces, moments(traces, false, MAX_CELLS))
+    }
+
+    /// Like [`Self::of`], but the cost follows the number of readings, even if many instruments each read at a time
+    /// of their own.
+    pub(crate) fn in_proportion(traces: &[Trace<'t>]) -> Self {
+        if traces.len() <= MAX_CELLS_OF_A_READING {
+            return Self::of(traces);
+        }
+        let readings: usize = traces.iter().map(|trace| trace.points().len()).sum();
+        Self::at(traces, moments(traces, false, MAX_CELLS.min(readings * MAX_CELLS_OF_A_READING)))
     }
 
     /// Like [`Self::of`], but also includes the times of excluded readings as moments. If the readings of all
     /// instruments at a moment were excluded, the value at that moment is unknown.
     pub(crate) fn with_lost(traces: &[Trace<'_>]) -> Self {
-        Self::at(traces, moments(traces, true))
+        Self::at(traces, moments(traces, true, MAX_CELLS))
     }
 
     /// Whether all instruments are linked by shared moments, either directly or through other instruments.
@@ -238,7 +250,8 @@ impl<'t> Aligned<'t> {
         reached.into_iter().all(|is| is)
     }
 
-    fn at(traces: &[Trace<'_>], times: Vec<Timestamp>) -> Self {
+    /// Returns the values at the given moments.
+    pub(crate) fn at(traces: &[Trace<'_>], times: Vec<Timestamp>) -> Self {
         let times = Column::from_iter(times);
         let values = traces.iter().map(|trace| trace.at(&times, |point| point.value)).collect();
         Self { times, values }
@@ -246,7 +259,7 @@ impl<'t> Aligned<'t> {
 }
 
 /// The moments of several traces. Times of different instruments that nearly coincide are one moment.
-fn moments(traces: &[Trace<'_>], with_lost: bool) -> Vec<Timestamp> {
+fn moments(traces: &[Trace<'_>], with_lost: bool, max_cells: usize) -> Vec<Timestamp> {
     let all = traces.iter().flat_map(|trace| {
         let lost = trace.lost.iter().copied().filter(|_| with_lost);
         let read = trace.points().iter().map(|point| point.time);
@@ -275,7 +288,7 @@ fn moments(traces: &[Trace<'_>], with_lost: bool) -> Vec<Timestamp> {
         kept
     };
     let moments = close(interval / SAME_MOMENT, true);
-    if moments.len().saturating_mul(traces.len()) > MAX_CELLS { close(interval / 2, false) } else { moments }
+    if moments.len().saturating_mul(traces.len()) > max_cells { close(interval / 2, false) } else { moments }
 }
 
 /// Returns the distinct items, sorted. `most` is an upper bound on the number of items, and is used to
@@ -486,6 +499,17 @@ mod tests {
             None,
         ];
         assert_eq!(seen, expected);
+    }
+
+    #[test]
+    fn many_instruments_with_times_of_their_own_need_few_moments() {
+        let traces = Vec::from_iter((0..100).map(|instrument| {
+            let time = |round: i64| Timestamp::from_secs(round * 100 + i64::from(instrument));
+            let points = Vec::from_iter((0..5).map(|round| (time(round), 1.0, false)));
+            Trace { instrument, ..trace(&points, TimeSpan::from_secs(300)) }
+        }));
+        assert!(Aligned::of(&traces).times.len() > 5 * MAX_CELLS_OF_A_READING);
+        assert_eq!(Aligned::in_proportion(&traces).times.len(), 10);
     }
 
     #[test]

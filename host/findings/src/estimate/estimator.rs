@@ -16,6 +16,8 @@ pub(crate) struct Estimator<'t, 'a> {
     pub(crate) arbitration: &'t Arbitration,
     /// Whether to keep [`super::Estimated::course`], which takes more memory than the readings themselves.
     pub(crate) keeps_course: bool,
+    /// Whether the inquiry is still running. Its estimates are then computed again and again.
+    pub(crate) is_running: bool,
 }
 
 /// The error components of one instrument, averaged over its readings.

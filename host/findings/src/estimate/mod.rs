@@ -93,13 +93,17 @@ impl Estimator<'_, '_> {
         // degrees reads 6 °C, so more instruments do not help.
         let rounding =
             if meaning == Meaning::Constant { trace::rounding_of_means(self.table, &traces) } else { 0.0 };
-        let aligned = Aligned::of(&traces);
+        // Treat the readings as a time series (a course) only if some instrument was read more than once, there are
+        // enough moments, and common moments link all instruments to each other.
+        let aligned = if traces.iter().all(|trace| trace.between_readings.is_none()) {
+            Aligned::at(&traces, Vec::new())
+        } else if self.is_running && !self.keeps_course {
+            Aligned::in_proportion(&traces)
+        } else {
+            Aligned::of(&traces)
+        };
         let mut course = self.course(&aligned, &traces, &errors, quorum);
-        // Treat the readings as a time series (a course) only if there are enough moments, some instrument
-        // was read more than once, and common moments link all instruments to each other.
-        let is_course = course.len() >= MIN_COURSE
-            && traces.iter().any(|trace| trace.between_readings.is_some())
-            && aligned.is_connected();
+        let is_course = course.len() >= MIN_COURSE && aligned.is_connected();
         let (inputs, in_time) = if is_course {
             distances(&traces, &errors, &aligned, meaning)
         } else {
