@@ -20,8 +20,9 @@ use crate::history::load::keep_history;
 use crate::run::{Progress, Run};
 use crate::signals::Stop;
 
-/// The shortest time between two findings of one inquiry.
-const MIN_UPDATE: Duration = Duration::from_secs(1);
+/// The shortest time between two findings of one inquiry. It is a little less than a second, so that the updates of
+/// an inquiry that is read every second catch up with its rounds, and do not trail them by a fixed delay.
+const MIN_UPDATE: Duration = Duration::from_millis(900);
 
 /// How long an update waits after a round, for the other rounds of the same commit. Instruments that were read
 /// together are then judged together.
