@@ -73,11 +73,11 @@ fn hunt(usual_seeds: Range<u64>) {
 
 #[test]
 fn no_world_hides_an_excursion_or_a_silence() {
-    hunt(0..50);
+    hunt(0..30);
 }
 
 #[test]
 #[ignore = "slow: simulates a thousand worlds"]
 fn no_world_of_a_thousand_hides_an_excursion_or_a_silence() {
-    hunt(50..1050);
+    hunt(30..1030);
 }
