@@ -222,7 +222,10 @@ fn without_a_worker_a_continuous_inquiry_is_no_longer_verified_and_says_why() {
     let is_silent = |finding: &Value| finding["silent"][0].is_object();
     cluster.until("readings", || Some(finding()).filter(|one| one.is_object() && !is_silent(one)));
     worker.stop();
-    assert_eq!(cluster.until("the silence", || Some(finding()).filter(is_silent))["verdict"], "INCONCLUSIVE");
+    // A silence counts from the start of the last call, and so begins a moment before the gap after its reading.
+    cluster.until("the silence and the gap", || {
+        Some(finding()).filter(|one| is_silent(one) && one["verdict"] == "INCONCLUSIVE")
+    });
     cluster.until("the reason", || {
         shown(&cluster, &id)["message"].to_string().contains("no host takes steps").then_some(())
     });
