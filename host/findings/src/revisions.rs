@@ -125,7 +125,7 @@ pub(crate) fn is_calibrated_alike(before: &Plan, after: &Plan, id: &str) -> bool
 }
 
 /// Whether an instrument reads the same values, in the same units, in two plans.
-pub(crate) fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
+pub fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
     let [before, after] = [before, after].map(|plan| {
         let units = plan.source_of_id(id).and_then(|source| source.parameters().get("units"));
         plan.instruments.get(id).map(|one| (&one.plugin, &one.parameters, units))

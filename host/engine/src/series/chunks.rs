@@ -12,6 +12,7 @@ use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::text::bounded;
 use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
 
+use super::predecessors::Predecessors;
 use super::rounds::RecordedRounds;
 use crate::error::EngineError;
 use crate::history::counts;
@@ -35,8 +36,8 @@ pub(super) struct Collected {
 /// archived round of each step, and is advanced.
 ///
 /// A file or a database returns the same rows in each round, so only the rows that the last round with rows
-/// lacked are taken. If that round is unknown, the rows after the last closed period are taken. Closing a
-/// period removes the duplicates among those rows. A row that a sender has sent twice is taken once.
+/// lacked are taken. If that round is unknown, the rows since the instrument was first watched are taken, unless
+/// their period is closed. [`unstored`] removes the duplicates among those rows. A row that a sender has sent twice is taken once.
 pub(super) async fn collect(
     journal: &dyn Journal,
     inquiry: &Inquiry,
@@ -45,8 +46,8 @@ pub(super) async fn collect(
     lineage: &Lineage,
     batch: u32,
 ) -> Result<Collected, EngineError> {
-    let open_from =
-        lineage.closed.as_ref().map_or(Timestamp::MIN, |(_, until)| *until).max(inquiry.submitted);
+    let closed_until = lineage.closed.as_ref().map_or(Timestamp::MIN, |(_, until)| *until);
+    let mut predecessors = Predecessors::of(inquiry);
     let mut archive = Archive::default();
     let mut readings = 0;
     for (position, step) in inquiry.plan.steps.iter().enumerate() {
@@ -54,8 +55,9 @@ pub(super) async fn collect(
             continue;
         }
         let mut of_step =
-            StepRounds { journal, inquiry, position, open_from, batch, archive: Archive::default() };
-        let is_complete = of_step.collect(archived, READINGS_AT_ONCE.saturating_sub(readings)).await?;
+            StepRounds { journal, inquiry, position, closed_until, batch, archive: Archive::default() };
+        let most = READINGS_AT_ONCE.saturating_sub(readings);
+        let is_complete = of_step.collect(archived, &mut predecessors, most).await?;
         readings += of_step.archive.readings();
         if inquiry.plan.source_of_step(step).is_some_and(Substrate::is_read_once) {
             archive.extend(of_step.archive.without_repeats());
@@ -74,8 +76,8 @@ struct StepRounds<'a> {
     journal: &'a dyn Journal,
     inquiry: &'a Inquiry,
     position: usize,
-    /// The end of the last closed period, or else the start of the inquiry.
-    open_from: Timestamp,
+    /// The end of the last closed period.
+    closed_until: Timestamp,
     batch: u32,
     archive: Archive,
 }
@@ -92,9 +94,10 @@ impl StepRounds<'_> {
     async fn collect(
         &mut self,
         archived: &mut BTreeMap<usize, u32>,
+        predecessors: &mut Predecessors<'_>,
         most: usize,
     ) -> Result<bool, EngineError> {
-        let Self { journal, inquiry, position, open_from, batch, .. } = *self;
+        let Self { journal, inquiry, position, closed_until, batch, .. } = *self;
         let step = &inquiry.plan.steps[position];
         let is_read_again = inquiry.plan.source_of_step(step).is_some_and(Substrate::is_read_again);
         let done = archived.get(&position).copied();
@@ -115,7 +118,12 @@ impl StepRounds<'_> {
                     let all = round.filtered(|_| true);
                     round = match &previous {
                         Some(previous) => all.without(previous),
-                        None => all.filtered(|time| time >= open_from),
+                        None => {
+                            let instrument = step.action.instrument().unwrap_or_default();
+                            let from =
+                                predecessors.watched_since(journal, instrument).await?.max(closed_until);
+                            all.filtered(|time| time >= from)
+                        }
                     };
                     if !all.is_empty() {
                         previous = Some(all);

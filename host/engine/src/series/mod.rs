@@ -17,6 +17,7 @@ pub(crate) mod chunks;
 mod commit;
 mod import;
 mod latest;
+mod predecessors;
 mod reader;
 mod revisions;
 mod rounds;
